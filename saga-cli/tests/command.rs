@@ -7,7 +7,7 @@ mod typed;
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
-use saga_faults::{Act, World, WorldError};
+use saga_faults::{Act, World, WorldError, wait_until};
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use serde_json::Value;
@@ -82,9 +82,7 @@ async fn three_questions(store: Arc<dyn Store>) -> Engine<World> {
     for key in ["a", "b", "c<b>\u{202e}"] {
         engine.start(order("4111".to_owned(), u64::MAX)).key(key).await.unwrap();
     }
-    while engine.store().reviews(true, Page::first(9)).await.unwrap().len() < 3 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(engine.store().reviews(true, Page::first(9)).await.unwrap().len() >= 3);
     engine
 }
 
@@ -97,9 +95,7 @@ async fn the_command_tells_what_others_did_and_finds_what_has_ended() {
     world.script("transfer", &[Act::LoseReply]);
     let engine = Engine::builder(store.clone(), world).saga::<payout>().start().await.unwrap();
     let run = engine.start(payout(500)).key("invoice-7").await.unwrap();
-    while engine.store().reviews(true, Page::first(9)).await.unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(!engine.store().reviews(true, Page::first(9)).await.unwrap().is_empty());
     let (saga, id) = (Shell { store: path.to_str().unwrap().to_owned() }, run.run().to_string());
     tokio::task::spawn_blocking(move || {
         let done = |arguments: &[&str]| {

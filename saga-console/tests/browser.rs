@@ -9,6 +9,7 @@ use saga_console::{People, Person, Served, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
+use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -96,13 +97,8 @@ impl Browser {
     /// Waits until the page has these words.
     async fn sees(&self, words: &str) {
         let script = format!("return document.body.innerText.includes({})", json!(words));
-        for _ in 0..200 {
-            if self.run(&script).await == true {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        panic!("never saw {words:?} in: {}", self.run("return document.body.innerText").await);
+        let text = "return document.body.innerText";
+        wait_until!(self.run(&script).await == true, seconds = 20, "no {words:?} in: {}", self.run(text).await);
     }
 
     /// How large the window is, and whether it is dark around.

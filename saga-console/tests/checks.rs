@@ -13,6 +13,7 @@ use saga_core::operator::Role;
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::store::audit::{AuditEntry, AuditFilter};
 use saga_core::store::{OperatorStore, Page, TransactionalStore};
+use saga_faults::wait_until;
 use saga_sqlite::SqliteTransaction;
 use std::time::Duration;
 
@@ -105,16 +106,10 @@ async fn of_two_who_press_at_once_one_is_told_who_the_other_is() {
         if anna.status == StatusCode::SEE_OTHER { (anna, bert, "anna") } else { (bert, anna, "bert") };
     assert_eq!(late.status, StatusCode::CONFLICT);
     assert!(late.text.contains(&format!("Nothing was done: {first} was first")), "{}", late.text);
-    for _ in 0..500 {
-        let after = get(&place.app, "anna operator", done.to()).await;
-        // What is decided is written down before it is done.
-        if after.text.contains("Carried out: retry") && place.world.sent().len() > 2 {
-            assert_eq!(place.world.sent(), ["reserve_table", "charge_card", "charge_card"]);
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("the page never said what became of it");
+    wait_until!(get(&place.app, "anna operator", done.to()).await.text.contains("Carried out: retry"), seconds = 10);
+    // What is decided is written down before it is done.
+    wait_until!(place.world.sent().len() > 2, seconds = 5);
+    assert_eq!(place.world.sent(), ["reserve_table", "charge_card", "charge_card"]);
 }
 
 #[tokio::test]
@@ -124,9 +119,7 @@ async fn who_decides_on_an_old_page_sees_the_new_state_and_what_they_wrote() {
     let seen = old.length.to_string();
     let form = [("action", "escalate"), ("seen", &*seen), ("owner", "bank")];
     assert_eq!(post(&place.app, "anna operator", &path(&old, "/decide"), &form).await.status, StatusCode::SEE_OTHER);
-    while place.question(old.run).await.owner != "bank" {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(place.question(old.run).await.owner == "bank");
     let form = [("action", "compensate"), ("seen", &*seen), ("why", "the guest left early"), ("confirm", "undo")];
     let late = post(&place.app, "bert operator", &path(&old, "/decide"), &form).await;
     assert_eq!(late.status, StatusCode::CONFLICT);
@@ -152,9 +145,7 @@ async fn what_cannot_be_taken_back_is_typed_first_and_shows_what_it_will_undo() 
         post(&place.app, "anna operator", &path(&question, "/decide"), &form).await.status,
         StatusCode::SEE_OTHER
     );
-    while place.world.sent().len() < 4 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(place.world.sent().len() >= 4);
     assert_eq!(place.world.sent(), ["reserve_table", "charge_card", "refund", "free_table"]);
 }
 
@@ -271,9 +262,7 @@ fn a_batch_is_about_what_was_seen_and_goes_on_after_its_server_was_lost() {
         for number in 0..4 {
             place.engine.start(reminder("new".to_owned())).key(format!("new-{number}")).await.unwrap();
         }
-        while place.record().await.len() < 3 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        wait_until!(place.record().await.len() >= 3);
         (place, batch)
     });
     // All that the server had in its hands is gone, between two runs or within one.
@@ -290,12 +279,7 @@ fn a_batch_is_about_what_was_seen_and_goes_on_after_its_server_was_lost() {
         assert!(page.contains("interrupted") && page.contains("This server does not work on it"), "{page}");
         assert_eq!(post(&app, "eve viewer", &format!("{batch}/resume"), &[]).await.status, StatusCode::FORBIDDEN);
         post(&app, "bert operator", &format!("{batch}/resume"), &[]).await.to();
-        for _ in 0..1_000 {
-            if get(&app, "anna operator", &batch).await.text.contains("finished") {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        wait_until!(get(&app, "anna operator", &batch).await.text.contains("finished"));
         let row = store.batches(Page::first(1)).await.unwrap().remove(0);
         assert_eq!((row.done, row.refused, row.left()), (8, 0, 0));
         let cancels = AuditFilter { action: Some("cancel".to_owned()), ..AuditFilter::default() };

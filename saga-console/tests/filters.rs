@@ -6,6 +6,7 @@ mod place;
 use axum::http::StatusCode;
 use place::{get, place, post, reminder};
 use saga_core::store::{OperatorStore, Page};
+use saga_faults::wait_until;
 
 #[tokio::test]
 async fn a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run() {
@@ -73,11 +74,5 @@ async fn who_mistypes_the_word_confirms_the_runs_that_they_saw() {
     runs.sort_unstable();
     assert_eq!(runs, seen);
     // What was accepted is done when the runs say so.
-    for _ in 0..500 {
-        if get(&place.app, "anna operator", &page).await.text.contains("Now 2 cancelled") {
-            return;
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-    }
-    panic!("the page never said what became of them");
+    wait_until!(get(&place.app, "anna operator", &page).await.text.contains("Now 2 cancelled"), seconds = 10);
 }

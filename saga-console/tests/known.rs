@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use place::{Act, Got, Place, dinner, get, path, payout, place, post, reminder};
 use saga_core::decide::State;
 use saga_core::operator::{Principal, Question};
+use saga_faults::wait_until;
 
 /// A transfer about which nobody knows, and two people have to decide.
 async fn transfer(place: &Place) -> Question {
@@ -102,9 +103,7 @@ async fn a_review_says_that_the_last_decision_could_not_be_carried_out() {
     let output = saga_core::Payload::from_bytes(&b"\"seven\""[..]);
     let decision = saga_core::journal::Decision::MarkApplied { output };
     client.decide(question.run, question.review, decision, "a program", "the list").await.unwrap();
-    while place.question(question.run).await.length == question.length {
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-    }
+    wait_until!(place.question(question.run).await.length != question.length);
     let page = get(&place.app, "anna operator", &path(&question, "")).await.text;
     assert!(page.contains("A decision failed") && page.contains("what a program decided about question 1"), "{page}");
 }
@@ -113,9 +112,7 @@ async fn a_review_says_that_the_last_decision_could_not_be_carried_out() {
 async fn a_cancel_lists_what_it_undoes() {
     let place = place().await;
     let run = place.engine.start(dinner(4, "4111".to_owned(), 18_000)).key("a").await.unwrap();
-    while run.status().await.unwrap().state != State::Waiting {
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-    }
+    wait_until!(run.status().await.unwrap().state == State::Waiting);
     let page = get(&place.app, "anna operator", &format!("/runs/{}", run.run())).await.text;
     let form = page.split_once("id=\"cancel\"").unwrap().1.split("</form>").next().unwrap();
     let (charge, table) = (form.find("<b>charge_card</b> is undone"), form.find("<b>reserve_table</b> is undone"));

@@ -16,6 +16,7 @@ use saga_core::outbox::{Message, Outbox, Publish, Relay, RelaySettings};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{OperatorStore, Page, TransactionalStore};
 use saga_core::{Engine, Failure, Saga, StepCx, StepError, Timestamp, saga, step};
+use saga_faults::{wait_for, wait_until};
 use saga_nats::Nats;
 use saga_nats::async_nats::{self, Client};
 use saga_sqlite::{SqliteStore, SqliteTransaction, rusqlite};
@@ -99,12 +100,8 @@ async fn to_nats(
 
 /// Asks JetStream, and again while its server is away.
 async fn ask(client: &Client, what: &str, of: &Value) -> Value {
-    loop {
-        match client.request(format!("$JS.API.{what}"), of.to_string().into()).await {
-            Ok(answer) => return serde_json::from_slice(&answer.payload).unwrap(),
-            Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
-        }
-    }
+    let answer = wait_for!(client.request(format!("$JS.API.{what}"), of.to_string().into()).await.ok(), seconds = 60);
+    serde_json::from_slice(&answer.payload).unwrap()
 }
 
 /// How many messages a stream has.
@@ -184,10 +181,10 @@ async fn a_server_that_crashes_has_each_message_once_and_in_the_order_of_its_key
     let relay = to_nats(store, &server.address(), settings).await.unwrap();
     for table in 0..TABLES {
         let _ = engine.start(order(table)).await.unwrap().outcome().await.unwrap();
-        while count(&client, "KITCHEN").await <= table * COURSES {}
+        wait_until!(count(&client, "KITCHEN").await > table * COURSES);
         server.crash();
     }
-    while count(&client, "KITCHEN").await < TABLES * COURSES {}
+    wait_until!(count(&client, "KITCHEN").await >= TABLES * COURSES);
     let all = stored(&client, "KITCHEN").await;
     relay.stop().await;
     let mut served = BTreeMap::<String, Vec<u64>>::new();
@@ -234,7 +231,7 @@ async fn what_a_server_never_takes_is_refused_when_a_step_writes_it() {
         tx.publish(topic, "table 1", vec![b'x'; size]).unwrap();
     }
     tx.execute_batch("COMMIT").unwrap();
-    while count(&client, "KITCHEN").await < 3 {}
+    wait_until!(count(&client, "KITCHEN").await >= 3);
     relay.stop().await;
 }
 
@@ -255,20 +252,16 @@ async fn what_its_stream_refuses_for_good_waits_for_an_operator_and_then_goes_fi
     }
     tx.execute_batch("COMMIT").unwrap();
     drop(tx);
-    let dead = loop {
-        if let Some(dead) = store.undelivered_messages(Page::first(9)).await.unwrap().pop() {
-            break dead;
-        }
-    };
+    let dead = wait_for!(store.undelivered_messages(Page::first(9)).await.unwrap().pop());
     assert!(dead.dead_since.is_some() && dead.error.contains("raise `max_msg_size`"), "{dead:?}");
-    while count(&client, "KITCHEN").await < 1 {}
+    wait_until!(count(&client, "KITCHEN").await >= 1);
     assert_eq!(stored(&client, "KITCHEN").await, ["fish"]);
     assert_eq!(ask(&client, "STREAM.UPDATE.KITCHEN", &stream(1_000)).await["error"], Value::Null);
     let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
     let who = Principal { actor, role: Role::Operator, payloads: false, origin: "a test".to_owned() };
     let anna = OperatorClient::new(Arc::new(store)).operator(who);
     assert!(anna.retry_message(dead.message, "the stream takes more now").await.unwrap().is_accepted());
-    while count(&client, "KITCHEN").await < 3 {}
+    wait_until!(count(&client, "KITCHEN").await >= 3);
     assert_eq!(stored(&client, "KITCHEN").await, ["fish".to_owned(), "x".repeat(200), "soup".to_owned()]);
     relay.stop().await;
 }

@@ -17,6 +17,7 @@ use saga_core::store::Store;
 use saga_core::{
     CancelAnswer, Engine, Environment, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step,
 };
+use saga_faults::wait_until;
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
@@ -183,9 +184,7 @@ async fn a_server_that_crashes_in_the_middle_of_a_local_step_costs_it_no_attempt
     let mut cashier = PgConnection::connect(&url).await.unwrap();
     cashier.execute("BEGIN; UPDATE till SET sales = 0").await.unwrap();
     let run = engine.start(slow_order()).await.unwrap();
-    while number(&url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await == 0 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(number(&url, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await > 0);
     tokio::task::block_in_place(|| cluster.crash().unwrap());
     let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
@@ -227,12 +226,7 @@ async fn a_run_whose_local_step_gets_no_transaction_can_be_cancelled() {
         }
     });
     let run = engine.start(reservation()).await.unwrap();
-    let tries = async {
-        while proxy.cuts.load(Ordering::SeqCst) < 4 {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), tries).await.expect("the attempt is not made again");
+    wait_until!(proxy.cuts.load(Ordering::SeqCst) >= 4);
     assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelAnswer::Accepted);
     let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
     assert!(matches!(outcome.unwrap(), RunOutcome::Cancelled(_)));

@@ -8,6 +8,7 @@ use common::{append, claim, head_in, leased, new_run, number, say, signal, worke
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Refused, Store, Write, Written};
+use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore};
 use sqlx::postgres::PgPoolOptions;
 use sqlx::{Connection, Executor, PgConnection};
@@ -125,9 +126,9 @@ async fn a_write_to_a_run_that_somebody_has_locked_does_not_hold_up_the_others()
     console.execute("BEGIN; SELECT 1 FROM saga.saga_runs WHERE key = 'order-1' FOR UPDATE").await.unwrap();
     let waits = store.clone();
     let waits = tokio::spawn(async move { written(&waits, signal(locked)).await });
-    while number(&cluster.url(), "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await == 0 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(
+        number(&cluster.url(), "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'").await > 0
+    );
     let answer = tokio::time::timeout(Duration::from_secs(5), written(&store, signal(other)));
     answer.await.expect("the other run is free");
     console.execute("ROLLBACK").await.unwrap();

@@ -16,6 +16,7 @@ use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::time::days;
 use saga_core::{Client, Engine, Handle, Saga, Settings, Signal, saga, signal};
+use saga_faults::wait_until;
 use saga_postgres::sqlx::postgres::PgListener;
 use saga_postgres::{PgOptions, PgStore};
 use serde::{Deserialize, Serialize};
@@ -46,12 +47,7 @@ async fn worker(store: PgStore, poll: Duration) -> Engine {
 }
 
 async fn is_in(run: &Handle<order>, state: State) {
-    let reached = async {
-        while run.status().await.unwrap().state != state {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), reached).await.unwrap();
+    wait_until!(run.status().await.unwrap().state == state);
 }
 
 /// Started and signalled by a client with a store of its own, as in another process.

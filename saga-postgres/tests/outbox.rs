@@ -15,11 +15,12 @@ use saga_cluster::Cluster;
 use saga_core::outbox::{Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::TransactionalStore;
 use saga_core::{Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
+use saga_faults::wait_until;
 use saga_postgres::{PgStore, PgTransaction, sqlx};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum Shop {
@@ -110,11 +111,7 @@ async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_th
             expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.run())));
         }
     }
-    let began = Instant::now();
-    while number(&url, "SELECT count(*) FROM saga.saga_outbox").await > 0 {
-        assert!(began.elapsed() < Duration::from_secs(60), "the outbox is never empty");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    wait_until!(number(&url, "SELECT count(*) FROM saga.saga_outbox").await == 0, seconds = 60);
     for relay in relays {
         relay.stop().await;
     }

@@ -14,6 +14,7 @@ use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::time::days;
 use saga_core::{Engine, Failure, Found, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
+use saga_faults::wait_until;
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
@@ -67,12 +68,7 @@ async fn engine(url: &str, asked: &Asked) -> Engine<Asked> {
 }
 
 async fn waits(run: &Handle<issue>) {
-    let waits = async {
-        while run.status().await.unwrap().state != State::Waiting {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), waits).await.unwrap();
+    wait_until!(run.status().await.unwrap().state == State::Waiting);
 }
 
 /// Starts the run with this key, or finds it, and has it publish.

@@ -8,6 +8,7 @@ use common::proxy::{Cut, Proxy};
 use common::{LEASE, append, claim, leased, new_run, signal, worker, written};
 use saga_cluster::Cluster;
 use saga_core::store::{NewRun, Store, TransactionalStore, Write};
+use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
 use sqlx::Executor;
 use sqlx::postgres::PgPoolOptions;
@@ -77,9 +78,7 @@ async fn whoever_vanished_in_the_middle_of_a_commit_holds_up_the_others_for_seco
     let run = leased(&near, "order-1").await;
     proxy.cut_at("COMMIT\0", Cut::Silence);
     let vanished = tokio::spawn(async move { written(&far, signal(run)).await });
-    while proxy.cuts.load(std::sync::atomic::Ordering::SeqCst) == 0 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(proxy.cuts.load(std::sync::atomic::Ordering::SeqCst) > 0);
     in_the_end(written(&near, signal(run))).await;
     in_the_end(vanished).await.unwrap();
     assert_eq!(near.run(run).await.unwrap().unwrap().inbox_last, 2, "the commit that never arrived is done once");

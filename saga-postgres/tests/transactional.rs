@@ -15,12 +15,13 @@ use saga_cluster::Cluster;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
+use saga_faults::wait_for;
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
 use saga_postgres::{PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum Shop {
@@ -216,12 +217,7 @@ async fn another_store_than_the_engines_is_found_before_anything_is_written() {
     let memory = Arc::new(MemoryStore::new());
     let engine = Engine::builder(memory.clone(), other).saga::<order>().start().await.unwrap();
     engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
-    let began = Instant::now();
-    while memory.reviews(true, Page::first(1)).await.unwrap().is_empty() {
-        assert!(began.elapsed() < Duration::from_secs(20));
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    let review = memory.reviews(true, Page::first(1)).await.unwrap().remove(0);
+    let review = wait_for!(memory.reviews(true, Page::first(1)).await.unwrap().pop(), seconds = 20);
     assert!(review.last.message.contains("another store than the engine"), "{}", review.last.message);
     assert_eq!(stock(&url).await, 1_000);
 }

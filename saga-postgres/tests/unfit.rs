@@ -14,6 +14,7 @@ use common::{number, say};
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore};
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,12 +127,7 @@ async fn an_operator_sees_which_privilege_the_workers_lack() {
     say(&url, "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA saga TO app").await;
     let worker = PgOptions::url(&url.replace("postgres@", "app@")).open().await.unwrap();
     let operator = PgOptions::url(&url).listen(false).existing().open().await.unwrap();
-    for _ in 0..50 {
-        if worker.trouble().await.unwrap().is_none() && operator.trouble().await.unwrap().is_none() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    wait_until!(worker.trouble().await.unwrap().is_none() && operator.trouble().await.unwrap().is_none());
     say(&url, "REVOKE INSERT ON saga.saga_journal FROM app").await;
     let told = operator.trouble().await.unwrap().unwrap_or_default();
     assert!(told.contains("GRANT INSERT ON saga.saga_journal TO app"), "{told}");

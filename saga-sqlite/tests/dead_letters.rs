@@ -8,9 +8,10 @@ use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings, Undeliverable};
 use saga_core::store::audit::{Actor, ActorKind, AuditFilter};
 use saga_core::store::{Page, TransactionalStore, UndeliveredRow};
+use saga_faults::{wait_for, wait_until};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Eats what it is given, apart from stones: never. With bones something else is wrong each time, and over a feather it faints.
 #[derive(Clone, Default)]
@@ -62,23 +63,14 @@ fn anna(store: &SqliteStore) -> Operator {
 
 /// Waits until so many messages are listed, and all of them are dead or not, as asked.
 async fn listed(anna: &Operator, count: usize, dead: bool) -> Vec<UndeliveredRow> {
-    let began = Instant::now();
-    loop {
-        let rows = anna.undelivered(Page::first(9)).await.unwrap();
-        if rows.len() == count && rows.iter().all(|row| row.dead_since.is_some() == dead) {
-            return rows;
-        }
-        assert!(began.elapsed() < Duration::from_secs(20), "{rows:?}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    let rows = async || anna.undelivered(Page::first(9)).await.unwrap();
+    let as_asked = |row: &UndeliveredRow| row.dead_since.is_some() == dead;
+    let complete = |rows: &Vec<_>| rows.len() == count && rows.iter().all(as_asked);
+    wait_for!(Some(rows().await).filter(complete), seconds = 20, "{:?}", rows().await)
 }
 
 async fn eaten(kitchen: &Kitchen, expected: &[&str]) {
-    let began = Instant::now();
-    while *kitchen.0.lock().unwrap() != expected {
-        assert!(began.elapsed() < Duration::from_secs(20), "{:?}", kitchen.0.lock().unwrap());
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(*kitchen.0.lock().unwrap() == expected, seconds = 20, "{:?}", kitchen.0.lock().unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -118,13 +110,7 @@ async fn the_author_decides_when_to_give_up_and_whether_the_key_goes_on() {
     (settings.attempts, settings.hold_keys) = (Some(3), false);
     let relay = Relay::start(store.clone(), kitchen.clone(), settings);
     assert!(listed(&anna, 2, true).await.iter().all(|row| row.attempts >= 3 && !row.holds_key));
-    tokio::time::timeout(Duration::from_secs(20), async {
-        while kitchen.0.lock().unwrap().len() < 2 {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    })
-    .await
-    .unwrap();
+    wait_until!(kitchen.0.lock().unwrap().len() >= 2, seconds = 20);
     relay.stop().await;
 }
 

@@ -15,6 +15,7 @@ use saga_core::store::Page;
 use saga_core::{
     Client, Engine, Failure, Handle, RunOutcome, Saga, SagaType, Settings, StepCx, StepError, join, saga, step,
 };
+use saga_faults::wait_until;
 use saga_sqlite::rusqlite::{self, Connection, params};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
@@ -344,12 +345,7 @@ async fn messages_of_what_took_place_arrive_at_least_once_and_in_the_order_of_th
             expected.extend(["cook", "serve"].map(|word| format!("{} {word}", run.run())));
         }
     }
-    for _ in 0..1_000 {
-        if number(&path, "SELECT count(*) FROM saga_outbox") == 0 {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    wait_until!(number(&path, "SELECT count(*) FROM saga_outbox") == 0, seconds = 20);
     for relay in relays {
         relay.stop().await;
     }

@@ -8,19 +8,14 @@ use saga_core::store::{
     Write,
 };
 use saga_core::{CallNumber, Client, ClientError, Engine, RunId, RunOutcome, SagaType};
+use saga_faults::{wait_for, wait_until};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Waits for a question and gives it.
 async fn asked(store: &dyn Store, run: RunId) -> ReviewRow {
-    for _ in 0..500 {
-        let open = store.reviews(true, Page::first(100)).await.unwrap();
-        if let Some(row) = open.into_iter().find(|row| row.run == run) {
-            return row;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("nobody was asked");
+    let open = async || store.reviews(true, Page::first(100)).await.unwrap();
+    wait_for!(open().await.into_iter().find(|row| row.run == run), seconds = 5)
 }
 
 fn definition() -> DefinitionRow {
@@ -82,9 +77,7 @@ async fn the_owner_of_a_run_that_is_stuck_from_the_first_is_asked() {
 async fn broken(store: &Arc<MemoryStore>, world: &World) -> RunId {
     let engine = engine_on(store.clone(), world).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap().run();
-    while store.run(run).await.unwrap().unwrap().state.name() != "waiting" {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(store.run(run).await.unwrap().unwrap().state.name() == "waiting");
     engine.stop(Duration::ZERO).await;
     let row = store.run(run).await.unwrap().unwrap();
     engine_free(store, run).await;
@@ -158,9 +151,7 @@ async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_questio
     assert_eq!(store.reviews(false, Page::first(9)).await.unwrap(), [question]);
     let world = World::default();
     let _engine = engine_on(store.clone(), &world).await;
-    while !store.reviews(true, Page::first(9)).await.unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(store.reviews(true, Page::first(9)).await.unwrap().is_empty());
     assert_eq!(store.run(run).await.unwrap().unwrap().state.name(), "waiting");
     drop(others);
 }

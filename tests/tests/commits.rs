@@ -5,6 +5,7 @@ use crate::world::{Decision, World, WorldError, approval, engine_on, patient, se
 use saga_core::store::{MemoryStore, Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_faults::before::{Before, Behind, cut_off};
+use saga_faults::wait_until;
 use std::sync::Arc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -120,9 +121,7 @@ async fn a_write_that_the_store_refuses_for_good_sets_one_run_aside_and_harms_no
     let engine = engine_on(store.clone(), &world).await;
     *watched.refuses.lock().unwrap() = Some("wait_started");
     let poison = engine.start(approval("poison".to_owned())).await.unwrap();
-    while engine.store().quarantined(Page::first(10)).await.unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(!engine.store().quarantined(Page::first(10)).await.unwrap().is_empty());
     let status = poison.status().await.unwrap();
     assert!(status.why.unwrap().contains("a constraint of its own"));
     *watched.refuses.lock().unwrap() = None;

@@ -4,6 +4,7 @@
 use crate::world::{Act, Decision, Refusal, World, WorldError, approval, engine, settings};
 use saga_core::store::MemoryStore;
 use saga_core::{CancelAnswer, Engine, RunOutcome, StepError};
+use saga_faults::wait_for;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -105,13 +106,7 @@ async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     let engine = engine(&world).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
-    let review = loop {
-        let open = engine.reviews(saga_core::store::Page::first(10)).await.unwrap();
-        if let Some(review) = open.into_iter().next() {
-            break review;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    };
+    let review = wait_for!(engine.reviews(saga_core::store::Page::first(10)).await.unwrap().into_iter().next());
     assert_eq!(review.reason.name(), "undo_failed");
     assert_eq!(review.owner, "editors");
     assert_eq!((review.last.message.as_str(), review.first.unwrap().message.as_str()), ("busy", "rejected"));

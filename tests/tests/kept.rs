@@ -5,6 +5,7 @@ use saga_core::store::{MemoryStore, Store, StoreFuture, StoredEntry};
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, Settings, Signal, saga, signal};
 use saga_faults::before::{Before, Behind, cut_off};
+use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -50,13 +51,8 @@ async fn worker(store: &MemoryStore, keep: usize) -> (Arc<Seen>, Engine) {
 }
 
 async fn rests(run: &Handle<listening>) {
-    loop {
-        let status = run.status().await.unwrap();
-        if status.state == State::Waiting && status.unconsumed_signals == 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    let rests = |status: saga_core::Status| status.state == State::Waiting && status.unconsumed_signals == 0;
+    wait_until!(rests(run.status().await.unwrap()));
 }
 
 /// Each worker keeps the run as it left it, and reads what the other one wrote.

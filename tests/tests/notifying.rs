@@ -4,6 +4,7 @@
 use crate::world::{Act, Decision, World, approval, settings};
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, EngineBuilder, Notice, Notifier, NotifyError, RunId, RunOutcome};
+use saga_faults::wait_until;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,13 +30,8 @@ impl Pager {
     }
 
     async fn called(&self, times: usize) -> Vec<Notice> {
-        for _ in 0..500 {
-            if self.told().len() >= times {
-                return self.told();
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("called {} times", self.told().len())
+        wait_until!(self.told().len() >= times, seconds = 5, "called {} times", self.told().len());
+        self.told()
     }
 }
 
@@ -66,9 +62,7 @@ async fn asks(engine: &Engine<World>, world: &World) -> RunId {
     world.script("unreserve", &[Act::Busy, Act::Busy]);
     let run = engine.start(approval("a secret".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
-    while run.status().await.unwrap().state.name() != "review" {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(run.status().await.unwrap().state.name() == "review");
     run.run()
 }
 

@@ -12,6 +12,7 @@ use saga_core::store::{
     Due, LeaseAction, MemoryStore, NewRun, OperatorStore, Page, QuestionFilter, RunFilter, Store, Write,
 };
 use saga_core::{Engine, RunId, RunOutcome, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};
+use saga_faults::{wait_for, wait_until};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -61,14 +62,9 @@ impl Place {
 
     async fn question(&self, run: RunId) -> Question {
         let filter = QuestionFilter { run: Some(run), ..QuestionFilter::default() };
-        for _ in 0..500 {
-            let open = self.as_role("anna", Role::Operator).questions(filter.clone(), Page::first(9)).await.unwrap();
-            if let Some(question) = open.into_iter().find(|question| question.decided.is_none()) {
-                return question;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("nobody was asked");
+        let anna = self.as_role("anna", Role::Operator);
+        let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
+        wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 5)
     }
 
     async fn outcome(&self, run: RunId) -> RunOutcome<u64, StepError<WorldError>> {
@@ -76,14 +72,9 @@ impl Place {
     }
 
     async fn carried_out(&self, question: &Question) -> CarriedOut {
-        for _ in 0..500 {
-            let anna = self.as_role("anna", Role::Operator);
-            match anna.carried_out(question.run, question.review, question.length).await.unwrap() {
-                CarriedOut::NotYet => tokio::time::sleep(Duration::from_millis(10)).await,
-                carried_out => return carried_out,
-            }
-        }
-        panic!("nobody took it up");
+        let anna = self.as_role("anna", Role::Operator);
+        let answer = async || anna.carried_out(question.run, question.review, question.length).await.unwrap();
+        wait_for!(Some(answer().await).filter(|answer| !matches!(answer, CarriedOut::NotYet)), seconds = 5)
     }
 
     /// Who did what, and whether it was refused.
@@ -443,9 +434,7 @@ async fn nothing_is_sent_again_once_a_cancel_was_accepted() {
     let question = place.asked("a").await;
     let anna = place.as_role("anna", Role::Operator);
     assert!(anna.cancel(question.run, "closed").await.unwrap().is_accepted());
-    while place.question(question.run).await.length == question.length {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(place.question(question.run).await.length != question.length);
     let retried = anna.decide(question.run, question.review, Decision::Retry, "", None).await.unwrap();
     assert!(matches!(&retried, Answer::Refused { why } if why.contains("a cancel was accepted")), "{retried}");
 }

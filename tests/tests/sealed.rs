@@ -7,6 +7,7 @@ use saga_core::{
     Client, ClientError, CodecError, Engine, PayloadCodec, PayloadError, RunId, RunOutcome, Saga, StepCx, StepError,
     saga, step,
 };
+use saga_faults::wait_until;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
@@ -138,9 +139,7 @@ async fn with_another_key_a_run_is_set_aside_and_nothing_is_lost() {
     let client = Client::new(store.clone()).with_codec(cipher(7));
     let run = client.start(approval("secret".to_owned())).key("k").await.unwrap();
     let wrong = engine(&store, &world, cipher(9)).await;
-    while store.quarantined(Page::first(9)).await.unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(!store.quarantined(Page::first(9)).await.unwrap().is_empty());
     let why = run.status().await.unwrap().why.unwrap();
     let words = "entry 1 (`started`): a stored payload cannot be decoded: sealed with another key";
     assert_eq!(why, format!("set aside: {words}"));

@@ -5,6 +5,7 @@ use metrics_util::debugging::DebuggingRecorder;
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Engine, Failure, RunId, Saga, Signal, StepCx, StepError, saga, step};
+use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::io::Write;
 use std::sync::{Arc, Mutex};
@@ -92,16 +93,6 @@ async fn shown(store: &MemoryStore) -> String {
     text
 }
 
-async fn until(mut reached: impl AsyncFnMut() -> bool) {
-    for _ in 0..500 {
-        if reached().await {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("it never came to that");
-}
-
 async fn aside(store: &MemoryStore, run: RunId) -> bool {
     store.run(run).await.unwrap().unwrap().quarantined.is_some()
 }
@@ -126,10 +117,10 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
     let builder = Engine::builder(store.clone(), ()).saga::<before::sale>().saga::<before::waiting>();
     let engine = builder.saga::<before::done>().start().await.unwrap();
     let sale = engine.start(before::sale(SECRET.to_owned())).await.unwrap();
-    until(async || !store.reviews(true, Page::first(9)).await.unwrap().is_empty()).await;
+    wait_until!(!store.reviews(true, Page::first(9)).await.unwrap().is_empty(), seconds = 5);
     let output = saga_core::Payload::of(&SECRET.to_owned()).unwrap();
     engine.decide(sale.run(), 1, Decision::MarkApplied { output }, "anna", "seen").await.unwrap();
-    until(async || store.reviews(true, Page::first(9)).await.unwrap()[0].requested.is_none()).await;
+    wait_until!(store.reviews(true, Page::first(9)).await.unwrap()[0].requested.is_none(), seconds = 5);
     let entries = store.journal(sale.run(), 0, 99).await.unwrap();
     let refused = entries.iter().find(|entry| entry.kind == "decision_refused").unwrap();
     said += &String::from_utf8_lossy(&refused.body);
@@ -148,7 +139,7 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
         // As a program that does not ask what the workers read.
         let go = format!(r#"{{"signal":{{"name":"Go","payload":"\"{SECRET}\""}}}}"#);
         post(&store, run.run(), "Go", go).await;
-        until(async || aside(&store, run.run()).await).await;
+        wait_until!(aside(&store, run.run()).await, seconds = 5);
     }
     let error = engine.run::<after::done>(done.run()).await.unwrap().outcome().await.unwrap_err();
     said += &format!("{error} {error:?}");
@@ -160,7 +151,7 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
     append(&store, sale.run(), damaged).await;
     let builder = Engine::builder(store.clone(), ()).saga::<before::sale>();
     let old = builder.start().await.unwrap();
-    until(async || aside(&store, sale.run()).await).await;
+    wait_until!(aside(&store, sale.run()).await, seconds = 5);
     let error = old.inspect(sale.run()).await.unwrap_err();
     said += &format!("{error} {error:?}");
     assert!(said.contains("entry ") && said.contains("cannot be read: something else stands"), "{said}");

@@ -4,6 +4,7 @@
 use saga_core::store::{MemoryStore, Store, StoreFuture};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
 use saga_faults::before::{Before, Behind};
+use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -59,18 +60,14 @@ async fn an_attempt_does_not_go_on_behind_a_lease_that_has_ended() {
         runtime.block_on(async {
             let engine = engine(&stalling, first.clone()).await;
             let run = engine.start(acting()).await.unwrap().run();
-            while first.began.lock().unwrap().is_empty() {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
+            wait_until!(!first.began.lock().unwrap().is_empty());
             std::thread::sleep(Duration::from_millis(1_500));
             // Time to do what it must not.
             tokio::time::sleep(Duration::from_millis(300)).await;
             run
         })
     });
-    while seen.began.lock().unwrap().is_empty() {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(!seen.began.lock().unwrap().is_empty());
     let engine = engine(&store, second).await;
     let run = tokio::task::spawn_blocking(|| stalls.join().unwrap()).await.unwrap();
     assert_eq!(engine.run::<acting>(run).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(()));
@@ -108,10 +105,5 @@ async fn a_store_that_does_not_answer_for_as_long_as_a_lease_is_asked_again() {
     let run = Client::new(store).start(acting()).await.unwrap();
     let ended = tokio::time::timeout(Duration::from_secs(20), run.outcome()).await;
     assert_eq!(ended.expect("it is never claimed").unwrap(), RunOutcome::Completed(()));
-    let renewed = async {
-        while *silent.renewals.lock().unwrap() < 3 {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(20), renewed).await.expect("leases are never renewed again");
+    wait_until!(*silent.renewals.lock().unwrap() >= 3, seconds = 20);
 }

@@ -6,10 +6,11 @@ use saga_core::{
     BuildError, Client, ClientError, Engine, EngineStart, RunOutcome, Saga, Settings, StepCx, StepError, child, saga,
     step,
 };
+use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// How many steps of each tenant are under way, how many were at most, and whose steps ended, in order.
 #[derive(Debug, Clone, Default)]
@@ -73,11 +74,7 @@ async fn engine(store: &MemoryStore, desk: &Desk, concurrency: usize, tenants: T
 }
 
 async fn ended(engine: &Engine<Desk>, tenant: &str, count: usize) {
-    let by = Instant::now() + Duration::from_secs(30);
-    while engine_served(engine, tenant).await < count {
-        assert!(Instant::now() < by, "{tenant} waits in vain");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(engine_served(engine, tenant).await >= count, seconds = 30, "{tenant} is not served");
 }
 
 async fn engine_served(engine: &Engine<Desk>, tenant: &str) -> usize {
@@ -157,11 +154,7 @@ async fn a_run_that_is_started_here_does_not_wait_behind_all_that_is_due() {
     for _ in 0..20 {
         client.start(visit(60_000)).tenant("slow").await.unwrap();
     }
-    let by = Instant::now() + Duration::from_secs(20);
-    while desk.most("slow") < 7 {
-        assert!(Instant::now() < by, "what is due is not taken up");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_until!(desk.most("slow") >= 7, seconds = 20);
     let handle = engine.start(visit(1)).await.unwrap();
     let _ = tokio::time::timeout(Duration::from_secs(20), handle.outcome()).await.expect("it waits").unwrap();
     assert_eq!(desk.most("slow"), 7);

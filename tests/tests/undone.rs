@@ -1,5 +1,6 @@
 //! An effect that the saga gives back on its way, and mails that may stay.
 
+use saga_faults::wait_until;
 use std::sync::{Arc, Mutex};
 use typed_sagas::{
     Done, Engine, Made, MemoryStore, PlainFailure, RunOutcome, Saga, StepCx, UndoCx, decide::State, join,
@@ -113,9 +114,7 @@ async fn an_undo_that_is_refused_is_a_persons_question_and_then_the_saga_goes_on
     let desk = Arc::new(Desk::default());
     let engine = engine(&desk).await;
     let run = engine.start(goes_another_way(13)).await.unwrap();
-    while run.status().await.unwrap().state != State::Review {
-        tokio::time::sleep(std::time::Duration::from_millis(5)).await;
-    }
+    wait_until!(run.status().await.unwrap().state == State::Review);
     engine.decide(run.run(), 1, Decision::Retry, "somebody", "they are back").await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     let did = desk.did();

@@ -9,6 +9,7 @@ use saga_core::{
     Awaits, BuildError, Client, Engine, Environment, RunOutcome, Saga, SagaType, Signal, StepCx, StepError, UndoCx,
     saga, signal, step,
 };
+use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -85,16 +86,12 @@ async fn a_changed_output_type_sets_the_run_aside_and_the_old_code_goes_on_with_
     let old = start(builder().saga::<numbers::counting>()).await;
     let run = old.start(numbers::counting()).await.unwrap().run();
     let handle = old.run::<numbers::counting>(run).await.unwrap();
-    while !handle.status().await.unwrap().to_string().contains("waits") {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(handle.status().await.unwrap().to_string().contains("waits"));
     old.stop(Duration::ZERO).await;
     handle.send(Note(1)).await.unwrap();
     let new = start(builder().saga::<words::counting>()).await;
     let reviews = async || store.reviews(true, Page::first(9)).await.unwrap();
-    while reviews().await.is_empty() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(!reviews().await.is_empty());
     let review = reviews().await.remove(0);
     assert_eq!((review.run, review.review, review.reason), (run, 0, Reason::JournalBroken));
     let told = review.last.message;

@@ -4,7 +4,7 @@ use super::Shell;
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
-use saga_faults::{Act, World, WorldError};
+use saga_faults::{Act, World, WorldError, wait_until};
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use serde::{Deserialize, Serialize};
@@ -46,9 +46,7 @@ async fn asked(store: Arc<dyn Store>, runs: usize) -> Engine<World> {
         let record = Record { id: number.to_string(), note: None };
         engine.start(import(record)).key(format!("r{number}")).await.unwrap();
     }
-    while engine.store().reviews(true, Page::first(99)).await.unwrap().len() < runs {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    wait_until!(engine.store().reviews(true, Page::first(99)).await.unwrap().len() >= runs);
     engine
 }
 

@@ -13,6 +13,7 @@ use saga_core::time::days;
 use saga_core::{
     Done, Engine, Failure, Found, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
 };
+use saga_faults::wait_for;
 pub use saga_faults::{Act, World, WorldError};
 use saga_sqlite::SqliteStore;
 use serde::{Deserialize, Serialize};
@@ -225,14 +226,9 @@ impl Place {
 
     pub async fn question(&self, run: RunId) -> Question {
         let filter = QuestionFilter { run: Some(run), ..QuestionFilter::default() };
-        for _ in 0..1_000 {
-            let open = self.operator("anna", Role::Operator).questions(filter.clone(), Page::first(9)).await.unwrap();
-            if let Some(question) = open.into_iter().find(|question| question.decided.is_none()) {
-                return question;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("nobody was asked");
+        let anna = self.operator("anna", Role::Operator);
+        let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
+        wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 10)
     }
 
     /// The record, in order.

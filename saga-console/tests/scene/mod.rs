@@ -8,6 +8,7 @@ use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{Clock, Page, QuestionFilter, SystemClock};
 use saga_core::{Engine, RunId, Timestamp};
+use saga_faults::{wait_for, wait_until};
 use saga_sqlite::{SqliteOptions, SqliteStore};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -59,14 +60,8 @@ impl Play {
 
     async fn question(&self, run: RunId, reason: Reason) -> Question {
         let filter = QuestionFilter { run: Some(run), reason: Some(reason), ..QuestionFilter::default() };
-        for _ in 0..1_000 {
-            let viewer = self.operator("eve", Role::Viewer);
-            if let Some(question) = viewer.questions(filter.clone(), Page::first(1)).await.unwrap().pop() {
-                return question;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("nobody was asked");
+        let viewer = self.operator("eve", Role::Viewer);
+        wait_for!(viewer.questions(filter.clone(), Page::first(1)).await.unwrap().pop(), seconds = 10)
     }
 }
 
@@ -152,13 +147,7 @@ pub async fn play() -> Scene {
 impl Play {
     /// Waits until a dinner waits for its guests.
     async fn waiting(&self, run: RunId) {
-        for _ in 0..1_000 {
-            let page = self.operator("eve", Role::Viewer).run(run, false).await.unwrap();
-            if page.status.state == saga_core::decide::State::Waiting {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("it never came to its guests");
+        let viewer = self.operator("eve", Role::Viewer);
+        wait_until!(viewer.run(run, false).await.unwrap().status.state.name() == "waiting", seconds = 10);
     }
 }

@@ -8,7 +8,8 @@ use saga_core::journal::Phase;
 use saga_core::{CallNumber, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{Plan, begin};
-use std::time::{Duration, Instant};
+use saga_faults::wait_until;
+use std::time::Duration;
 use support::{Files, settled};
 
 /// So long that a test which waits for it to end has failed.
@@ -27,15 +28,8 @@ async fn stop_in(class: &str, step: &str, refuse: bool, slow: &str, phase: Phase
     let client = files.client();
     let run = begin(&client, class, Plan { item: "item".to_owned(), refuse }).await.unwrap();
     let mut first = files.worker(&["--lease", LEASE, "--slow", slow, "--grace", grace]);
-    let began = Instant::now();
-    loop {
-        let journal = client.inspect(run).await.unwrap();
-        if journal.step(CallNumber(0)).is_some_and(|step| step.running() == Some(phase)) {
-            break;
-        }
-        assert!(began.elapsed() < Duration::from_secs(20), "the attempt never began\n{}", files.journal(run));
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    let running = async || client.inspect(run).await.unwrap().step(CallNumber(0))?.running();
+    wait_until!(running().await == Some(phase), seconds = 20, "no attempt began\n{}", files.journal(run));
     first.terminate();
     let status = first.ended_within(Duration::from_secs(10)).await;
     assert!(status.is_some_and(|status| status.success()), "the stop was not graceful: {status:?}");

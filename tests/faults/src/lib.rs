@@ -2,6 +2,7 @@
 //! before it. Knows no saga and no test.
 
 pub mod before;
+mod wait;
 mod world;
 
 pub use world::{Act, Look, Sent, World, WorldError};

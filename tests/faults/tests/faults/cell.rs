@@ -5,7 +5,7 @@ use saga_cluster::Cluster;
 use saga_core::journal::Run;
 use saga_core::store::{Clock, ManualClock, MemoryStore, Page, ReviewRow, RunRow, Store, SystemClock};
 use saga_core::{Client, Engine, EngineBuilder, RunId, Settings, Timestamp};
-use saga_faults::World;
+use saga_faults::{World, wait_for};
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteOptions;
 use std::fmt;
@@ -329,14 +329,7 @@ pub(crate) async fn stop_all(workers: Vec<Worker>) {
 
 /// Waits until something is there.
 pub(crate) async fn until<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> T {
-    let began = Instant::now();
-    while began.elapsed() < Duration::from_secs(40) {
-        if let Some(found) = look().await {
-            return found;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("never: {what}")
+    wait_for!(look().await, seconds = 40, "{what}")
 }
 
 /// Waits until the world was sent something so often.
