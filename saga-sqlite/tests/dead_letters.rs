@@ -6,9 +6,9 @@ mod common;
 use common::Sagas;
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings, Undeliverable};
-use saga_core::store::audit::{Actor, ActorKind, AuditFilter};
+use saga_core::store::audit::AuditFilter;
 use saga_core::store::{Page, TransactionalStore, UndeliveredRow};
-use saga_faults::{wait_for, wait_until};
+use saga_faults::{person, wait_for, wait_until};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -56,8 +56,7 @@ fn quick() -> RelaySettings {
 }
 
 fn anna(store: &SqliteStore) -> Operator {
-    let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
-    let who = Principal { actor, role: Role::Operator, payloads: false, origin: "a test".to_owned() };
+    let who = Principal { payloads: false, ..person("anna", Role::Operator) };
     OperatorClient::new(Arc::new(store.clone())).operator(who)
 }
 

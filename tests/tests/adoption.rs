@@ -3,17 +3,16 @@
 
 use crate::world::{Decision, World, approval, engine_on, publish, reserve};
 use saga_core::decide::State;
-use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
-use saga_core::store::audit::{Actor, ActorKind};
+use saga_core::operator::{Answer, Operator, OperatorClient, Role};
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Engine, RunOutcome};
+use saga_faults::person;
 use std::sync::Arc;
 
 async fn place() -> (World, Arc<MemoryStore>, Engine<World>, Operator) {
     let (world, store) = (World::default(), Arc::new(MemoryStore::new()));
     let engine = engine_on(store.clone(), &world).await;
-    let actor = Actor { id: "ada".to_owned(), name: "Ada".to_owned(), kind: ActorKind::Person };
-    let who = Principal { actor, role: Role::Admin, payloads: true, origin: "a test".to_owned() };
+    let who = person("ada", Role::Admin);
     (world, store.clone(), engine, OperatorClient::new(store).operator(who))
 }
 
@@ -81,5 +80,17 @@ async fn evidence_that_does_not_fit_the_saga_is_refused() {
     let (world, store, engine, _) = place().await;
     let early = engine.adopt(approval("a".to_owned())).applied::<publish>(&7, "k", "?").dry_run().await.unwrap_err();
     assert!(early.to_string().contains("calls `reserve` where the evidence is about `publish`"), "{early}");
+    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && world.sent().is_empty());
+}
+
+#[tokio::test]
+async fn only_an_admin_may_adopt() {
+    let (world, store, engine, _) = place().await;
+    for role in [Role::Viewer, Role::Operator, Role::Approver] {
+        let bert = OperatorClient::new(store.clone()).operator(person("bert", role));
+        let adoption = engine.adopt(approval("a".to_owned())).applied::<reserve>(&7, "hold-17", "row 17 of the table");
+        let answer = adoption.by(&bert, "switched off").await.unwrap();
+        assert!(matches!(&answer, Err(Answer::Refused { why }) if why.contains("role admin")), "{role}: {answer:?}");
+    }
     assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && world.sent().is_empty());
 }

@@ -5,14 +5,14 @@ use crate::world::{Act, World, WorldError, patient, reserve, settings};
 use saga_core::decide::{Plan, RunSummary, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
-    Answer, BatchAction, CarriedOut, Operator, OperatorClient, Principal, Question, Right, Role, open_states,
+    Answer, BatchAction, CarriedOut, Operator, OperatorClient, Question, Right, Role, open_states,
 };
-use saga_core::store::audit::{Actor, ActorKind, AuditFilter};
+use saga_core::store::audit::AuditFilter;
 use saga_core::store::{
     Due, LeaseAction, MemoryStore, NewRun, OperatorStore, Page, QuestionFilter, RunFilter, Store, Write,
 };
 use saga_core::{Engine, RunId, RunOutcome, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};
-use saga_faults::{wait_for, wait_until};
+use saga_faults::{person, wait_for, wait_until};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -50,8 +50,7 @@ async fn place(acts: &[Act]) -> Place {
 
 impl Place {
     fn as_role(&self, name: &str, role: Role) -> Operator {
-        let actor = Actor { id: name.to_owned(), name: name.to_uppercase(), kind: ActorKind::Person };
-        self.desk.operator(Principal { actor, role, payloads: role != Role::Viewer, origin: "a test".to_owned() })
+        self.desk.operator(person(name, role))
     }
 
     /// Starts an order and waits for its question.

@@ -7,7 +7,7 @@ use saga_core::{
     Client, ClientError, CodecError, Engine, PayloadCodec, PayloadError, RunId, RunOutcome, Saga, StepCx, StepError,
     saga, step,
 };
-use saga_faults::wait_until;
+use saga_faults::{person, wait_until};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
@@ -188,13 +188,11 @@ async fn sizes_count_as_they_are_stored() {
 
 #[tokio::test]
 async fn whoever_looks_after_runs_without_the_codec_puts_nothing_plain_beside_what_is_encoded() {
-    use saga_core::operator::{OperatorClient, Principal, Role};
-    use saga_core::store::audit::{Actor, ActorKind};
+    use saga_core::operator::{OperatorClient, Role};
     let (store, world) = (Arc::new(MemoryStore::new()), World::default());
     let engine = engine(&store, &world, cipher(7)).await;
     let run = engine.start(approval("secret".to_owned())).await.unwrap().run();
-    let actor = Actor { id: "ada".to_owned(), name: "Ada".to_owned(), kind: ActorKind::Person };
-    let who = Principal { actor, role: Role::Admin, payloads: true, origin: "a test".to_owned() };
+    let who = person("ada", Role::Admin);
     let again = async |desk: OperatorClient| {
         desk.operator(who.clone()).start_again(run, r#"{"what":"secret"}"#, None, "a typo").await.unwrap()
     };

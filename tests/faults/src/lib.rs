@@ -2,7 +2,9 @@
 //! before it. Knows no saga and no test.
 
 pub mod before;
+mod people;
 mod wait;
 mod world;
 
+pub use people::person;
 pub use world::{Act, Look, Sent, World, WorldError};
