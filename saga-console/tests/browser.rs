@@ -1,6 +1,6 @@
 //! The console in a browser, as people have it: somebody logs in, settles a question and sees what became of it; what they write is not lost
 //! when the run moves on. With `SAGA_CONSOLE_PICTURES` set to a folder, the pictures of the book are taken into it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 mod scene;

@@ -1,6 +1,6 @@
 //! What must never happen at a console, asked of its router directly: a page could hide what the server allows. The list is that of the
 //! consoles of neighbouring products, and what their users met.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

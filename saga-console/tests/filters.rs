@@ -1,5 +1,5 @@
 //! What a filter means on the pages of the console: what is not understood shows nothing, and no batch is about more than somebody has seen.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

@@ -1,5 +1,5 @@
 //! What people know when they decide: the second person all that the first one did, and everybody what becomes of the run.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

@@ -1,5 +1,5 @@
 //! The console that asks for a token itself: who comes in, how long, and what the cookie promises.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

@@ -1,5 +1,5 @@
 //! What becomes of a form that is sent twice, by one person or by two who had the same idea.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

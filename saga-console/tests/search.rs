@@ -1,5 +1,5 @@
 //! What finds a run: whatever somebody has in hand, also after the run has ended.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod place;
 

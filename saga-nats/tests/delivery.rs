@@ -1,13 +1,6 @@
 //! What an outbox hands to a real NATS server: each message is in the stream once and in the order of its key, also when the server is
 //! killed in between.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -1,12 +1,5 @@
 //! An idle worker hears of runs that others made due. It looks by itself once in an hour here: what ends in these tests was heard of.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod common;
 

@@ -1,12 +1,5 @@
 //! Messages that steps write in their transactions: each is delivered if its step took place, at least once, in the order of its key.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod common;
 

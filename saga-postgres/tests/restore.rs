@@ -1,12 +1,5 @@
 //! What a restore to an earlier point means: the runs are as they were then, and what they did since is still there.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod common;
 

@@ -1,12 +1,5 @@
 //! Steps whose effect and whose outcome are one commit: they take place exactly once, however their workers and their server die.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod common;
 

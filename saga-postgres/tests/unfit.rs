@@ -1,12 +1,5 @@
 //! A schema that is not as it should be while workers run: a privilege or a table is gone. That is no run's fault: all of them wait for it.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    missing_docs,
-    reason = "a test that ends is a test that says so"
-)]
-#![allow(unreachable_pub, reason = "what the macros make has the visibility of the function")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod common;
 

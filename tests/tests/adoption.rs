@@ -1,5 +1,4 @@
 //! Runs that began before this library was there: what is known of them is not done again.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Decision, World, approval, engine_on, publish, reserve};
 use saga_core::decide::State;

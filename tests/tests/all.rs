@@ -1,9 +1,5 @@
 //! The tests of whole sagas, as one program: built by themselves, each would bring the library once more.
-#![allow(
-    clippy::unwrap_used,
-    missing_docs,
-    reason = "a test that ends is a test that says so, and what is public here is its own"
-)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 pub mod accepted;
 pub mod adoption;

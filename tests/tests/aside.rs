@@ -1,5 +1,4 @@
 //! Runs that are set aside: their owner is asked, and what is decided is carried out, also where no worker could.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{self, Act, World, approval, engine_on, patient, settings};
 use saga_core::journal::{Action, Decision, Reason};

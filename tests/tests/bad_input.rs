@@ -1,5 +1,4 @@
 //! Bad input to the engine and the client: a typed error that says what was expected, and nothing is stored.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{self, World, approval, patient};
 use saga_core::store::{MemoryStore, Page, Refused, RunFilter, Store};

@@ -1,5 +1,4 @@
 //! Branches that go on side by side, on the real engine.
-#![allow(clippy::unwrap_used, missing_docs)]
 
 use saga_core::store::MemoryStore;
 use saga_core::time::seconds;

@@ -1,5 +1,4 @@
 //! What the engine costs its store, and what it does when the store fails: counted through a store around the memory store.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Decision, World, WorldError, approval, engine_on, patient, settings};
 use saga_core::store::{MemoryStore, Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};

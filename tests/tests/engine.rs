@@ -1,5 +1,4 @@
 //! The engine on the memory store: whole runs of real sagas against a small fake world.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Act, Decision, Refusal, World, WorldError, approval, engine, settings};
 use saga_core::store::MemoryStore;

@@ -1,5 +1,4 @@
 //! The owner of a question is told: also after a crash, also when telling fails for a while, and no run waits for it.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Act, Decision, World, approval, settings};
 use saga_core::store::MemoryStore;

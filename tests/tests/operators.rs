@@ -1,5 +1,4 @@
 //! People who look after runs: what they see, what they may do, and what is written down about it.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Act, World, WorldError, patient, reserve, settings};
 use saga_core::decide::{Plan, RunSummary, State};

@@ -1,5 +1,4 @@
 //! Payloads through a codec: exact, unreadable in the store, never the same twice, and a wrong key loses nothing.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Decision, World, WorldError, approval, settings};
 use saga_core::store::{MemoryStore, Page, Refused, Store};

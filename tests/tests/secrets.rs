@@ -1,5 +1,5 @@
 //! Nothing that comes out of the library quotes a payload: not what it logs and counts, not what lists and errors say.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 use metrics_util::debugging::DebuggingRecorder;
 use saga_core::journal::Decision;

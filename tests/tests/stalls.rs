@@ -1,5 +1,4 @@
 //! A process that stood still for longer than its lease, and goes on: it has lost its runs, and acts for none of them. And a store that stands still.
-#![allow(clippy::unwrap_used, missing_docs)]
 
 use saga_core::store::{MemoryStore, Store, StoreFuture};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};

@@ -1,5 +1,5 @@
 //! What is logged and counted: ids as fields of spans, counters for what happens, and never a payload.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use metrics_util::debugging::DebuggingRecorder;
 use saga_core::store::MemoryStore;

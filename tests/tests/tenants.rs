@@ -1,5 +1,4 @@
 //! Tenants on the real engine: their keys are their own, and none of them takes the workers from the others.
-#![allow(clippy::unwrap_used, missing_docs)]
 
 use saga_core::store::{MemoryStore, Refused, Store, TenantLimits};
 use saga_core::{

@@ -1,5 +1,4 @@
 //! Versions, fingerprints, deadlines, signals, drawn values and environments: what a run keeps over restarts and deploys.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
 use crate::world::{Act, World, WorldError, reserve, settings};
 use saga_core::journal::Reason;

@@ -18,12 +18,12 @@ macro_rules! broken {
                 let _ = $cx.key();
                 $run
             }
-            #[allow(dead_code)]
+            #[allow(dead_code, reason = "only some classes of step name it")]
             pub async fn undo($ux: &StepCx<World>, $made: Option<&u64>) -> Result<(), Gone> {
                 let _ = $made;
                 $undo
             }
-            #[allow(dead_code)]
+            #[allow(dead_code, reason = "only some classes of step name it")]
             pub async fn find($fx: &StepCx<World>) -> Result<Found<u64>, Gone> {
                 $find
             }

@@ -1,7 +1,7 @@
 //! The simulator walks a saga of two compensable steps, a wait and a pivot.
 
 #![cfg(feature = "simulate")]
-#![allow(clippy::unwrap_used, clippy::panic, clippy::expect_used, missing_docs, unreachable_pub)]
+#![allow(clippy::unwrap_used, clippy::panic, clippy::expect_used, missing_docs, unreachable_pub, reason = "test code")]
 
 mod beside;
 mod broken;

@@ -1,5 +1,5 @@
 //! One saga for every class of step: the step under test, then a look, so that its record is not yet the run's end.
-#![allow(missing_docs)] // a saga's name and its body say all there is
+#![allow(missing_docs, reason = "a saga's name and its body say all there is")]
 
 use crate::steps::{archive, charge, deliver, glance, mark, post, print, publish, reserve, ticket};
 use crate::world::{World, WorldError};

@@ -1,5 +1,5 @@
 //! One step of every class. Each promises what the ledger then holds it to; none knows of deaths.
-#![allow(missing_docs)] // a step's name and its properties say all there is
+#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::ledger::{Named, Remote};
 use crate::world::{World, WorldError};

@@ -1,6 +1,6 @@
 //! An undo that does not get through is tried again, and then a person is asked. A kill in between forgets no failure, asks
 //! nobody twice, and leaves the effect known.
-#![allow(clippy::unwrap_used, missing_docs)]
+#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
 mod support;
 

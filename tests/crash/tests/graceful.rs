@@ -1,6 +1,6 @@
 //! A worker that is asked to stop (SIGTERM) is not a worker that failed: nothing is undone for it, no attempt is counted, and
 //! the next worker goes on at once.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod support;
 

@@ -1,6 +1,6 @@
 //! Whoever starts a run is killed around the commit that creates it, and somebody starts it again with the same key: there is
 //! one run, and it is done once.
-#![allow(clippy::unwrap_used, missing_docs)]
+#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
 mod support;
 

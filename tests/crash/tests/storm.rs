@@ -4,7 +4,7 @@
 //!
 //! The seed is printed; `SAGA_CRASH_SEED=n` repeats its kills, `SAGA_CRASH_SECONDS=n` makes the storm longer. The interleaving
 //! is the machine's.
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, missing_docs, reason = "test code")]
 
 mod support;
 

@@ -1,5 +1,4 @@
 //! The steps and sagas of the engine tests, in the world that the faults are played in too.
-#![allow(dead_code, unused_imports, unreachable_pub, reason = "each test file uses its own part")]
 
 use saga_core::store::{MemoryStore, Store};
 use saga_core::time::{millis, seconds};

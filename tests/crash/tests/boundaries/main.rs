@@ -1,6 +1,6 @@
 //! For every class of step and every boundary: a worker is killed there, a fresh one goes on, and the ledger and the run's
 //! end are held against what the class promises.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 #[path = "../support/mod.rs"]
 mod support;

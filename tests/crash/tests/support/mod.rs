@@ -1,5 +1,5 @@
 //! Files, workers and words for the crash tests. Decides nothing about what must be left.
-#![allow(dead_code)] // each test uses a part of it
+#![allow(dead_code, reason = "each test uses a part of it")]
 
 use saga_cluster::{Cluster, Wire};
 use saga_core::store::{Page, ReviewRow};

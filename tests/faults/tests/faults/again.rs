@@ -1,5 +1,4 @@
 //! Kinds 14, 15 and 16: execution after a crash, idempotency keys, and counters of attempts.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{asked, by_manual_clock, ended, entries, everywhere, inspect, until, until_sent, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};

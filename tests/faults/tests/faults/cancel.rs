@@ -1,5 +1,4 @@
 //! Kinds 1 and 2: compensation lost on cancel, and work that completes after the unwind began.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{Cell, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, here};

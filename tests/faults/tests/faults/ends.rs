@@ -1,5 +1,4 @@
 //! Kinds 27 and 28: cancel, completion and forced ends; interruptions, retention and leftovers.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{asked, entries, everywhere, start_all, until, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};

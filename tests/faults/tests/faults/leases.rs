@@ -1,5 +1,4 @@
 //! Kinds 12, 13 and 24: leases and fences, clocks that disagree, and renewal over a store that is slow or gone.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{
     START, by_jumping_clock, by_manual_clock, ended, entries, everywhere, inspect, row, start_all, until, until_sent,

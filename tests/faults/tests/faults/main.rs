@@ -1,12 +1,6 @@
 //! What people met in production, played against every store, with one worker and with three. A file for each kind of fault;
 //! the list that the book shows stands beside the tests.
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    unreachable_pub,
-    reason = "a test that ends is a test that says so, and what the macros make is public"
-)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod again;
 mod cancel;

@@ -1,5 +1,4 @@
 //! Kinds 8 and 9: the order of undos, and what an undo is given to work with.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{Cell, START, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
 use crate::registry::{Fault, elsewhere, here};

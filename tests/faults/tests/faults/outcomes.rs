@@ -1,5 +1,4 @@
 //! Kinds 4 and 5: what an answer proves, and how an unknown outcome is verified.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{asked, ended, entries, everywhere, row};
 use crate::registry::{Fault, here};

@@ -1,5 +1,4 @@
 //! Kinds 20, 21 and 22: text, numbers and sizes of what is stored.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{asked, ended, everywhere, inspect, row, stop_all, until_state, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};

@@ -1,5 +1,4 @@
 //! Kinds 10 and 11: recovery from the journal, and double execution around start and restart.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{
     by_manual_clock, ended, everywhere, row, start_all, stop_all, until, until_sent, until_state, with_one_worker,

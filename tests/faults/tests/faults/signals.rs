@@ -1,5 +1,4 @@
 //! Kind 19: signals and events.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{by_manual_clock, everywhere, row, stop_all, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};

@@ -1,5 +1,4 @@
 //! The steps and the sagas that most faults are played with: each class of step once, told by the world how to behave.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use saga_core::{Found, Saga, StepCx, StepError, UndoCx, saga, step};
 pub(crate) use saga_faults::{Act, Look, World, WorldError};

@@ -1,5 +1,4 @@
 //! Kinds 17 and 18: backoff and bursts; deadlines and durable waits.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{
     by_manual_clock, ended, everywhere, row, start_all, stop_all, until, until_sent, until_state, with_one_worker,

@@ -1,5 +1,4 @@
 //! Kinds 6 and 7: an undo that fails; and one that is retried for ever, too fast, or twice.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{
     asked, by_fast_clock, ended, entries, everywhere, inspect, kinds, row, start_all, stop_all, until_sent,

@@ -1,5 +1,4 @@
 //! Kind 3: the undo of an action that is unseen, partial or late.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{everywhere, until_sent};
 use crate::registry::{Fault, here};

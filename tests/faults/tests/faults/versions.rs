@@ -1,5 +1,4 @@
 //! Kind 26: deploys and definition changes.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::cell::{asked, everywhere, stop_all, until, until_state};
 use crate::registry::{Fault, here};
