@@ -2,7 +2,7 @@
 #![cfg(feature = "conformance")]
 
 use saga_core::store::conformance::{Fresh, run, suite};
-use saga_core::store::{ManualClock, MemoryStore};
+use saga_core::store::{ManualClock, MemoryStore, VirtualClock};
 use std::collections::HashSet;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -23,8 +23,7 @@ fn cases_have_names_of_their_own_and_expect_something() {
     assert!(suite.len() > 100, "{} cases", suite.len());
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes half a minute: time really passes"]
+#[tokio::test(start_paused = true)]
 async fn the_suite_is_passed_also_by_a_clock_of_its_own() {
-    run(async || Fresh::with_operators(MemoryStore::new())).await;
+    run(async || Fresh::with_operators(MemoryStore::with_clock(VirtualClock::start()))).await;
 }

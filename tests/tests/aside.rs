@@ -1,6 +1,6 @@
 //! Runs that are set aside: their owner is asked, and what is decided is carried out, also where no worker could.
 
-use crate::world::{self, Act, World, approval, engine_on, patient, settings};
+use crate::world::{self, Act, World, approval, engine_on, patient, settings, virtual_store};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{
     Append, Claim, DefinitionRow, Due, LeaseAction, MemoryStore, NewEntry, Page, Refused, ReviewRow, Store, WorkerId,
@@ -29,9 +29,9 @@ async fn claimed(store: &MemoryStore, lease: Duration) -> u64 {
     store.claim(claim).await.unwrap().pop().unwrap().row.fence
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_owner_of_a_crash_loop_is_asked_and_may_have_it_tried_again() {
-    let store = Arc::new(MemoryStore::new());
+    let store = virtual_store();
     let run = Client::new(store.clone()).start(approval("a".to_owned())).await.unwrap();
     for _ in 0..saga_core::decide::CRASH_LIMIT {
         claimed(&store, Duration::from_millis(1)).await;
@@ -60,9 +60,9 @@ pub async fn stillborn(cx: &mut saga_core::Saga, stuck: bool) -> Result<u32, sag
     Ok(1)
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_owner_of_a_run_that_is_stuck_from_the_first_is_asked() {
-    let store = Arc::new(MemoryStore::new());
+    let store = virtual_store();
     let engine = Engine::builder(store.clone(), ()).saga::<stillborn>().settings(settings()).start().await.unwrap();
     let run = engine.start(stillborn(true)).await.unwrap().run();
     let question = asked(&*store, run).await;
@@ -111,9 +111,9 @@ async fn engine_free(store: &Arc<MemoryStore>, run: RunId) {
     handle.send(world::Decision::Approve).await.unwrap();
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_run_with_a_broken_journal_can_be_given_up_on_evidence_and_says_what_may_be_left() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, world) = (virtual_store(), World::default());
     let run = broken(&store, &world).await;
     let engine = engine_on(store.clone(), &world).await;
     let question = asked(&*store, run).await;
@@ -133,9 +133,9 @@ async fn a_run_with_a_broken_journal_can_be_given_up_on_evidence_and_says_what_m
     assert_eq!(world.sent(), ["reserve"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_question_closes_by_itself() {
-    let store = Arc::new(MemoryStore::new());
+    let store = virtual_store();
     let run = Client::new(store.clone()).start(patient(1)).await.unwrap().run();
     let elsewhere = || {
         let mut settings = settings();
@@ -155,9 +155,9 @@ async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_questio
     drop(others);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_run_that_no_worker_can_run_can_be_given_up_without_one_and_its_journal_tells_why() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, world) = (virtual_store(), World::default());
     world.script("reserve", &[Act::Hang]);
     let engine = engine_on(store.clone(), &world).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap().run();

@@ -1,6 +1,6 @@
 //! Branches that go on side by side, on the real engine.
 
-use saga_core::store::MemoryStore;
+use crate::world::virtual_store;
 use saga_core::time::seconds;
 use saga_core::{Engine, RunOutcome, Saga, Settings, Signal, StepCx, StepError, all, join, saga, signal, sleep, step};
 use serde::{Deserialize, Serialize};
@@ -116,7 +116,7 @@ pub async fn crowd(cx: &mut Saga, names: Vec<String>, rest: bool) -> Result<usiz
 async fn engine(world: &World) -> Engine<World> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);
-    let builder = Engine::builder(Arc::new(MemoryStore::default()), world.clone());
+    let builder = Engine::builder(virtual_store(), world.clone());
     builder.saga::<trip>().saga::<seats>().saga::<crowd>().settings(settings).start().await.unwrap()
 }
 
@@ -124,7 +124,7 @@ fn names(names: &[&str]) -> Vec<String> {
     names.iter().map(|name| (*name).to_owned()).collect()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn branches_go_on_side_by_side_and_all_outputs_come_back() {
     let world = World::default().slow("flight", 300);
     let engine = engine(&world).await;
@@ -136,7 +136,7 @@ async fn branches_go_on_side_by_side_and_all_outputs_come_back() {
     assert_eq!(world.happened(), ["hotel", "breakfast", "flight", "insurance"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_branch_that_fails_lets_its_siblings_end_and_then_all_is_undone_in_reverse_order_of_completion() {
     let world = World::default().refused("breakfast").slow("flight", 300);
     let engine = engine(&world).await;
@@ -147,7 +147,7 @@ async fn a_branch_that_fails_lets_its_siblings_end_and_then_all_is_undone_in_rev
     assert_eq!(world.happened(), ["hotel", "flight", "unflight", "unhotel"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn no_more_than_so_many_go_on_at_a_time_and_outputs_keep_the_order_of_the_items() {
     let world = World::default().slow("a", 60).slow("b", 20).slow("c", 20).slow("d", 20);
     let engine = engine(&world).await;
@@ -158,7 +158,7 @@ async fn no_more_than_so_many_go_on_at_a_time_and_outputs_keep_the_order_of_the_
     assert_eq!(none.outcome().await.unwrap(), RunOutcome::Completed(Vec::new()));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn behind_a_failed_item_none_begins() {
     let world = World::default().refused("b").slow("a", 60);
     let engine = engine(&world).await;
@@ -167,7 +167,7 @@ async fn behind_a_failed_item_none_begins() {
     assert_eq!(world.happened(), ["a", "una"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_cancel_waits_for_what_is_under_way_and_then_all_is_undone() {
     let world = World::default().slow("flight", 200);
     let engine = engine(&world).await;
@@ -178,7 +178,7 @@ async fn a_cancel_waits_for_what_is_under_way_and_then_all_is_undone() {
     assert_eq!(world.happened(), ["hotel", "breakfast", "flight", "unflight", "unbreakfast", "unhotel"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn more_outcomes_at_once_than_one_append_may_hold_are_all_kept() {
     for rest in [false, true] {
         let world = World::default();

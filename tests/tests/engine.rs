@@ -1,13 +1,11 @@
 //! The engine on the memory store: whole runs of real sagas against a small fake world.
 
-use crate::world::{Act, Decision, Refusal, World, WorldError, approval, engine, settings};
-use saga_core::store::MemoryStore;
+use crate::world::{Act, Decision, Refusal, World, WorldError, approval, engine, settings, virtual_store};
 use saga_core::{CancelAnswer, Engine, RunOutcome, StepError};
 use saga_faults::wait_for;
-use std::sync::Arc;
 use std::time::Duration;
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_approved_run_completes_with_each_effect_once() {
     let world = World::default();
     let engine = engine(&world).await;
@@ -17,7 +15,7 @@ async fn an_approved_run_completes_with_each_effect_once() {
     assert_eq!(world.sent(), ["reserve", "publish"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_signal_that_comes_during_the_wait_wakes_it() {
     let world = World::default();
     let engine = engine(&world).await;
@@ -32,7 +30,7 @@ async fn a_signal_that_comes_during_the_wait_wakes_it() {
     assert!(world.effects().is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_wait_that_ends_refuses_and_undoes() {
     let world = World::default();
     let engine = engine(&world).await;
@@ -41,7 +39,7 @@ async fn a_wait_that_ends_refuses_and_undoes() {
     assert!(world.effects().is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn every_outcome_of_a_compensable_step_is_settled() {
     use Act::{Apply, Busy, Hang, LoseReply, LoseRequest, Panic, Refuse};
     for (acts, completes, sends) in [
@@ -71,7 +69,7 @@ async fn every_outcome_of_a_compensable_step_is_settled() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_pivot_that_is_not_idempotent_is_verified_and_never_sent_on_a_guess() {
     for (acts, sends) in [(vec![Act::LoseReply], 1), (vec![Act::LoseRequest], 2), (vec![Act::Hang], 1)] {
         let world = World::default();
@@ -84,7 +82,7 @@ async fn a_pivot_that_is_not_idempotent_is_verified_and_never_sent_on_a_guess() 
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_refused_pivot_unwinds() {
     let world = World::default();
     world.script("publish", &[Act::Refuse]);
@@ -98,7 +96,7 @@ async fn a_refused_pivot_unwinds() {
     assert!(world.effects().is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     let world = World::default();
     world.script("unreserve", &[Act::Busy, Act::Busy]);
@@ -116,7 +114,7 @@ async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     assert!(world.effects().is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn cancel_gives_its_four_answers() {
     let world = World::default();
     let engine = engine(&world).await;
@@ -141,7 +139,7 @@ async fn cancel_gives_its_four_answers() {
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyUnwinding);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_key_gives_the_same_run_or_a_clear_conflict() {
     let world = World::default();
     let engine = engine(&world).await;
@@ -154,10 +152,10 @@ async fn a_key_gives_the_same_run_or_a_clear_conflict() {
     assert!(engine.start(approval("x".repeat(2 << 20))).await.is_err());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_stop_hands_over_and_never_unwinds() {
     let world = World::default();
-    let store = Arc::new(MemoryStore::default());
+    let store = virtual_store();
     world.script("reserve", &[Act::Hang]);
     let start = |world: World| Engine::builder(store.clone(), world).saga::<approval>().settings(settings()).start();
     let first = start(world.clone()).await.unwrap();
@@ -175,7 +173,7 @@ async fn a_stop_hands_over_and_never_unwinds() {
 }
 
 /// Each of these signals wakes the run, and none of them is what it waits for: that is no crash loop.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_run_that_is_woken_for_nothing_many_times_goes_on() {
     let world = World::default();
     let engine = engine(&world).await;

@@ -1,6 +1,6 @@
 //! The owner of a question is told: also after a crash, also when telling fails for a while, and no run waits for it.
 
-use crate::world::{Act, Decision, World, approval, settings};
+use crate::world::{Act, Decision, World, approval, settings, virtual_store};
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, EngineBuilder, Notice, Notifier, NotifyError, RunId, RunOutcome};
 use saga_faults::wait_until;
@@ -65,9 +65,9 @@ async fn asks(engine: &Engine<World>, world: &World) -> RunId {
     run.run()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_owner_is_told_once_however_many_workers_there_are() {
-    let (store, world, pager) = (Arc::new(MemoryStore::new()), World::default(), Pager::default());
+    let (store, world, pager) = (virtual_store(), World::default(), Pager::default());
     let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
     let others = [
         builder(&store, &world).notify(pager.clone()).start().await.unwrap(),
@@ -84,9 +84,9 @@ async fn the_owner_is_told_once_however_many_workers_there_are() {
     drop(others);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn who_was_asked_before_a_crash_is_told_after_it() {
-    let (store, world, pager) = (Arc::new(MemoryStore::new()), World::default(), Pager::that(&[Behaves::Hangs]));
+    let (store, world, pager) = (virtual_store(), World::default(), Pager::that(&[Behaves::Hangs]));
     let without = builder(&store, &world).start().await.unwrap();
     let run = asks(&without, &world).await;
     drop(without);
@@ -101,10 +101,10 @@ async fn who_was_asked_before_a_crash_is_told_after_it() {
     assert_eq!(pager.told().len(), 2);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_notifier_that_fails_panics_or_hangs_is_tried_again_and_holds_no_run_up() {
     use Behaves::{Fails, Hangs, Panics};
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, world) = (virtual_store(), World::default());
     let pager = Pager::that(&[Fails, Panics, Hangs]);
     let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
     let run = asks(&engine, &world).await;
@@ -119,9 +119,9 @@ async fn a_notifier_that_fails_panics_or_hangs_is_tried_again_and_holds_no_run_u
     assert!(engine.stop(Duration::ZERO).await);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn whoever_a_question_is_escalated_to_is_told() {
-    let (store, world, pager) = (Arc::new(MemoryStore::new()), World::default(), Pager::default());
+    let (store, world, pager) = (virtual_store(), World::default(), Pager::default());
     let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
     let run = asks(&engine, &world).await;
     pager.called(1).await;

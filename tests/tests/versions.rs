@@ -1,8 +1,8 @@
 //! Versions, fingerprints, deadlines, signals, drawn values and environments: what a run keeps over restarts and deploys.
 
-use crate::world::{Act, World, WorldError, reserve, settings};
+use crate::world::{Act, World, WorldError, reserve, settings, virtual_store};
 use saga_core::journal::Reason;
-use saga_core::store::{MemoryStore, Page, Store};
+use saga_core::store::{Page, Store};
 use saga_core::time::{millis, seconds};
 use saga_core::{
     Awaits, BuildError, Client, Engine, Environment, RunOutcome, Saga, SagaType, Signal, StepCx, StepError, UndoCx,
@@ -77,9 +77,9 @@ mod words {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_changed_output_type_sets_the_run_aside_and_the_old_code_goes_on_with_it() {
-    let store = Arc::new(MemoryStore::default());
+    let store = virtual_store();
     let start = async |builder: saga_core::EngineBuilder<World>| builder.settings(settings()).start().await.unwrap();
     let builder = || Engine::builder(store.clone(), World::default());
     let old = start(builder().saga::<numbers::counting>()).await;
@@ -106,9 +106,9 @@ async fn a_changed_output_type_sets_the_run_aside_and_the_old_code_goes_on_with_
     drop(old);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_changed_body_under_an_unchanged_version_is_refused_while_runs_are_open() {
-    let store = Arc::new(MemoryStore::default());
+    let store = virtual_store();
     let client = Client::new(store.clone());
     let run = client.start(first::letters()).await.unwrap();
     let refused = Engine::builder(store.clone(), ()).saga::<changed::letters>().start().await.unwrap_err();
@@ -135,18 +135,13 @@ async fn a_changed_body_under_an_unchanged_version_is_refused_while_runs_are_ope
     new.send(Note(9)).await.unwrap();
     assert_eq!(new.outcome().await.unwrap(), RunOutcome::Completed(vec![9]));
     assert!(
-        Engine::builder(Arc::new(MemoryStore::default()), ())
-            .saga::<first::letters>()
-            .saga::<changed::letters>()
-            .start()
-            .await
-            .is_err()
+        Engine::builder(virtual_store(), ()).saga::<first::letters>().saga::<changed::letters>().start().await.is_err()
     );
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn signals_that_no_wait_took_up_are_counted_and_the_sender_of_a_late_one_is_told() {
-    let store = Arc::new(MemoryStore::default());
+    let store = virtual_store();
     let client = Client::new(store.clone());
     let run = client.start(second::letters()).await.unwrap();
     for number in [1, 2, 3] {
@@ -169,15 +164,11 @@ pub async fn hurried(cx: &mut Saga) -> Result<u32, StepError<WorldError>> {
     Ok(1)
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_deadline_ends_forward_work_and_undoes_it() {
     let world = World::default();
-    let engine = Engine::builder(Arc::new(MemoryStore::default()), world.clone())
-        .saga::<hurried>()
-        .settings(settings())
-        .start()
-        .await
-        .unwrap();
+    let engine =
+        Engine::builder(virtual_store(), world.clone()).saga::<hurried>().settings(settings()).start().await.unwrap();
     let run = engine.start(hurried()).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("the saga's deadline passed".to_owned()));
     assert_eq!(world.sent(), ["reserve", "unreserve"]);
@@ -207,9 +198,9 @@ pub async fn stamped(cx: &mut Saga) -> Result<(i64, uuid::Uuid), StepError<World
     Ok((at.0, id))
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn what_was_drawn_is_the_same_after_a_restart_and_each_step_has_its_environment() {
-    let store = Arc::new(MemoryStore::default());
+    let store = virtual_store();
     let whole = Whole { world: World::default(), mailer: Mailer::default() };
     let start = || Engine::builder(store.clone(), whole.clone()).saga::<stamped>().settings(settings()).start();
     let engine = start().await.unwrap();
@@ -230,16 +221,12 @@ pub async fn reserves(cx: &mut Saga) -> Result<u32, StepError<WorldError>> {
     Ok(1)
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_panicking_worker_world_is_an_unknown_outcome_and_nothing_else_stops() {
     let world = World::default();
     world.script("reserve", &[Act::Panic, Act::Panic, Act::Panic]);
-    let engine = Engine::builder(Arc::new(MemoryStore::default()), world.clone())
-        .saga::<reserves>()
-        .settings(settings())
-        .start()
-        .await
-        .unwrap();
+    let engine =
+        Engine::builder(virtual_store(), world.clone()).saga::<reserves>().settings(settings()).start().await.unwrap();
     let run = engine.start(reserves()).await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Unanswered(_))));
     assert!(world.effects().is_empty());
@@ -269,10 +256,9 @@ pub async fn sale(cx: &mut Saga, card: String) -> Result<String, StepError<World
     Ok(charge(cx, &card, 18_446_744_073_709_551_615).await?.into_inner())
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits() {
-    let engine =
-        Engine::builder(Arc::new(MemoryStore::default()), World::default()).saga::<sale>().start().await.unwrap();
+    let engine = Engine::builder(virtual_store(), World::default()).saga::<sale>().start().await.unwrap();
     let run = engine.start(sale("4242".to_owned())).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed("receipt of 4242".to_owned()));
     let step = run.steps().await.unwrap().remove(0);

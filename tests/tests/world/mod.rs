@@ -1,6 +1,6 @@
 //! The steps and sagas of the engine tests, in the world that the faults are played in too.
 
-use saga_core::store::{MemoryStore, Store};
+use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::time::{millis, seconds};
 use saga_core::{Done, Engine, Found, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step};
 use serde::{Deserialize, Serialize};
@@ -71,8 +71,13 @@ pub fn settings() -> Settings {
     settings
 }
 
+/// A store that follows tokio's clock. With `start_paused`, time passes only while all tasks wait, so a busy machine changes no result.
+pub fn virtual_store() -> Arc<MemoryStore> {
+    Arc::new(MemoryStore::with_clock(VirtualClock::start()))
+}
+
 pub async fn engine(world: &World) -> Engine<World> {
-    engine_on(Arc::new(MemoryStore::default()), world).await
+    engine_on(virtual_store(), world).await
 }
 
 pub async fn engine_on(store: Arc<dyn Store>, world: &World) -> Engine<World> {
