@@ -19,5 +19,6 @@ pub mod tenants;
 pub mod undone;
 pub mod versions;
 pub mod virtual_time;
+pub mod within;
 pub mod world;
 pub mod wrapped;
