@@ -1,7 +1,6 @@
-//! What is logged and counted: ids as fields of spans, counters for what happens, and never a payload.
+//! What is logged: ids as fields of spans, and never a payload.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-use metrics_util::debugging::DebuggingRecorder;
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
 use serde::{Deserialize, Serialize};
@@ -54,7 +53,7 @@ impl Write for Log {
 }
 
 #[tokio::test]
-async fn spans_have_ids_counters_count_and_payloads_stay_out() {
+async fn spans_have_ids_and_payloads_stay_out() {
     let log = Log::default();
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt()
@@ -63,9 +62,6 @@ async fn spans_have_ids_counters_count_and_payloads_stay_out() {
         .with_writer(move || writer.clone())
         .finish();
     tracing::subscriber::set_global_default(subscriber).unwrap();
-    let recorder = DebuggingRecorder::new();
-    let snapshot = recorder.snapshotter();
-    recorder.install().unwrap();
 
     let engine = Engine::builder(Arc::new(MemoryStore::default()), ()).saga::<sale>().start().await.unwrap();
     let run = engine.start(sale(Card { number: "4242-4242".to_owned() })).await.unwrap();
@@ -78,17 +74,4 @@ async fn spans_have_ids_counters_count_and_payloads_stay_out() {
         assert!(charging.contains(&field), "no {field} in: {charging}");
     }
     assert!(!format!("{:?}", engine.inspect(run.run()).await.unwrap()).contains("4242"), "a payload in Debug");
-
-    let counted: Vec<String> =
-        snapshot.snapshot().into_vec().into_iter().map(|(key, ..)| key.key().name().to_owned()).collect();
-    for name in [
-        "saga_runs_started_total",
-        "saga_runs_ended_total",
-        "saga_attempts_total",
-        "saga_attempt_seconds",
-        "saga_commits_total",
-        "saga_commit_writes",
-    ] {
-        assert!(counted.iter().any(|counted| counted == name), "{name} was not counted");
-    }
 }

@@ -1,0 +1,130 @@
+//! The metrics that operators watch have the right values and labels.
+
+use crate::world::{Act, Decision, World, approval, engine_on, patient, settings, virtual_store};
+use metrics_util::debugging::{DebugValue, DebuggingRecorder};
+use saga_core::store::{Refused, Store, StoreFuture, Write, Written};
+use saga_core::time::seconds;
+use saga_core::{Client, Engine, Notice, Notifier, NotifyError, RunOutcome};
+use saga_faults::before::{Before, Behind};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+/// The value of each counter and the samples of each histogram, by name and labels: `saga_runs_started_total saga=approval`.
+pub struct Metrics(BTreeMap<String, Vec<f64>>);
+
+impl Metrics {
+    /// Records this thread's metrics while `work` runs.
+    pub async fn of(work: impl Future<Output = ()>) -> Metrics {
+        let recorder = DebuggingRecorder::new();
+        let _recording = metrics::set_default_local_recorder(&recorder);
+        work.await;
+        let mut all = BTreeMap::new();
+        for (key, _, _, value) in recorder.snapshotter().snapshot().into_vec() {
+            let labels: String =
+                key.key().labels().map(|label| format!(" {}={}", label.key(), label.value())).collect();
+            let values = match value {
+                DebugValue::Counter(count) => vec![count as f64],
+                DebugValue::Gauge(value) => vec![value.0],
+                DebugValue::Histogram(samples) => samples.iter().map(|sample| sample.0).collect(),
+            };
+            all.insert(format!("{}{labels}", key.key().name()), values);
+        }
+        Metrics(all)
+    }
+
+    #[track_caller]
+    pub fn assert(&self, expected: &[(&str, &[f64])]) {
+        let found = |name: &str| self.0.get(name).map_or(&[][..], Vec::as_slice);
+        assert_eq!(expected.iter().map(|(name, _)| (*name, found(name))).collect::<Vec<_>>(), expected);
+    }
+}
+
+/// Records how many writes each commit has.
+#[derive(Default)]
+struct CommitSizes(Mutex<Vec<f64>>);
+
+impl Before for CommitSizes {
+    fn commit<'a>(
+        &'a self,
+        store: &'a dyn Store,
+        writes: Vec<Write>,
+    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+        self.0.lock().unwrap().push(writes.len() as f64);
+        store.commit(writes)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_attempts_and_commits_are_counted_once() {
+    let (world, sizes) = (World::default(), Arc::new(CommitSizes::default()));
+    world.script("reserve", &[Act::Busy, Act::Slow(seconds(1) / 8)]);
+    let metrics = Metrics::of(async {
+        let engine = engine_on(Arc::new(Behind::new(virtual_store(), sizes.clone())), &world).await;
+        let run = engine.start(approval("a".to_owned())).await.unwrap();
+        assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
+    })
+    .await;
+    let sizes = sizes.0.lock().unwrap();
+    metrics.assert(&[
+        ("saga_runs_started_total saga=approval", &[1.0]),
+        ("saga_runs_ended_total saga=approval state=refused", &[1.0]),
+        ("saga_attempts_total step=reserve phase=forward outcome=transient", &[1.0]),
+        ("saga_attempts_total step=reserve phase=forward outcome=answered", &[1.0]),
+        ("saga_attempts_total step=reserve phase=undo outcome=answered", &[1.0]),
+        ("saga_attempt_seconds step=reserve phase=forward", &[0.0, 0.125]),
+        ("saga_commits_total", &[sizes.len() as f64]),
+        ("saga_commit_writes", &sizes),
+        ("saga_leases_lost_total", &[]),
+        ("saga_runs_taken_over_total", &[]),
+    ]);
+}
+
+struct FailsTwice;
+
+impl Notifier for FailsTwice {
+    async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
+        if notice.attempt <= 2 { Err("the pager is down".into()) } else { Ok(()) }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_review_and_its_notifications_are_counted() {
+    let world = World::default();
+    world.always("unreserve", Act::Busy);
+    let metrics = Metrics::of(async {
+        let engine =
+            Engine::builder(virtual_store(), world).saga::<approval>().notify(FailsTwice).start().await.unwrap();
+        engine.start(approval("a".to_owned())).await.unwrap().send(Decision::Reject).await.unwrap();
+        tokio::time::sleep(seconds(600)).await;
+    });
+    metrics.await.assert(&[
+        ("saga_reviews_opened_total reason=undo_failed", &[1.0]),
+        ("saga_notifications_total outcome=failed", &[2.0]),
+        ("saga_notifications_total outcome=told", &[1.0]),
+    ]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_quarantined_run_is_counted_once() {
+    let (store, mut settings) = (virtual_store(), settings());
+    settings.missing_after = seconds(1);
+    Client::new(store.clone()).start(patient(1)).await.unwrap();
+    let metrics = Metrics::of(async {
+        let _engine =
+            Engine::builder(store, World::default()).saga::<approval>().settings(settings).start().await.unwrap();
+        tokio::time::sleep(seconds(10)).await;
+    });
+    metrics.await.assert(&[("saga_quarantined_total reason=definition_missing", &[1.0])]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_time_that_a_run_waited_for_a_worker_is_recorded() {
+    let store = virtual_store();
+    Client::new(store.clone()).start(patient(1)).await.unwrap();
+    tokio::time::sleep(seconds(3)).await;
+    let metrics = Metrics::of(async {
+        let _engine = engine_on(store, &World::default()).await;
+        tokio::time::sleep(seconds(1)).await;
+    });
+    metrics.await.assert(&[("saga_claim_wait_seconds", &[3.0])]);
+}
