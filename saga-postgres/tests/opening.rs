@@ -3,12 +3,16 @@
 
 mod common;
 
-use common::{leased, number, say};
+use common::{LEASE, append, claim, leased, number, say, worker, written};
 use saga_cluster::Cluster;
 use saga_core::RunId;
-use saga_core::store::{Store, StoreError};
-use saga_postgres::{Participant, PgOptions, PgStore};
+use saga_core::operator::{OperatorClient, Role};
+use saga_core::store::{Store, StoreError, TransactionalStore, Write};
+use saga_faults::person;
+use saga_postgres::{Participant, PgOptions, PgStore, PgTransaction};
 use sqlx::{Connection, PgConnection};
+use std::sync::Arc;
+use std::time::Duration;
 
 async fn refused(options: PgOptions) -> StoreError {
     options.open().await.map(drop).unwrap_err()
@@ -22,14 +26,68 @@ async fn a_server_that_loses_what_it_acknowledged_is_refused() {
     assert_eq!(number(&cluster.url(), "SELECT count(*) FROM pg_namespace WHERE nspname = 'saga'").await, 0);
 }
 
-/// A server whose default is to acknowledge early: the store's own sessions wait for the disk.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_default_that_acknowledges_early_is_not_the_stores() {
+/// A store on a server that acknowledges early by default. The table `commits` gets the setting under which each entry is committed.
+async fn on_a_server_that_acknowledges_early() -> (Cluster, PgStore) {
     let cluster = Cluster::with(&["synchronous_commit=off"]).unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
-    leased(&store, "order-1").await;
-    let early = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'typed-sagas'";
-    assert!(number(&cluster.url(), early).await >= 1);
+    let record = "
+        CREATE TABLE public.commits (setting text DEFAULT current_setting('synchronous_commit'));
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.commits DEFAULT VALUES; RETURN NULL; END';
+        CREATE CONSTRAINT TRIGGER note AFTER INSERT ON saga.saga_journal INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()";
+    say(&cluster.url(), record).await;
+    (cluster, store)
+}
+
+async fn commits(cluster: &Cluster) -> Vec<String> {
+    let mut connection = PgConnection::connect(&cluster.url()).await.unwrap();
+    sqlx::query_scalar("SELECT setting FROM commits").fetch_all(&mut connection).await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_default_that_acknowledges_early_is_not_the_stores() {
+    let (cluster, store) = on_a_server_that_acknowledges_early().await;
+    let run = leased(&store, "order-1").await;
+    written(&store, Write::Append(append(run, 1))).await;
+    assert_eq!(commits(&cluster).await, ["on", "on"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_commit_of_a_local_step_waits_for_the_disk_whatever_the_default_is() {
+    let (cluster, store) = on_a_server_that_acknowledges_early().await;
+    let run = leased(&store, "order-1").await;
+    let step: PgTransaction = store.begin(LEASE).await.unwrap();
+    store.finish(step, append(run, 1)).await.unwrap().unwrap();
+    assert_eq!(commits(&cluster).await, ["on", "on"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_store_has_at_most_seven_dedicated_connections_and_eight_in_its_pool() {
+    let cluster = Cluster::start().unwrap();
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let mut requests = tokio::task::JoinSet::new();
+    for order in 0..40 {
+        let store = store.clone();
+        requests.spawn(async move {
+            let run = leased(&store, &format!("order-{order}")).await;
+            written(&store, Write::Append(append(run, 1))).await;
+            claim(&store, "w1", 1).await.unwrap();
+            store.journals(vec![run], 9).await.unwrap();
+            store.renew(&worker(), LEASE).await.unwrap();
+            drop(tokio::time::timeout(Duration::from_millis(50), store.changed()).await);
+            let anna = OperatorClient::new(Arc::new(store)).operator(person("anna", Role::Operator));
+            assert!(anna.cancel(run, "closed").await.unwrap().is_accepted());
+        });
+    }
+    requests.join_all().await;
+    let mut steps: Vec<PgTransaction> = Vec::new();
+    for _ in 0..8 {
+        steps.push(store.begin(LEASE).await.unwrap());
+    }
+    let ninth = tokio::time::timeout(Duration::from_millis(500), store.begin(LEASE)).await;
+    steps.extend(ninth.map(Result::unwrap));
+    let all = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
+    let (pooled, dedicated) = (steps.len(), number(&cluster.url(), all).await - steps.len() as i64);
+    assert!(pooled == 8 && dedicated <= 7, "{pooled} connections in the pool, and {dedicated} dedicated ones");
 }
 
 #[tokio::test(flavor = "multi_thread")]
