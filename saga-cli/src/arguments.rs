@@ -502,7 +502,14 @@ mod tests {
     use clap::CommandFactory;
 
     #[test]
-    fn every_command_can_be_asked_for() {
+    fn every_command_has_its_own_help() {
         Arguments::command().debug_assert();
+        let mut commands = vec![("saga".to_owned(), Arguments::command())];
+        while let Some((line, command)) = commands.pop() {
+            let help = Arguments::command().try_get_matches_from(line.split(' ').chain(["--help"])).unwrap_err();
+            assert!(help.exit_code() == 0 && help.to_string().contains(&format!("Usage: {line}")), "{line}: {help}");
+            assert!(command.get_about().is_some(), "`{line}` does not say what it does");
+            commands.extend(command.get_subcommands().map(|sub| (format!("{line} {}", sub.get_name()), sub.clone())));
+        }
     }
 }

@@ -1,6 +1,10 @@
 //! The `saga` command as a process: on a SQLite file and on a PostgreSQL database, beside a worker that has the saga.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
+#[path = "command/audit.rs"]
+mod audit;
+#[path = "command/batch.rs"]
+mod batch;
 #[path = "command/typed.rs"]
 mod typed;
 
