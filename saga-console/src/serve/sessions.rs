@@ -111,4 +111,15 @@ mod tests {
         idle(LONGEST_IDLE.mul_f32(1.1));
         assert_eq!(sessions.person(&cookie, true), None);
     }
+
+    #[test]
+    fn a_session_ends_after_twelve_hours_although_it_is_used() {
+        let sessions = Sessions::default();
+        let cookie = sessions.begin("anna");
+        let age = |span| sessions.state().sessions.values_mut().for_each(|session| session.began -= span);
+        age(Duration::from_mins(12 * 60 - 1));
+        assert_eq!(sessions.person(&cookie, true).as_deref(), Some("anna"));
+        age(Duration::from_mins(2));
+        assert_eq!(sessions.person(&cookie, true), None);
+    }
 }
