@@ -5,8 +5,10 @@ use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::JOURNAL_LIMIT;
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::store::{Page, RunFilter};
-use saga_core::{CallNumber, CancelAnswer, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
+use saga_core::store::{Page, Refused, RunFilter, Store, StoreFuture, Write, Written};
+use saga_core::{CallNumber, CancelAnswer, Client, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
+use saga_faults::before::Before;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[
@@ -15,7 +17,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "dbos-inc/dbos-transact-golang PR #77; dbos-transact-py PR #703",
         seen: "A run is cancelled, and a moment later its own ending overwrites that with success.",
         right: "A cancel that was accepted is kept: the run cannot complete any more. One that comes later says so.",
-        tests: &[here![no_run_completes_behind_a_cancel_that_was_accepted]],
+        tests: &[here![no_run_completes_behind_a_cancel_that_was_accepted, a_cancel_just_before_the_last_commit_wins]],
         waits: None,
     },
     Fault {
@@ -71,7 +73,7 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
         world.always("pay", Act::Slow(Duration::from_millis(10)));
         let client = at.client();
         let runs = start_all(&client, 100, |_| racing(what())).await;
-        // The first is cancelled before anybody works on it, so that there is one for certain.
+        // The first is cancelled before anybody works on it, and the last after its end: so both answers occur.
         let racing: Vec<_> = (0..100_u64)
             .zip(runs)
             .map(|(number, run)| {
@@ -79,6 +81,9 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
                 tokio::spawn(async move {
                     let run = client.run::<racing>(run).await.unwrap();
                     tokio::time::sleep(Duration::from_millis(number * 37 % 120)).await;
+                    if number == 99 {
+                        let _ = run.outcome().await.unwrap();
+                    }
                     let answer = run.cancel("anna", "").await.unwrap();
                     (run.run(), answer, run.outcome().await.unwrap())
                 })
@@ -99,7 +104,44 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
                 (answer, outcome) => panic!("{answer:?}, and then {outcome:?}, {} left", world.left(run)),
             }
         }
-        assert!(accepted > 0 && accepted + late == 100, "{accepted} {late}");
+        assert!(accepted > 0 && late > 0 && accepted + late == 100, "{accepted} accepted, {late} late");
+    });
+}
+
+/// Cancels a run when the commit that would complete it is already on its way to the store.
+struct CancelsBeforeTheEnd(Client, OnceLock<CancelAnswer>);
+
+impl Before for CancelsBeforeTheEnd {
+    fn commit<'a>(
+        &'a self,
+        store: &'a dyn Store,
+        writes: Vec<Write>,
+    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+        Box::pin(async move {
+            for write in &writes {
+                if let Write::Append(append) = write
+                    && append.head.state.name() == "completed"
+                {
+                    let answer = self.0.run::<racing>(append.run).await.unwrap().cancel("anna", "").await.unwrap();
+                    self.1.get_or_init(|| answer);
+                }
+            }
+            store.commit(writes).await
+        })
+    }
+}
+
+/// dbos-inc/dbos-transact-golang PR #77. The race itself, which the test above meets only by chance.
+#[test]
+pub(crate) fn a_cancel_just_before_the_last_commit_wins() {
+    everywhere(|at| async move {
+        let (world, client) = (World::default(), at.client());
+        let cancels = Arc::new(CancelsBeforeTheEnd(client.clone(), OnceLock::new()));
+        let _workers = at.clone().behind(&cancels).workers(&world, sagas).await;
+        let outcome = client.start(racing(what())).await.unwrap().outcome().await.unwrap();
+        assert_eq!(cancels.1.get(), Some(&CancelAnswer::Accepted));
+        assert!(matches!(outcome, RunOutcome::Cancelled(_)), "{outcome:?}");
+        assert_eq!(world.sent(), ["book", "pay", "unpay", "unbook"]);
     });
 }
 
