@@ -154,6 +154,14 @@ pub(crate) fn with_three_workers<F: Future<Output = ()>>(body: impl Fn(Cell) -> 
     play(cells(&[3], || TestClock::Real), body);
 }
 
+/// Plays on SQLite alone, for faults that need the file of a store.
+pub(crate) fn on_sqlite<F: Future<Output = ()>>(workers: usize, body: impl Fn(Cell, PathBuf) -> F + Sync) {
+    let mut cells = cells(&[workers], || TestClock::Real);
+    cells.retain(|cell| cell.file.is_some());
+    assert!(!cells.is_empty(), "no store has a file");
+    play(cells, |cell| body(cell.clone(), cell.file.unwrap()));
+}
+
 /// As [`everywhere`], by a clock that the test moves.
 pub(crate) fn by_manual_clock<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
     play(cells(&[1, 3], || TestClock::Manual(ManualClock::at(START))), body);

@@ -1,6 +1,6 @@
 //! Kinds 23 and 25: concurrent writes to the store, poison items, and head-of-line blocking.
 
-use crate::cell::{asked, ended, everywhere, kinds, row, start_all, until, with_one_worker, with_three_workers};
+use crate::cell::{asked, ended, everywhere, kinds, on_sqlite, row, start_all, until};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::RunId;
@@ -113,10 +113,9 @@ pub(crate) const FAULTS: &[Fault] = &[
 /// Only a store in a file can be locked.
 #[test]
 pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
-    with_three_workers(|at| async move {
+    on_sqlite(3, |at, file| async move {
         // The file is locked nearly all the time, and a renewal waits its turn like every other write.
         let at = at.long_leases();
-        let Some(file) = at.file.clone() else { return };
         let world = World::default();
         let _workers = at.workers(&world, all).await;
         let client = at.client();
@@ -155,8 +154,7 @@ pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
 /// all: the tables are strict.
 #[test]
 pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
-    with_one_worker(|mut at| async move {
-        let Some(file) = at.file.clone() else { return };
+    on_sqlite(1, |mut at, file| async move {
         at.settings.missing_after = Duration::from_millis(300);
         let client = at.client();
         let bad = start_all(&client, 3, |_| four(what())).await;

@@ -33,7 +33,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         seen: "A worker is killed, and its job stays `running` for ever: only pending rows were ever claimed.",
         right: "A lease that has ended is claimed again within a lease and a poll.",
         tests: &[
-            here![the_run_of_a_killed_worker_is_claimed_again_within_a_lease_and_a_poll],
+            here![the_run_of_a_killed_worker_is_claimed_again_when_its_lease_ends],
+            elsewhere!["tests/tests/takeover.rs": a_run_is_taken_over_within_a_lease_and_a_poll],
             elsewhere!["tests/crash/tests/storm.rs": two_workers_in_a_storm_of_kills_keep_every_promise],
         ],
         waits: None,
@@ -46,8 +47,9 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![no_clock_but_the_stores_decides],
             elsewhere!["saga-postgres/tests/conformance.rs": by_the_clock_of_the_server_it_keeps_the_contract],
+            elsewhere!["tests/crash/tests/storm.rs": three_workers_on_a_server_that_crashes_itself_keep_every_promise],
         ],
-        waits: Some("two machines: on one, the clocks of two workers are the same"),
+        waits: None,
     },
     Fault {
         number: 26,
@@ -281,9 +283,9 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
     });
 }
 
-/// rapina-rs/rapina#793. Real processes and SIGKILL: in the storm.
+/// rapina-rs/rapina#793. The storm has real processes and SIGKILL. `takeover.rs` measures the delay exactly, in virtual time.
 #[test]
-pub(crate) fn the_run_of_a_killed_worker_is_claimed_again_within_a_lease_and_a_poll() {
+pub(crate) fn the_run_of_a_killed_worker_is_claimed_again_when_its_lease_ends() {
     everywhere(|at| async move {
         let at = at.short_leases();
         let world = World::default();
@@ -294,6 +296,8 @@ pub(crate) fn the_run_of_a_killed_worker_is_claimed_again_within_a_lease_and_a_p
         until_sent(&world, "book", 1).await;
         first.kill();
         let killed = Instant::now();
+        let lease_end = row(&client, run.run()).await.due.unwrap();
+        assert!(lease_end <= client.store().now().await.unwrap().plus(at.settings.lease), "{lease_end}");
         let _others = at.workers(&world, sagas).await;
         until_sent(&world, "book", 2).await;
         assert!(killed.elapsed() < Duration::from_secs(5), "{:?}", killed.elapsed());

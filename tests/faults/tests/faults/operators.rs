@@ -1,6 +1,6 @@
 //! Kinds 29 and 30: operator actions; store parity and durability.
 
-use crate::cell::{asked, everywhere, until, until_sent, with_one_worker};
+use crate::cell::{asked, everywhere, on_sqlite, until, until_sent, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Decision;
@@ -302,8 +302,7 @@ impl Before for Copies {
 /// there is no seam at which a test could stand between SQLite and the disk.
 #[test]
 pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknowledged() {
-    with_one_worker(|at| async move {
-        let Some(file) = at.file.clone() else { return };
+    on_sqlite(1, |at, file| async move {
         let copies = Arc::new(Copies { file, taken: Mutex::default() });
         let world = World::default();
         let _worker = at.clone().behind(&copies).worker(&world, all).await;

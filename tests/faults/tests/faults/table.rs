@@ -102,12 +102,17 @@ fn every_test_here_is_named_by_a_fault_and_says_where_it_was_met() {
 /// Where a test is to be found: here by its name, elsewhere by its file too.
 fn place(test: &Test) -> String {
     let Test { name, file, here } = test;
-    if here.is_some() { format!("`{name}`") } else { format!("`{name}` in `{file}`") }
+    if here.is_none() {
+        return format!("`{name}` in `{file}`");
+    }
+    let text = std::fs::read_to_string(root().join(file)).unwrap();
+    let only = if text.contains(&format!("fn {name}() {{\n    on_sqlite(")) { " (SQLite only)" } else { "" };
+    format!("`{name}`{only}")
 }
 
 fn chapter() -> String {
     let mut text = "# Faults met in production\n\n\
-        What people met in production with engines of this kind, what is right instead, and the tests that show it here. The tests run\n\
+        What people met in production with engines of this kind, what is right instead, and the tests that show it here. Unless the table names a file or a store, a test runs\n\
         on every store, with one worker, and with three where workers share something. Where this engine answers in another way than the report\n\
         asked for, the test below `tests/faults` says so. Where a part has no test yet, the last column\n\
         names what it waits for. The tests also write this page: see `table.rs`.\n\n"
