@@ -22,6 +22,12 @@ async fn in_the_end<T>(what: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(90), what).await.expect("somebody waits for a connection that is silent")
 }
 
+/// The book promises so many seconds. A busy machine gets three more.
+async fn after_at_most<T>(seconds: u64, what: impl Future<Output = T>) -> T {
+    let answer = tokio::time::timeout(Duration::from_secs(seconds + 3), what).await;
+    answer.unwrap_or_else(|_| panic!("a vanished worker holds its locks for more than {seconds} s"))
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_connection_that_fell_silent_is_given_up() {
     let cluster = Cluster::start().unwrap();
@@ -79,14 +85,15 @@ async fn whoever_vanished_in_the_middle_of_a_commit_holds_up_the_others_for_seco
     proxy.cut_at("COMMIT\0", Cut::Silence);
     let vanished = tokio::spawn(async move { written(&far, signal(run)).await });
     wait_until!(proxy.cuts.load(std::sync::atomic::Ordering::SeqCst) > 0);
-    in_the_end(written(&near, signal(run))).await;
+    after_at_most(5, written(&near, signal(run))).await;
     in_the_end(vanished).await.unwrap();
     assert_eq!(near.run(run).await.unwrap().unwrap().inbox_last, 2, "the commit that never arrived is done once");
 }
 
-/// The same of a worker in the middle of a local step: others wait for what it locked for as long as the step could have taken.
+/// The same of a worker in the middle of a local step: others wait for what it locked for as long as the step could have taken,
+/// and the ten seconds that its commit may take.
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_vanished_in_the_middle_of_a_step_holds_up_the_others_for_no_longer_than_the_step_may_take() {
+async fn whoever_vanished_in_the_middle_of_a_step_holds_up_the_others_ten_seconds_beyond_its_limit() {
     let cluster = Cluster::start().unwrap();
     let proxy = Proxy::to(cluster.port());
     let far = PgStore::open(&proxy.url()).await.unwrap();
@@ -95,7 +102,7 @@ async fn whoever_vanished_in_the_middle_of_a_step_holds_up_the_others_for_no_lon
     vanished.publish("kitchen", "table 1", "soup").await.unwrap();
     proxy.fall_silent();
     let mut step: PgTransaction = near.begin(LEASE).await.unwrap();
-    in_the_end(step.publish("kitchen", "table 1", "fish")).await.unwrap();
+    after_at_most(1 + 10, step.publish("kitchen", "table 1", "fish")).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

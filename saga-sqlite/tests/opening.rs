@@ -5,6 +5,7 @@ use rusqlite::Connection;
 use saga_core::store::StoreError;
 use saga_sqlite::SqliteStore;
 use std::path::Path;
+use std::process::Command;
 
 fn refused(path: &Path) -> StoreError {
     SqliteStore::open(path).map(drop).unwrap_err()
@@ -96,11 +97,18 @@ async fn a_file_that_can_only_be_read_is_refused() {
     let mut permissions = std::fs::metadata(&path).unwrap().permissions();
     permissions.set_readonly(true);
     std::fs::set_permissions(&path, permissions).unwrap();
-    // A privileged user may write all the same: then there is nothing to refuse.
-    if std::fs::OpenOptions::new().write(true).open(&path).is_err() {
-        let error = refused(&path);
-        assert!(matches!(error, StoreError::Unsafe(_) | StoreError::Unavailable(_)), "{error}");
+    if std::fs::OpenOptions::new().write(true).open(&path).is_ok() {
+        // Root may write to any file: the test runs again in a process without that capability.
+        assert!(std::env::var_os("SAGA_UNPRIVILEGED").is_none(), "the file can still be written");
+        let mut again = Command::new("setpriv");
+        again.args(["--bounding-set=-dac_override", "--inh-caps=-dac_override"]).arg(std::env::current_exe().unwrap());
+        again.args(["--exact", "a_file_that_can_only_be_read_is_refused"]).env("SAGA_UNPRIVILEGED", "1");
+        let output = again.output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
+        return;
     }
+    let error = refused(&path);
+    assert!(matches!(error, StoreError::Unsafe(_) | StoreError::Unavailable(_)), "{error}");
 }
 
 #[tokio::test]

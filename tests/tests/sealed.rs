@@ -80,7 +80,7 @@ async fn what_is_stored_is_unreadable_and_what_comes_back_is_exact() {
     let handle = second.run::<echo>(run).await.unwrap();
     assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed((text.clone(), u64::MAX)));
     let shown = handle.steps().await.unwrap().remove(0);
-    assert_eq!(shown.inputs[1].1, serde_json_text(&text));
+    assert_eq!(shown.inputs[1].1, concat!(r#""secret \u0000"#, "\u{1F980}", r#" \"quoted\" \\u0000""#));
     for run in [run, other.run()] {
         let stored = stored(&store, run).await;
         assert!(stored.contains("\"coded\":"), "{stored}");
@@ -91,10 +91,6 @@ async fn what_is_stored_is_unreadable_and_what_comes_back_is_exact() {
             assert!(!stored.contains(plain), "{plain} in {stored}");
         }
     }
-}
-
-fn serde_json_text(text: &str) -> String {
-    saga_core::Payload::of(&text.to_owned()).unwrap().text()
 }
 
 #[tokio::test]
