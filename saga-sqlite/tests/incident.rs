@@ -5,9 +5,13 @@ mod common;
 
 use common::{Sagas, appended, head_in, new_run};
 use rusqlite::Connection;
+use rusqlite::types::ValueRef;
 use saga_core::decide::State;
+use saga_core::operator::{OperatorClient, Role};
 use saga_core::store::{Append, Due, LeaseAction, ReviewChange, SetAside, Store, Write};
 use saga_core::{journal::Reason, store::rules};
+use saga_faults::person;
+use std::sync::Arc;
 use std::time::Duration;
 
 fn queries() -> Vec<String> {
@@ -23,7 +27,11 @@ fn shown(connection: &Connection, sql: &str) -> String {
     let mut text = String::new();
     while let Some(row) = rows.next().unwrap_or_else(|error| panic!("{sql}: {error}")) {
         for column in 0..columns {
-            text.push_str(&format!("{:?} ", row.get_ref(column).unwrap()));
+            text += &match row.get_ref(column).unwrap() {
+                ValueRef::Text(bytes) | ValueRef::Blob(bytes) => format!("{}|", String::from_utf8_lossy(bytes)),
+                ValueRef::Integer(number) => format!("{number}|"),
+                other => format!("{other:?}|"),
+            };
         }
         text.push('\n');
     }
@@ -74,22 +82,65 @@ async fn incident(sagas: &Sagas) {
     sagas.accepted(Write::Post(common::signal(run))).await;
 }
 
+/// For each `SELECT` of the document, in order: how many rows it finds, and a part of them.
+const FOUND: &[(usize, &str)] = &[
+    (4, "order-1|review|"),
+    (3, "approval|1|review|1|"),
+    (8, "|step_done|charge|"),
+    (2, "0|charge|attempt failed|2|0|1|"),
+    (1, "order-1|review|shipping|"),
+    (2, "|undo_failed|"),
+    (2, "editors|approval|"),
+    (1, "|ANNA|note|I called the bank|"),
+    (1, "|refund refused|"),
+    (2, "|0|pack|sent|"),
+    (1, "|signal|"),
+    (1, "w0|1|0|"),
+    (1, "|approval v1|"),
+    (1, "|order-3|running|the journal has a gap|"),
+    (1, "approval|2|"),
+    (1, "order-4|approval|2|Null|3|"),
+];
+
+/// Adds what the other queries look for: a child whose step is sent, a note, a worker, a crash loop of an unknown version, and an old run.
+async fn more_trouble(sagas: &Sagas) {
+    let (parent, child) = (sagas.store.find("", "order-1").await.unwrap().unwrap(), sagas.leased("order-5").await);
+    let entries = vec![appended("step_intended", Some(0), Some("pack"), b"{}")];
+    sagas.accepted(Write::Append(Append { entries, ..common::append(child, 1) })).await;
+    let body = format!(r#"{{"step_intended":{{"call":1,"child":"{child}"}}}}"#);
+    let entries = vec![appended("step_intended", Some(1), Some("shipping"), body.as_bytes())];
+    let changes = "UPDATE saga_runs SET version = 2, claims = 3 WHERE key = 'order-4';
+                   UPDATE saga_runs SET updated = 0 WHERE key = 'order-2'";
+    sagas.sql().execute_batch(changes).unwrap();
+    let fence = common::claim(&sagas.store, "w0", 1).await[0].row.fence;
+    let (head, then) = (head_in(State::Review), LeaseAction::Release(Due::Never));
+    sagas
+        .accepted(Write::Append(Append { entries, fence, head, then, ..common::append(parent.run, parent.length) }))
+        .await;
+    let anna = OperatorClient::new(Arc::new(sagas.store.clone())).operator(person("anna", Role::Operator));
+    assert!(anna.note(parent.run, None, "I called the bank").await.unwrap().is_accepted());
+}
+
 #[tokio::test]
-async fn every_query_of_the_document_runs() {
+async fn every_query_of_the_document_finds_what_it_should() {
     let sagas = Sagas::open();
     incident(&sagas).await;
-    let connection = Connection::open(&sagas.path).unwrap();
-    let queries = queries();
-    assert!(queries.len() >= 14, "{} queries", queries.len());
-    let copy = sagas.folder.path().join("copy.db");
-    for sql in queries {
-        let sql = sql.replace("copy.db", copy.to_str().unwrap());
-        if sql.starts_with("SELECT") {
-            shown(&connection, &sql);
-        } else {
-            connection.execute_batch(&sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
-        }
+    more_trouble(&sagas).await;
+    let connection = sagas.sql();
+    let (selects, changes): (Vec<_>, Vec<_>) = queries().into_iter().partition(|sql| sql.starts_with("SELECT"));
+    assert_eq!(selects.len(), FOUND.len());
+    for (sql, (count, part)) in selects.iter().zip(FOUND) {
+        let rows = shown(&connection, sql);
+        assert!(rows.lines().count() == *count && rows.contains(part), "{sql}expected {count} with {part}:\n{rows}");
     }
+    let copy = sagas.folder.path().join("copy.db");
+    for sql in changes {
+        let sql = sql.replace("copy.db", copy.to_str().unwrap()).replace("order-1", "order-3");
+        connection.execute_batch(&sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
+    }
+    let quarantined = sagas.store.find("", "order-3").await.unwrap().unwrap();
+    assert!(quarantined.due.unwrap() <= sagas.store.now().await.unwrap(), "the quarantined run is due again");
+    assert_eq!(sagas.store.find("", "order-2").await.unwrap(), None, "the old run is deleted");
     assert!(saga_sqlite::SqliteStore::open(copy).unwrap().find("", "order-1").await.unwrap().is_some());
 }
 
@@ -99,11 +150,7 @@ async fn the_views_show_what_happened() {
     incident(&sagas).await;
     let connection = Connection::open(&sagas.path).unwrap();
     let steps = shown(&connection, "SELECT step, status, attempts, undo_attempts FROM saga_steps");
-    assert_eq!(steps.lines().count(), 1);
-    for part in ["charge", "attempt failed", "Integer(2)", "Integer(1)"] {
-        let bytes = format!("{:?}", part.as_bytes());
-        assert!(steps.contains(&bytes) || steps.contains(part), "{part} in {steps}");
-    }
+    assert_eq!(steps, "charge|attempt failed|2|1|\n");
     let text = |sql: &str| connection.query_row(sql, [], |row| row.get::<_, Option<String>>(0)).unwrap();
     assert_eq!(text("SELECT undo_error FROM saga_compensation_failures").as_deref(), Some("refund refused"));
     assert_eq!(
