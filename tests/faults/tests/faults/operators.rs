@@ -43,7 +43,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[elsewhere![
             "saga-core/tests/store_conformance.rs": the_memory_store_keeps_the_contract,
             "saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract,
-            "saga-sqlite/tests/conformance.rs": all_stores_give_the_same_answers,
+            "saga-sqlite/tests/conformance.rs": a_database_in_memory_keeps_the_contract,
             "saga-postgres/tests/conformance.rs": it_gives_the_answers_of_the_memory_store,
         ]],
         waits: None,
