@@ -6,7 +6,7 @@ mod common;
 use common::{append, claim, definition, leased, number, say, signal, worker, written};
 use saga_cluster::Cluster;
 use saga_core::store::{Claim, Store, TenantLimits, Write};
-use saga_core::{Engine, Failure, RunId, Saga, StepCx, StepError, saga, step};
+use saga_core::{Engine, Failure, RunId, Saga, Settings, StepCx, StepError, saga, step};
 use saga_postgres::PgStore;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -74,9 +74,19 @@ async fn syncs(cluster: &Cluster, engine: &Arc<Engine<()>>, many: u64, at_once: 
 async fn a_saga_of_three_steps_is_four_commits_and_many_share_theirs() {
     let cluster = Cluster::with(&["autovacuum=off", "checkpoint_timeout=1h", "wal_writer_delay=10s"]).unwrap();
     let store = PgStore::open(&cluster.url()).await.unwrap();
-    let engine = Arc::new(Engine::builder(Arc::new(store), ()).saga::<order>().start().await.unwrap());
+    // Renewals and polls commit too, and the slower the disk is, the more of them would be counted.
+    let mut settings = Settings::default();
+    [settings.lease, settings.renew, settings.poll] = [60, 10, 10].map(Duration::from_mins);
+    let builder = Engine::builder(Arc::new(store), ()).saga::<order>().settings(settings);
+    let engine = Arc::new(builder.start().await.unwrap());
     let alone = syncs(&cluster, &engine, 200, 1).await;
-    let together = syncs(&cluster, &engine, 4_000, 128).await;
+    // Writes gather while a sync lasts. From here on it lasts at least 20 ms, however fast the disk is.
+    for change in
+        ["ALTER SYSTEM SET commit_delay = 20000", "ALTER SYSTEM SET commit_siblings = 0", "SELECT pg_reload_conf()"]
+    {
+        say(&cluster.url(), change).await;
+    }
+    let together = syncs(&cluster, &engine, 2_000, 128).await;
     // Fewer than its commits would say that they are not counted.
     assert!((3.9..=4.2).contains(&alone), "{alone} syncs for a saga alone");
     assert!((0.02..=0.15).contains(&together), "{together} syncs for a saga among 128");

@@ -45,11 +45,11 @@ async fn a_lock_that_is_held_for_two_seconds_is_waited_for() {
 async fn readers_do_not_wait_for_writers() {
     let sagas = Sagas::open();
     let run = sagas.leased("order-1").await;
-    let holder = hold_lock(sagas.sql(), Duration::from_secs(1));
-    assert!(sagas.store.run(run).await.unwrap().is_some());
-    assert!(sagas.store.health().await.is_ok());
-    assert!(!holder.is_finished(), "they waited for the lock");
-    holder.join().unwrap();
+    let holder = sagas.sql();
+    holder.execute_batch("BEGIN IMMEDIATE").unwrap();
+    let reads = async { (sagas.store.run(run).await.unwrap(), sagas.store.health().await.unwrap()) };
+    let (row, _) = tokio::time::timeout(Duration::from_secs(20), reads).await.expect("they wait for the lock");
+    assert!(row.is_some());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -57,10 +57,12 @@ async fn a_lock_without_end_is_a_failure_of_the_store_and_not_a_refusal() {
     let sagas = Sagas::open_with(|options| {
         options.busy_timeout(Duration::from_millis(10)).patience(Duration::from_millis(300))
     });
-    let holder = hold_lock(sagas.sql(), Duration::from_secs(2));
-    let failed = sagas.store.commit(vec![Write::Create(new_run("order-1"))]).await;
+    let holder = sagas.sql();
+    holder.execute_batch("BEGIN IMMEDIATE").unwrap();
+    let commit = sagas.store.commit(vec![Write::Create(new_run("order-1"))]);
+    let failed = tokio::time::timeout(Duration::from_secs(2), commit).await.expect("the store does not give up");
     assert!(matches!(failed, Err(StoreError::Unavailable(_))), "{failed:?}");
-    holder.join().unwrap();
+    drop(holder);
     sagas.accepted(Write::Create(new_run("order-1"))).await;
 }
 
