@@ -4,6 +4,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use saga_cluster::Port;
 use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::outbox::{Message, Outbox, Publish, Relay, RelaySettings};
 use saga_core::store::{OperatorStore, Page, TransactionalStore};
@@ -15,7 +16,6 @@ use saga_sqlite::{SqliteStore, SqliteTransaction, rusqlite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, TcpListener};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,15 +25,15 @@ use uuid::Uuid;
 /// A NATS server of one's own, with JetStream.
 struct Server {
     folder: TempDir,
-    port: u16,
+    port: Port,
     process: Child,
 }
 
 impl Server {
     fn start() -> Server {
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port();
+        let port = Port::reserve().unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let process = Server::run(&folder, port);
+        let process = Server::run(&folder, port.number());
         Server { folder, port, process }
     }
 
@@ -57,11 +57,11 @@ impl Server {
     fn crash(&mut self) {
         self.process.kill().unwrap();
         self.process.wait().unwrap();
-        self.process = Server::run(&self.folder, self.port);
+        self.process = Server::run(&self.folder, self.port.number());
     }
 
     fn address(&self) -> String {
-        format!("127.0.0.1:{}", self.port)
+        format!("127.0.0.1:{}", self.port.number())
     }
 
     async fn client(&self) -> Client {

@@ -1,6 +1,6 @@
 //! PgBouncer before a server: the real one, as Debian has it, gone with whoever started it.
 
-use crate::{Cluster, Server, folder, free_port};
+use crate::{Cluster, Port, Server, folder};
 use std::ffi::OsString;
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 pub struct Bouncer {
     /// Removed with it.
     _folder: tempfile::TempDir,
-    port: u16,
+    port: Port,
     server: Option<Server>,
 }
 
@@ -21,7 +21,8 @@ impl Bouncer {
     /// # Errors
     /// In words: that the program is missing, or what it said.
     pub fn before(cluster: &Cluster, settings: &[&str]) -> Result<Bouncer, String> {
-        let (folder, port) = (folder()?, free_port()?);
+        let (folder, reserved) = (folder()?, Port::reserve()?);
+        let port = reserved.number();
         let place = folder.path().join("pgbouncer.ini");
         let text = format!(
             "[databases]\n* = host=127.0.0.1 port={} user=postgres\n\
@@ -33,13 +34,13 @@ impl Bouncer {
         let mut server = Server::start(&program()?, &[OsString::from(&place)], folder.path())?;
         let answers = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
         let started = server.wait_until(answers, folder.path());
-        let bouncer = Bouncer { _folder: folder, port, server: Some(server) };
+        let bouncer = Bouncer { _folder: folder, port: reserved, server: Some(server) };
         started.map(|()| bouncer)
     }
 
     /// The address of the database `postgres` behind it.
     pub fn url(&self) -> String {
-        format!("postgres://postgres@127.0.0.1:{}/postgres", self.port)
+        format!("postgres://postgres@127.0.0.1:{}/postgres", self.port.number())
     }
 }
 

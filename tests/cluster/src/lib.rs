@@ -3,15 +3,17 @@
 //! Decides where its programs are found and how it is started, stopped and killed. Knows nothing of sagas.
 
 mod bouncer;
+mod port;
 mod wire;
 
 pub use bouncer::Bouncer;
+pub use port::Port;
 pub use wire::Wire;
 
 use std::ffi::OsString;
 use std::fs;
 use std::io::Write as _;
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
@@ -22,7 +24,7 @@ use std::time::{Duration, Instant};
 pub struct Cluster {
     programs: PathBuf,
     folder: tempfile::TempDir,
-    port: u16,
+    port: Port,
     settings: Vec<String>,
     server: Option<Server>,
 }
@@ -145,9 +147,9 @@ impl Cluster {
 
     /// A server whose files this program makes.
     fn made(program: &str, how: &[&str], settings: Vec<String>) -> Result<Cluster, String> {
-        let mut cluster = Cluster { programs: programs()?, folder: folder()?, port: 0, settings, server: None };
+        let mut cluster =
+            Cluster { programs: programs()?, folder: folder()?, port: Port::reserve()?, settings, server: None };
         cluster.run(program, how)?;
-        cluster.port = free_port()?;
         cluster.begin()?;
         Ok(cluster)
     }
@@ -165,12 +167,12 @@ impl Cluster {
 
     /// The address of the database `postgres`.
     pub fn url(&self) -> String {
-        format!("postgres://postgres@127.0.0.1:{}/postgres", self.port)
+        format!("postgres://postgres@127.0.0.1:{}/postgres", self.port.number())
     }
 
     /// The port it listens on, on this machine only.
     pub fn port(&self) -> u16 {
-        self.port
+        self.port.number()
     }
 
     /// A shell that is to run this text, and finds the programs of this version first.
@@ -237,7 +239,7 @@ impl Cluster {
     fn begin(&mut self) -> Result<(), String> {
         let folder = self.folder.path();
         let mut arguments: Vec<OsString> = vec!["-D".into(), self.data().into(), "-k".into(), folder.into()];
-        arguments.extend(["-p".into(), self.port.to_string().into()]);
+        arguments.extend(["-p".into(), self.port.number().to_string().into()]);
         let settings = ["listen_addresses=127.0.0.1", "max_connections=100", "shared_buffers=64MB"];
         for setting in settings.into_iter().chain(self.settings.iter().map(String::as_str)) {
             arguments.extend(["-c".into(), setting.into()]);
@@ -250,10 +252,10 @@ impl Cluster {
 
     /// Whether it takes connections, not only listens.
     fn answers(&self) -> bool {
-        TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).is_ok()
+        TcpStream::connect((Ipv4Addr::LOCALHOST, self.port.number())).is_ok()
             && Command::new(self.programs.join("pg_isready"))
                 .args(["--quiet", "--host=127.0.0.1", "--port"])
-                .arg(self.port.to_string())
+                .arg(self.port.number().to_string())
                 .status()
                 .is_ok_and(|status| status.success())
     }
@@ -318,9 +320,4 @@ fn as_user(program: &Path) -> Command {
     command.arg(format!("--reuid={user}")).arg(format!("--regid={group}")).arg("--clear-groups");
     command.arg(OsString::from(program));
     command
-}
-
-fn free_port() -> Result<u16, String> {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(|error| error.to_string())?;
-    Ok(listener.local_addr().map_err(|error| error.to_string())?.port())
 }
