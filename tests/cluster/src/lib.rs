@@ -4,6 +4,7 @@
 
 mod bouncer;
 mod port;
+mod template;
 mod wire;
 
 pub use bouncer::Bouncer;
@@ -18,6 +19,7 @@ use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
+use template::Template;
 
 /// A running server. It is stopped and removed when this is dropped, or when this process ends in whatever way.
 #[derive(Debug)]
@@ -114,8 +116,7 @@ impl Cluster {
     /// As [`Cluster::start`].
     pub fn with(settings: &[&str]) -> Result<Cluster, String> {
         let settings = settings.iter().map(|setting| (*setting).to_owned()).collect();
-        let how = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"];
-        Cluster::made("initdb", &how, settings)
+        Cluster::made(settings, Cluster::initialize)
     }
 
     /// A standby: a copy of this server that follows it, and takes no writes until it is promoted.
@@ -125,7 +126,7 @@ impl Cluster {
     pub fn standby(&self) -> Result<Cluster, String> {
         let from = format!("--dbname={}", self.url());
         let how = [from.as_str(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"];
-        Cluster::made("pg_basebackup", &how, self.settings.clone())
+        Cluster::made(self.settings.clone(), |standby| standby.run("pg_basebackup", &how))
     }
 
     /// Makes a standby a server of its own.
@@ -145,13 +146,25 @@ impl Cluster {
         self.while_stopped(|| drop(fs::write(signal, "")))
     }
 
-    /// A server whose files this program makes.
-    fn made(program: &str, how: &[&str], settings: Vec<String>) -> Result<Cluster, String> {
+    /// A server whose files `make` makes.
+    fn made(settings: Vec<String>, make: impl FnOnce(&Cluster) -> Result<(), String>) -> Result<Cluster, String> {
         let mut cluster =
             Cluster { programs: programs()?, folder: folder()?, port: Port::reserve()?, settings, server: None };
-        cluster.run(program, how)?;
+        make(&cluster)?;
         cluster.begin()?;
         Ok(cluster)
+    }
+
+    /// Makes the files of an empty server: from the template if there is one.
+    fn initialize(&self) -> Result<(), String> {
+        let how = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"];
+        let Some(template) = Template::of(&self.programs.join("initdb"), &how) else { return self.run("initdb", &how) };
+        if !template.unpack(as_user(Path::new("tar")), self.folder.path()) {
+            self.run("initdb", &how)?;
+            // If this fails, the next server runs `initdb` too.
+            template.save(self.folder.path());
+        }
+        Ok(())
     }
 
     /// Runs one of its programs on its files.
