@@ -4,8 +4,7 @@
 mod common;
 
 use common::number;
-use common::proxy::{Cut, Proxy};
-use saga_cluster::Cluster;
+use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::Store;
 use saga_core::{
     CancelAnswer, Engine, Environment, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step,
@@ -16,7 +15,6 @@ use saga_postgres::{PgOptions, PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
 use sqlx::postgres::PgPoolOptions;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
@@ -125,7 +123,7 @@ async fn fail_over(open: impl AsyncFn(String) -> PgStore) {
     let mut old = Cluster::start().unwrap();
     common::say(&old.url(), STOCK).await;
     let new = old.standby().unwrap();
-    let address = Proxy::to(old.port());
+    let address = Proxy::to(old.port()).unwrap();
     let store = open(address.url()).await;
     let gate = gate();
     let engine = engine(&store, &gate).await;
@@ -207,7 +205,7 @@ async fn a_local_step_that_gets_no_transaction_waits_for_one() {
 async fn a_run_whose_local_step_gets_no_transaction_can_be_cancelled() {
     let cluster = Cluster::start().unwrap();
     common::say(&cluster.url(), STOCK).await;
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let engine = engine(&PgStore::open(&proxy.url()).await.unwrap(), &gate()).await;
     let cutting = tokio::spawn({
         let proxy = proxy.clone();
@@ -219,7 +217,7 @@ async fn a_run_whose_local_step_gets_no_transaction_can_be_cancelled() {
         }
     });
     let run = engine.start(reservation()).await.unwrap();
-    wait_until!(proxy.cuts.load(Ordering::SeqCst) >= 4);
+    wait_until!(proxy.cuts() >= 4);
     assert_eq!(run.cancel("anna", "enough").await.unwrap(), CancelAnswer::Accepted);
     let outcome = tokio::time::timeout(Duration::from_secs(60), run.outcome()).await.expect("it does not end");
     assert!(matches!(outcome.unwrap(), RunOutcome::Cancelled(_)));

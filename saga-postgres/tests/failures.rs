@@ -3,9 +3,8 @@
 
 mod common;
 
-use common::proxy::{Cut, Proxy};
 use common::{append, claim, head_in, leased, new_run, number, say, signal, worker, written};
-use saga_cluster::Cluster;
+use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Refused, Store, Write, Written};
 use saga_faults::wait_until;
@@ -37,7 +36,7 @@ async fn connections_that_are_killed_are_opened_anew() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_commit_whose_answer_is_lost_is_acknowledged_and_not_repeated() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
     let run = leased(&store, "order-1").await;
     for round in 1..=5 {
@@ -52,7 +51,7 @@ async fn a_commit_whose_answer_is_lost_is_acknowledged_and_not_repeated() {
         proxy.cut_at("COMMIT\0", Cut::Answer);
         assert!(matches!(written(&store, signal(run)).await, Written::Posted { number, .. } if number == 2 * round));
     }
-    assert_eq!(proxy.cuts.load(Ordering::SeqCst), 15);
+    assert_eq!(proxy.cuts(), 15);
     let row = store.run(run).await.unwrap().unwrap();
     assert_eq!((row.length, row.inbox_last, row.unconsumed_signals), (6, 10, 10));
 }
@@ -60,7 +59,7 @@ async fn a_commit_whose_answer_is_lost_is_acknowledged_and_not_repeated() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_commit_that_never_arrived_is_repeated() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
     let run = leased(&store, "order-1").await;
     for round in 1..=3 {
@@ -79,10 +78,10 @@ async fn a_commit_that_never_arrived_is_repeated() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_takes_no_more_connections_is_written_to_by_those_it_has() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
     leased(&store, "order-0").await;
-    proxy.is_shut.store(true, Ordering::SeqCst);
+    proxy.refuse_connections(true);
     let starts = (1..=200).map(|order| {
         let store = store.clone();
         tokio::spawn(async move { leased(&store, &format!("order-{order}")).await })
@@ -90,7 +89,7 @@ async fn a_server_that_takes_no_more_connections_is_written_to_by_those_it_has()
     for start in starts.collect::<Vec<_>>() {
         start.await.unwrap();
     }
-    proxy.is_shut.store(false, Ordering::SeqCst);
+    proxy.refuse_connections(false);
     assert_eq!(number(&cluster.url(), "SELECT count(*) FROM saga.saga_runs").await, 201);
 }
 
@@ -139,7 +138,7 @@ async fn a_write_to_a_run_that_somebody_has_locked_does_not_hold_up_the_others()
 #[tokio::test(flavor = "multi_thread")]
 async fn an_append_that_comes_alone_is_one_statement() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
     let run = leased(&store, "order-1").await;
     proxy.cut_at("COMMIT\0", Cut::Answer);
@@ -148,7 +147,7 @@ async fn an_append_that_comes_alone_is_one_statement() {
     }
     let ended = Append { head: head_in(State::Completed), ..append(run, 4) };
     written(&store, Write::Append(ended)).await;
-    assert_eq!(proxy.cuts.load(Ordering::SeqCst), 0, "a transaction was committed");
+    assert_eq!(proxy.cuts(), 0, "a transaction was committed");
     let row = store.run(run).await.unwrap().unwrap();
     assert_eq!((row.length, row.worker, row.due), (5, None, None));
 }
@@ -157,15 +156,15 @@ async fn an_append_that_comes_alone_is_one_statement() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_append_that_was_done_while_its_server_was_lost_is_acknowledged_when_it_is_asked_for_again() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgStore::open(&proxy.url()).await.unwrap();
     let run = leased(&store, "order-1").await;
     proxy.cut_at("value_drawn", Cut::Answer);
-    proxy.is_shut.store(true, Ordering::SeqCst);
+    proxy.refuse_connections(true);
     let again = || store.commit(vec![Write::Append(append(run, 1)), signal(run)]);
     store.commit(vec![Write::Append(append(run, 1))]).await.unwrap_err();
     again().await.unwrap_err();
-    proxy.is_shut.store(false, Ordering::SeqCst);
+    proxy.refuse_connections(false);
     let answers = again().await.unwrap();
     assert!(
         matches!(answers[..], [Ok(Written::Appended { .. }), Ok(Written::Posted { number: 1, .. })]),

@@ -3,9 +3,8 @@
 
 mod common;
 
-use common::proxy::{Cut, Proxy};
 use common::{number, say};
-use saga_cluster::Cluster;
+use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::time::days;
 use saga_core::{Client, Engine, Handle, Saga, Settings, Signal, saga, signal};
@@ -14,7 +13,6 @@ use saga_postgres::sqlx::postgres::PgListener;
 use saga_postgres::{PgOptions, PgStore};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -72,13 +70,13 @@ async fn a_worker_hears_of_runs_that_others_started_signalled_or_handed_over() {
 #[tokio::test(flavor = "multi_thread")]
 async fn who_listens_comes_back_after_its_connection_or_its_server_was_lost() {
     let mut cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let client = Client::new(Arc::new(PgStore::open(&proxy.url()).await.unwrap()));
     let _worker = worker(PgStore::open(&cluster.url()).await.unwrap(), Duration::from_secs(3_600)).await;
     // The first hint is lost with its connection.
     proxy.cut_at("pg_notify", Cut::Message);
     is_done(&client).await;
-    assert_eq!(proxy.cuts.load(Ordering::SeqCst), 1);
+    assert_eq!(proxy.cuts(), 1);
     for _ in 0..5 {
         is_done(&client).await;
         say(&cluster.url(), KILL_LISTENING).await;

@@ -4,9 +4,8 @@
 
 mod common;
 
-use common::proxy::{Cut, Proxy};
 use common::{LEASE, append, claim, leased, new_run, signal, worker, written};
-use saga_cluster::Cluster;
+use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::{NewRun, Store, TransactionalStore, Write};
 use saga_faults::wait_until;
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
@@ -31,7 +30,7 @@ async fn after_at_most<T>(seconds: u64, what: impl Future<Output = T>) -> T {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_connection_that_fell_silent_is_given_up() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let store = PgOptions::url(&proxy.url()).answer_within(WITHIN).open().await.unwrap();
     let run = leased(&store, "order-1").await;
     for length in 1..3 {
@@ -57,7 +56,7 @@ async fn every_connection_that_fell_silent_is_given_up() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_connection_keeps_no_place_in_the_pool() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let pool = PgPoolOptions::new().max_connections(1).acquire_timeout(WITHIN * 4);
     let pool = pool.connect(&proxy.url()).await.unwrap();
     let store = PgOptions::pool(pool).answer_within(WITHIN).open().await.unwrap();
@@ -78,13 +77,13 @@ async fn a_silent_connection_keeps_no_place_in_the_pool() {
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_vanished_in_the_middle_of_a_commit_holds_up_the_others_for_seconds_only() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let far = PgOptions::url(&proxy.url()).answer_within(WITHIN).open().await.unwrap();
     let near = PgStore::open(&cluster.url()).await.unwrap();
     let run = leased(&near, "order-1").await;
     proxy.cut_at("COMMIT\0", Cut::Silence);
     let vanished = tokio::spawn(async move { written(&far, signal(run)).await });
-    wait_until!(proxy.cuts.load(std::sync::atomic::Ordering::SeqCst) > 0);
+    wait_until!(proxy.cuts() > 0);
     after_at_most(5, written(&near, signal(run))).await;
     in_the_end(vanished).await.unwrap();
     assert_eq!(near.run(run).await.unwrap().unwrap().inbox_last, 2, "the commit that never arrived is done once");
@@ -95,7 +94,7 @@ async fn whoever_vanished_in_the_middle_of_a_commit_holds_up_the_others_for_seco
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_vanished_in_the_middle_of_a_step_holds_up_the_others_ten_seconds_beyond_its_limit() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let far = PgStore::open(&proxy.url()).await.unwrap();
     let near = PgStore::open(&cluster.url()).await.unwrap();
     let mut vanished: PgTransaction = far.begin(Duration::from_secs(1)).await.unwrap();
@@ -108,7 +107,7 @@ async fn whoever_vanished_in_the_middle_of_a_step_holds_up_the_others_ten_second
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_listens_to_a_silent_connection_hears_again_of_runs_that_others_start() {
     let cluster = Cluster::start().unwrap();
-    let proxy = Proxy::to(cluster.port());
+    let proxy = Proxy::to(cluster.port()).unwrap();
     let far = PgOptions::url(&proxy.url()).answer_within(WITHIN).open().await.unwrap();
     let near = PgStore::open(&cluster.url()).await.unwrap();
     for round in ["before", "after"] {

@@ -2,8 +2,6 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 #![allow(dead_code, unused_imports, reason = "each test uses a part")]
 
-pub(crate) mod proxy;
-
 use saga_core::RunId;
 use saga_core::store::conformance::requests;
 pub(crate) use saga_core::store::conformance::requests::{append, definition, head_in};

@@ -4,12 +4,12 @@
 
 mod bouncer;
 mod port;
+mod proxy;
 mod template;
-mod wire;
 
 pub use bouncer::Bouncer;
 pub use port::Port;
-pub use wire::Wire;
+pub use proxy::{Cut, Proxy};
 
 use std::ffi::OsString;
 use std::fs;

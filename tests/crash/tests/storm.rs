@@ -8,7 +8,7 @@
 
 mod support;
 
-use saga_cluster::Wire;
+use saga_cluster::Proxy;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::Page;
 use saga_core::{Client, RunId};
@@ -145,7 +145,7 @@ async fn crash_loops_tried_again(client: Client) {
 /// A worker, until when it is left alone, and how it reaches a server.
 struct Staff {
     worker: Worker,
-    wire: Option<Wire>,
+    wire: Option<Proxy>,
     until: Instant,
 }
 
@@ -179,7 +179,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
             started.push(start(&client, &mut luck, started.len() as u64).await);
         }
         while workers.len() < most {
-            let wire = files.server.as_ref().map(|server| Wire::to(server.port()).unwrap());
+            let wire = files.server.as_ref().map(|server| Proxy::to(server.port()).unwrap());
             let worker = match &wire {
                 Some(wire) => files.worker_far_away(wire, *luck.one_of(&CLOCKS), WORKER),
                 None => files.worker(WORKER),
@@ -194,7 +194,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
                     counts.1 += 1;
                 }
                 (1, Some(wire)) => {
-                    wire.fall_silent(ABSENT);
+                    wire.stall(ABSENT);
                     staff.until = Instant::now() + ABSENT + life(&mut luck);
                     counts.2 += 1;
                 }

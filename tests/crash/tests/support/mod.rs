@@ -1,7 +1,7 @@
 //! Files, workers and words for the crash tests. Decides nothing about what must be left.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
-use saga_cluster::{Cluster, Wire};
+use saga_cluster::{Cluster, Proxy};
 use saga_core::store::{Page, ReviewRow};
 use saga_core::{Client, RunId};
 use saga_crash::ledger::Ledger;
@@ -71,13 +71,13 @@ impl Files {
     }
 
     /// A worker that reaches the store's server over this wire, on a machine whose clock is wrong by so many minutes.
-    pub(crate) fn worker_far_away(&self, wire: &Wire, minutes: i64, arguments: &[&str]) -> Worker {
+    pub(crate) fn worker_far_away(&self, wire: &Proxy, minutes: i64, arguments: &[&str]) -> Worker {
         let mut command = Command::new(env!("CARGO_BIN_EXE_crash-worker"));
         set_clock(&mut command, minutes);
         self.start(command, Some(wire), arguments)
     }
 
-    fn start(&self, mut command: Command, wire: Option<&Wire>, arguments: &[&str]) -> Worker {
+    fn start(&self, mut command: Command, wire: Option<&Proxy>, arguments: &[&str]) -> Worker {
         match (&self.address, wire) {
             (_, Some(wire)) => command.arg("--store").arg(wire.url()),
             (Some(address), None) => command.arg("--store").arg(address),

@@ -1,14 +1,14 @@
-//! A wire between a store and its server that can be cut, at a word that goes over it, or fall silent. It knows no protocol but that word.
+//! A TCP proxy between a store and its server. It can stall, fall silent, or cut a connection at a word. It knows no protocol.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 /// When a wire is cut, and what of the message that has the word still goes through.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Cut {
+pub enum Cut {
     /// The server gets the message and does what it says; its answer is lost.
     Answer,
     /// The server does not get the message.
@@ -18,42 +18,42 @@ pub(crate) enum Cut {
 }
 
 /// The proxy. It lives as long as the process.
-#[derive(Clone)]
-pub(crate) struct Proxy {
-    pub(crate) port: u16,
+#[derive(Debug, Clone)]
+pub struct Proxy {
+    port: u16,
     server: Arc<AtomicU16>,
     cut: Arc<Mutex<Option<(&'static str, Cut)>>>,
-    pub(crate) cuts: Arc<AtomicU32>,
-    /// Whether nobody can call any more; who is connected stays so.
-    pub(crate) is_shut: Arc<AtomicBool>,
+    cuts: Arc<AtomicU32>,
+    stalled_until: Arc<Mutex<Option<Instant>>>,
+    is_shut: Arc<AtomicBool>,
     wires: Arc<Mutex<Vec<Arc<Wire>>>>,
 }
 
 /// What has become of one connection.
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Wire {
     is_cut: AtomicBool,
     is_silent: AtomicBool,
 }
 
-impl Wire {
-    /// A silent wire carries nothing more, and is not closed either: whoever carries it stays here.
-    fn listen(&self) {
-        while self.is_silent.load(Ordering::SeqCst) {
-            std::thread::park();
-        }
-    }
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Proxy {
-    pub(crate) fn to(server: u16) -> Proxy {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let port = listener.local_addr().unwrap().port();
+    /// A proxy to this port of this machine.
+    ///
+    /// # Errors
+    /// If it gets no port of its own.
+    pub fn to(server: u16) -> std::io::Result<Proxy> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        let port = listener.local_addr()?.port();
         let proxy = Proxy {
             port,
             server: Arc::new(AtomicU16::new(server)),
             cut: Arc::default(),
             cuts: Arc::default(),
+            stalled_until: Arc::default(),
             is_shut: Arc::default(),
             wires: Arc::default(),
         };
@@ -69,55 +69,81 @@ impl Proxy {
                 std::thread::spawn(move || proxy.carry(client, server));
             }
         });
-        proxy
+        Ok(proxy)
     }
 
     /// New connections lead to this server; those that there are stay as they are. So does a name after a fail-over.
-    pub(crate) fn lead_to(&self, server: u16) {
+    pub fn lead_to(&self, server: u16) {
         self.server.store(server, Ordering::SeqCst);
     }
 
     /// The next message with this word cuts its wire.
-    pub(crate) fn cut_at(&self, word: &'static str, cut: Cut) {
-        *self.cut.lock().unwrap() = Some((word, cut));
+    pub fn cut_at(&self, word: &'static str, cut: Cut) {
+        *lock(&self.cut) = Some((word, cut));
     }
 
     /// Every connection that there is carries nothing from now on, and none of them ends. New ones work.
-    pub(crate) fn fall_silent(&self) {
-        for wire in self.wires.lock().unwrap().drain(..) {
+    pub fn fall_silent(&self) {
+        for wire in lock(&self.wires).drain(..) {
             wire.is_silent.store(true, Ordering::SeqCst);
         }
     }
 
-    pub(crate) fn url(&self) -> String {
+    /// Carries nothing for so long, in both directions, and then all of it.
+    pub fn stall(&self, length: Duration) {
+        *lock(&self.stalled_until) = Some(Instant::now() + length);
+    }
+
+    /// Sets whether new connections are closed at once. Open ones stay.
+    pub fn refuse_connections(&self, refuse: bool) {
+        self.is_shut.store(refuse, Ordering::SeqCst);
+    }
+
+    /// How many connections it has cut.
+    pub fn cuts(&self) -> u32 {
+        self.cuts.load(Ordering::SeqCst)
+    }
+
+    /// The address of the database `postgres` behind it.
+    pub fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres?sslmode=disable", self.port)
     }
 
+    /// Returns when the wire carries again. A silent one never does, and is not closed either.
+    fn hold(&self, wire: &Wire) {
+        while wire.is_silent.load(Ordering::SeqCst) {
+            std::thread::park();
+        }
+        while lock(&self.stalled_until).is_some_and(|end| Instant::now() < end) {
+            std::thread::sleep(Duration::from_millis(5));
+        }
+    }
+
     fn carry(&self, mut client: TcpStream, mut server: TcpStream) {
-        let (mut from, mut to) = (server.try_clone().unwrap(), client.try_clone().unwrap());
+        let (Ok(mut from), Ok(mut to)) = (server.try_clone(), client.try_clone()) else { return };
         let wire = Arc::new(Wire::default());
-        self.wires.lock().unwrap().push(wire.clone());
-        let answers = wire.clone();
+        lock(&self.wires).push(wire.clone());
+        let (proxy, answers) = (self.clone(), wire.clone());
         std::thread::spawn(move || {
             let mut buffer = [0; 65_536];
             while let Ok(read) = from.read(&mut buffer) {
-                answers.listen();
+                proxy.hold(&answers);
                 if read == 0 || answers.is_cut.load(Ordering::SeqCst) || to.write_all(&buffer[..read]).is_err() {
                     break;
                 }
             }
-            answers.listen();
+            proxy.hold(&answers);
             drop(to.shutdown(Shutdown::Both));
         });
         let mut buffer = [0; 65_536];
         while let Ok(read) = client.read(&mut buffer) {
-            wire.listen();
+            self.hold(&wire);
             if read == 0 {
                 break;
             }
             let message = &buffer[..read];
             let hit = {
-                let mut cut = self.cut.lock().unwrap();
+                let mut cut = lock(&self.cut);
                 let has = |word: &str| message.windows(word.len()).any(|part| part == word.as_bytes());
                 match *cut {
                     Some((word, _)) if has(word) => cut.take(),
@@ -128,7 +154,7 @@ impl Proxy {
                 wire.is_cut.store(true, Ordering::SeqCst);
                 wire.is_silent.store(cut == Cut::Silence, Ordering::SeqCst);
                 self.cuts.fetch_add(1, Ordering::SeqCst);
-                wire.listen();
+                self.hold(&wire);
             }
             if hit.is_none_or(|(_, cut)| cut == Cut::Answer) && server.write_all(message).is_err() {
                 break;
@@ -139,7 +165,7 @@ impl Proxy {
                 break;
             }
         }
-        wire.listen();
+        self.hold(&wire);
         drop(server.shutdown(Shutdown::Both));
         drop(client.shutdown(Shutdown::Both));
     }
