@@ -5,14 +5,13 @@ mod common;
 
 use common::number;
 use saga_cluster::Cluster;
-use saga_core::journal::{Decision, Reason};
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
-use saga_core::{Client, Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
+use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
+use saga_faults::kills::{WORKER_STORE, WorkerProcess, ended, retry_crash_loops, short_leases};
 use saga_faults::wait_for;
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
 use saga_postgres::{PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
-use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -145,24 +144,12 @@ async fn shop() -> (Cluster, String) {
 }
 
 async fn engine(store: &PgStore) -> Engine<PgStore> {
-    let mut settings = Settings::default();
-    settings.poll = Duration::from_millis(20);
-    settings.lease = Duration::from_millis(800);
-    settings.renew = Duration::from_millis(200);
-    let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(settings);
+    let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(short_leases());
     builder.saga::<order>().saga::<overbooked>().saga::<carelessly>().saga::<jamming>().start().await.unwrap()
 }
 
 async fn stock(url: &str) -> i64 {
     number(url, "SELECT amount::bigint FROM stock").await
-}
-
-/// How it ends, within a time in which it must.
-async fn ended<S: saga_core::SagaType>(run: &saga_core::Handle<S>) -> RunOutcome<S::Output, S::Error> {
-    match tokio::time::timeout(Duration::from_secs(60), run.outcome()).await {
-        Ok(outcome) => outcome.unwrap(),
-        Err(_) => panic!("it does not end: {}", run.status().await.unwrap()),
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -215,33 +202,13 @@ async fn another_store_than_the_engines_is_found_before_anything_is_written() {
     assert_eq!(stock(&url).await, 1_000);
 }
 
-const ADDRESS: &str = "SAGA_TRANSACTIONAL_WORKER";
-
 /// No test: a worker process of the one below, where that starts it.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "started as a process by another test"]
 async fn worker() {
-    let Ok(url) = std::env::var(ADDRESS) else { return };
+    let url = std::env::var(WORKER_STORE).unwrap();
     let _engine = engine(&PgStore::open(&url).await.unwrap()).await;
     std::future::pending::<()>().await;
-}
-
-fn worker_on(url: &str) -> Child {
-    let mut worker = Command::new(std::env::current_exe().unwrap());
-    worker.args(["--exact", "worker", "--nocapture"]).env(ADDRESS, url);
-    worker.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
-}
-
-/// A worker that is killed five times at one place of a run is no chance to the engine: a person is asked, who knows better here.
-async fn crash_loops_tried_again(client: Client) {
-    loop {
-        // The database may be on its way up again.
-        for review in client.store().reviews(true, Page::first(200)).await.unwrap_or_default() {
-            assert_eq!(review.reason, Reason::CrashLoop, "{review:?}");
-            let decision = client.decide(review.run, review.review, Decision::Retry, "anna", "kills").await;
-            drop(decision);
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 /// Each order takes one; half of them are declined and give it back. Neither the step nor its undo knows of keys or duplicates.
@@ -254,18 +221,15 @@ async fn kills_of_workers_and_a_crash_of_the_server_lose_and_repeat_nothing() {
         runs.push(client.start(order("pen".to_owned(), 1, number % 2 == 0)).await.unwrap());
     }
     for round in 0..8 {
-        let mut workers = [worker_on(&url), worker_on(&url)];
+        let workers = [WorkerProcess::on(&url), WorkerProcess::on(&url)];
         tokio::time::sleep(Duration::from_millis(400 + 60 * round)).await;
         if round == 4 {
             tokio::task::block_in_place(|| cluster.crash().unwrap());
         }
-        for worker in &mut workers {
-            worker.kill().unwrap();
-            worker.wait().unwrap();
-        }
+        drop(workers);
     }
-    let mut last = worker_on(&url);
-    let operator = tokio::spawn(crash_loops_tried_again(client.clone()));
+    let last = WorkerProcess::on(&url);
+    let operator = tokio::spawn(retry_crash_loops(client.clone()));
     let mut bought = 0;
     for run in &runs {
         match ended(run).await {
@@ -276,8 +240,7 @@ async fn kills_of_workers_and_a_crash_of_the_server_lose_and_repeat_nothing() {
     }
     assert!(!operator.is_finished(), "something else was asked");
     operator.abort();
-    last.kill().unwrap();
-    last.wait().unwrap();
+    drop(last);
     let lost = number(&url, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_lost'").await;
     let counted = (bought, 1_000 - stock(&url).await, number(&url, "SELECT count(*) FROM orders").await);
     assert_eq!(counted, (75, 75, 75), "{lost} attempts were lost");

@@ -1,19 +1,15 @@
 //! Steps whose effect and whose outcome are one commit of the file: they take place exactly once, however their workers die.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-use saga_core::journal::{Decision, Reason};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings};
 use saga_core::simulate::explore;
-use saga_core::store::Page;
-use saga_core::{
-    Client, Engine, Failure, Handle, RunOutcome, Saga, SagaType, Settings, StepCx, StepError, join, saga, step,
-};
+use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, join, saga, step};
+use saga_faults::kills::{WORKER_STORE, WorkerProcess, ended, retry_crash_loops, short_leases};
 use saga_faults::wait_until;
 use saga_sqlite::rusqlite::{self, Connection, params};
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -141,24 +137,12 @@ fn shop(path: &Path) -> SqliteStore {
 }
 
 async fn engine(store: &SqliteStore) -> Engine<SqliteStore> {
-    let mut settings = Settings::default();
-    settings.poll = Duration::from_millis(20);
-    settings.lease = Duration::from_millis(800);
-    settings.renew = Duration::from_millis(200);
-    let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(settings);
+    let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(short_leases());
     builder.saga::<order>().saga::<hastily>().saga::<undecidedly>().saga::<both>().start().await.unwrap()
 }
 
 fn number(path: &Path, query: &str) -> i64 {
     Connection::open(path).unwrap().query_row(query, [], |row| row.get(0)).unwrap()
-}
-
-/// How it ends, within a time in which it must.
-async fn ended<S: SagaType>(run: &Handle<S>) -> RunOutcome<S::Output, S::Error> {
-    match tokio::time::timeout(Duration::from_secs(60), run.outcome()).await {
-        Ok(outcome) => outcome.unwrap(),
-        Err(_) => panic!("it does not end: {}", run.status().await.unwrap()),
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -203,32 +187,13 @@ async fn a_database_in_memory_says_that_it_cannot() {
     );
 }
 
-const FILE: &str = "SAGA_TRANSACTIONAL_WORKER";
-
 /// No test: a worker process of the one below, where that starts it.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "started as a process by another test"]
 async fn worker() {
-    let Ok(path) = std::env::var(FILE) else { return };
+    let path = std::env::var(WORKER_STORE).unwrap();
     let _engine = engine(&SqliteStore::open(path).unwrap()).await;
     std::future::pending::<()>().await;
-}
-
-fn worker_on(path: &Path) -> Child {
-    let mut worker = Command::new(std::env::current_exe().unwrap());
-    worker.args(["--exact", "worker", "--nocapture"]).env(FILE, path);
-    worker.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
-}
-
-/// A worker that is killed five times at one place of a run is no chance to the engine: a person is asked, who knows better here.
-async fn crash_loops_tried_again(client: Client) {
-    loop {
-        for review in client.store().reviews(true, Page::first(200)).await.unwrap_or_default() {
-            assert_eq!(review.reason, Reason::CrashLoop, "{review:?}");
-            let decision = client.decide(review.run, review.review, Decision::Retry, "anna", "kills").await;
-            drop(decision);
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 /// Each order takes one; half of them are declined and give it back. Neither the step nor its undo knows of keys or duplicates.
@@ -242,15 +207,12 @@ async fn kills_of_workers_lose_and_repeat_nothing() {
         runs.push(client.start(order("pen".to_owned(), 1, number % 2 == 0)).await.unwrap());
     }
     for round in 0..10 {
-        let mut workers = [worker_on(&path), worker_on(&path)];
+        let workers = [WorkerProcess::on(&path), WorkerProcess::on(&path)];
         tokio::time::sleep(Duration::from_millis(150 + 40 * round)).await;
-        for worker in &mut workers {
-            worker.kill().unwrap();
-            worker.wait().unwrap();
-        }
+        drop(workers);
     }
-    let mut last = worker_on(&path);
-    let operator = tokio::spawn(crash_loops_tried_again(client.clone()));
+    let last = WorkerProcess::on(&path);
+    let operator = tokio::spawn(retry_crash_loops(client.clone()));
     let mut bought = 0;
     for run in &runs {
         match ended(run).await {
@@ -261,8 +223,7 @@ async fn kills_of_workers_lose_and_repeat_nothing() {
     }
     assert!(!operator.is_finished(), "something else was asked");
     operator.abort();
-    last.kill().unwrap();
-    last.wait().unwrap();
+    drop(last);
     let lost = number(&path, "SELECT count(*) FROM saga_journal WHERE kind = 'attempt_lost'");
     let left = 1_000 - number(&path, "SELECT amount FROM stock");
     assert_eq!((bought, left, number(&path, "SELECT count(*) FROM orders")), (75, 75, 75), "{lost} attempts were lost");

@@ -2,6 +2,7 @@
 //! before it. Knows no saga and no test.
 
 pub mod before;
+pub mod kills;
 mod people;
 mod wait;
 mod world;

@@ -1,0 +1,60 @@
+//! Kills worker processes, for the tests of transactional steps on each database. Knows no store and no saga.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
+
+use saga_core::journal::{Decision, Reason};
+use saga_core::store::Page;
+use saga_core::{Client, Handle, RunOutcome, SagaType, Settings};
+use std::ffi::OsStr;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// The variable that tells a worker process the address of its store.
+pub const WORKER_STORE: &str = "SAGA_WORKER_STORE";
+
+/// This test program once more, which runs its ignored test `worker`. It is killed when this is dropped.
+#[derive(Debug)]
+pub struct WorkerProcess(Child);
+
+impl WorkerProcess {
+    /// Starts one on the store with this address.
+    pub fn on(store: impl AsRef<OsStr>) -> WorkerProcess {
+        let mut worker = Command::new(std::env::current_exe().unwrap());
+        worker.args(["--exact", "worker", "--ignored", "--nocapture"]).env(WORKER_STORE, store);
+        WorkerProcess(worker.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+    }
+}
+
+impl Drop for WorkerProcess {
+    fn drop(&mut self) {
+        drop(self.0.kill());
+        drop(self.0.wait());
+    }
+}
+
+/// Settings with a lease that ends soon after a kill.
+pub fn short_leases() -> Settings {
+    let mut settings = Settings::default();
+    [settings.poll, settings.lease, settings.renew] = [20, 800, 200].map(Duration::from_millis);
+    settings
+}
+
+/// The outcome of a run, which has to end within a minute.
+pub async fn ended<S: SagaType>(run: &Handle<S>) -> RunOutcome<S::Output, S::Error> {
+    match tokio::time::timeout(Duration::from_secs(60), run.outcome()).await {
+        Ok(outcome) => outcome.unwrap(),
+        Err(_) => panic!("it does not end: {}", run.status().await.unwrap()),
+    }
+}
+
+/// Retries every run that the kills have sent to a review as a crash loop. Panics at any other review, and never returns.
+pub async fn retry_crash_loops(client: Client) {
+    loop {
+        // The database may be on its way up again.
+        for review in client.store().reviews(true, Page::first(200)).await.unwrap_or_default() {
+            assert_eq!(review.reason, Reason::CrashLoop, "{review:?}");
+            let decision = client.decide(review.run, review.review, Decision::Retry, "anna", "kills").await;
+            drop(decision);
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
