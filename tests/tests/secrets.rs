@@ -1,14 +1,16 @@
 //! Nothing that comes out of the library quotes a payload: not what it logs and counts, not what lists and errors say.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
+mod log;
+
+use log::Log;
 use metrics_util::debugging::DebuggingRecorder;
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Engine, Failure, RunId, Saga, Signal, StepCx, StepError, saga, step};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
-use std::io::Write;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 const SECRET: &str = "hunter2-4242";
@@ -69,18 +71,6 @@ mod after {
     }
 }
 
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-impl Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.0.lock().unwrap().extend_from_slice(bytes);
-        Ok(bytes.len())
-    }
-    fn flush(&mut self) -> std::io::Result<()> {
-        Ok(())
-    }
-}
-
 /// All that anybody is shown of a store.
 async fn shown(store: &MemoryStore) -> String {
     let page = Page::first(100);
@@ -99,14 +89,7 @@ async fn aside(store: &MemoryStore, run: RunId) -> bool {
 
 #[tokio::test]
 async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
-    let log = Log::default();
-    let writer = log.clone();
-    let subscriber = tracing_subscriber::fmt()
-        .with_max_level(tracing::Level::TRACE)
-        .with_ansi(false)
-        .with_writer(move || writer.clone())
-        .finish();
-    tracing::subscriber::set_global_default(subscriber).unwrap();
+    let log = Log::record();
     let recorder = DebuggingRecorder::new();
     let snapshot = recorder.snapshotter();
     recorder.install().unwrap();
@@ -156,7 +139,7 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
     said += &format!("{error} {error:?}");
     assert!(said.contains("entry ") && said.contains("cannot be read: something else stands"), "{said}");
 
-    let mut all = said + &shown(&store).await + &String::from_utf8_lossy(&log.0.lock().unwrap());
+    let mut all = said + &shown(&store).await + &log.text();
     for (key, ..) in snapshot.snapshot().into_vec() {
         all += &format!("{key:?}");
     }

@@ -1,11 +1,13 @@
 //! What is logged: ids as fields of spans, and never a payload.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
+mod log;
+
+use log::Log;
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
 use serde::{Deserialize, Serialize};
-use std::io::Write;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Card {
@@ -40,34 +42,15 @@ pub async fn sale(cx: &mut Saga, card: Card) -> Result<(), StepError<CardError>>
     Ok(())
 }
 
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-impl Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.0.lock().unwrap().extend_from_slice(bytes);
-        Ok(bytes.len())
-    }
-    fn flush(&mut self) -> std::io::Result<()> {
-        Ok(())
-    }
-}
-
 #[tokio::test]
 async fn spans_have_ids_and_payloads_stay_out() {
-    let log = Log::default();
-    let writer = log.clone();
-    let subscriber = tracing_subscriber::fmt()
-        .with_max_level(tracing::Level::TRACE)
-        .with_ansi(false)
-        .with_writer(move || writer.clone())
-        .finish();
-    tracing::subscriber::set_global_default(subscriber).unwrap();
+    let log = Log::record();
 
     let engine = Engine::builder(Arc::new(MemoryStore::default()), ()).saga::<sale>().start().await.unwrap();
     let run = engine.start(sale(Card { number: "4242-4242".to_owned() })).await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(CardError::Declined { .. }))));
 
-    let text = String::from_utf8(log.0.lock().unwrap().clone()).unwrap();
+    let text = log.text();
     assert!(!text.contains("4242"), "a payload in the log: {text}");
     let charging = text.lines().find(|line| line.contains("charging")).unwrap();
     for field in [format!("run={}", run.run()), "saga=\"sale\"".into(), "step=\"charge\"".into(), "attempt=1".into()] {

@@ -7,7 +7,7 @@ mod support;
 use saga_core::store::{Page, RunFilter};
 use saga_crash::sagas::{Plan, begin};
 use std::time::Duration;
-use support::{Files, settled, was_killed};
+use support::{Files, journal, settled, was_killed};
 
 #[tokio::test]
 async fn a_start_that_was_killed_is_started_again_with_its_key() {
@@ -24,7 +24,7 @@ async fn a_start_that_was_killed_is_started_again_with_its_key() {
         assert!(runs.iter().all(|row| row.run == again), "{death}: the same key is the same run");
         let _worker = files.worker(&[]);
         let end = settled(&client, again, Duration::from_secs(60)).await;
-        assert_eq!(end.as_deref(), Some("completed"), "{death}\n{}", files.journal(again));
+        assert_eq!(end.as_deref(), Some("completed"), "{death}\n{}", journal(&client, again).await);
         assert_eq!(client.store().list(RunFilter::default(), Page::first(10)).await.unwrap().len(), 1, "{death}");
         let count = files.ledger().count(&again.to_string(), "reserve").unwrap();
         assert_eq!((count.made, count.sent), (1, 1), "{death}");

@@ -17,7 +17,7 @@ use saga_crash::sagas::{CLASSES, Plan, begin, child_of};
 use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
-use support::{Files, Worker, journal, set_clock, settled, told};
+use support::{Files, Worker, journal, set_clock, settled};
 
 const RUNS: u64 = 500;
 /// Slow on both sides of an effect, so that a kill finds attempts with it and without.
@@ -252,7 +252,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
     operator.abort();
     let mut lost = 0;
     for run in &started {
-        lost += told(&client, run.run).await.iter().filter(|(kind, _)| kind == "attempt_lost").count();
+        lost += journal(&client, run.run).await.count("attempt_lost");
     }
     let (kills, pauses, silences) = counts;
     println!("{kills} kills, {pauses} pauses, {silences} silent wires, {lost} lost attempts, ends {ends:?}");

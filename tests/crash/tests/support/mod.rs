@@ -2,12 +2,13 @@
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 use saga_cluster::{Cluster, Proxy};
-use saga_core::store::{Page, ReviewRow};
+use saga_core::store::{Page, ReviewRow, StoredEntry};
 use saga_core::{Client, RunId};
 use saga_crash::ledger::Ledger;
 use saga_postgres::PgStore;
 use saga_postgres::sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use saga_sqlite::SqliteStore;
+use std::fmt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -85,27 +86,6 @@ impl Files {
         };
         command.arg("--ledger").arg(self.folder.path().join("ledger.db")).args(arguments);
         Worker(command.stdin(Stdio::null()).stdout(Stdio::null()).spawn().unwrap())
-    }
-
-    /// The journal of a run, an entry a line, for whoever must find out why.
-    pub(crate) fn journal(&self, run: RunId) -> String {
-        let connection = rusqlite::Connection::open(self.store()).unwrap();
-        let mut query = connection
-            .prepare("SELECT sequence, kind, coalesce(step, ''), CAST(body AS TEXT) FROM saga_journal WHERE run = ?1")
-            .unwrap();
-        let lines = query.query_map([run.to_string()], |row| {
-            let (sequence, kind, step): (i64, String, String) = (row.get(0)?, row.get(1)?, row.get(2)?);
-            let body: String = row.get(3)?;
-            Ok(format!("    {sequence:>3} {kind:<20} {step:<10} {}", body.chars().take(120).collect::<String>()))
-        });
-        lines.unwrap().map(Result::unwrap).collect::<Vec<_>>().join("\n")
-    }
-
-    /// How many entries of a kind a run has.
-    pub(crate) fn entries(&self, run: RunId, kind: &str) -> i64 {
-        let connection = rusqlite::Connection::open(self.store()).unwrap();
-        let sql = "SELECT count(*) FROM saga_journal WHERE run = ?1 AND kind = ?2";
-        connection.query_row(sql, [run.to_string().as_str(), kind], |row| row.get(0)).unwrap()
     }
 }
 
@@ -197,19 +177,27 @@ pub(crate) fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(9)
 }
 
-/// The journal of a run, whatever its store is: kind, step and the beginning of each entry.
-pub(crate) async fn told(client: &Client, run: RunId) -> Vec<(String, String)> {
-    let entries = client.store().journal(run, 0, 1_000).await.unwrap();
-    let line = |entry: &saga_core::store::StoredEntry| {
-        let body: String = String::from_utf8_lossy(&entry.body).chars().take(120).collect();
-        format!("    {:>3} {:<20} {:<10} {body}", entry.sequence, entry.kind, entry.step.clone().unwrap_or_default())
-    };
-    entries.iter().map(|entry| (entry.kind.clone(), line(entry))).collect()
+/// The journal of a run, in whatever store. It prints an entry a line.
+pub(crate) struct Journal(Vec<StoredEntry>);
+
+pub(crate) async fn journal(client: &Client, run: RunId) -> Journal {
+    Journal(client.store().journal(run, 0, 1_000).await.unwrap())
 }
 
-/// The same, as words for whoever must find out why.
-pub(crate) async fn journal(client: &Client, run: RunId) -> String {
-    told(client, run).await.into_iter().map(|(_, line)| line).collect::<Vec<_>>().join("\n")
+impl Journal {
+    /// How many entries of a kind it has.
+    pub(crate) fn count(&self, kind: &str) -> usize {
+        self.0.iter().filter(|entry| entry.kind == kind).count()
+    }
+}
+
+impl fmt::Display for Journal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|entry| {
+            let (step, body) = (entry.step.as_deref().unwrap_or_default(), String::from_utf8_lossy(&entry.body));
+            writeln!(f, "    {:>3} {:<20} {step:<10} {body:.120}", entry.sequence, entry.kind)
+        })
+    }
 }
 
 /// How a run stands when nothing more happens by itself: `completed`, or `review/REASON/OWNER`; `None` while it moves.

@@ -1,0 +1,16 @@
+//! Records everything that the process logs. A process has one subscriber, so each test that uses this is a program of its own.
+
+pub(crate) struct Log(tempfile::NamedTempFile);
+
+impl Log {
+    pub(crate) fn record() -> Log {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let subscriber = tracing_subscriber::fmt().with_max_level(tracing::Level::TRACE).with_ansi(false);
+        tracing::subscriber::set_global_default(subscriber.with_writer(file.reopen().unwrap()).finish()).unwrap();
+        Log(file)
+    }
+
+    pub(crate) fn text(&self) -> String {
+        std::fs::read_to_string(&self.0).unwrap()
+    }
+}
