@@ -33,74 +33,23 @@ pub enum Refusal {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
 pub struct Go;
 
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn keyed(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = reserve(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
+/// Sagas that call one step, look, and refuse if their plan says so.
+macro_rules! step_then_look {
+    ($($saga:ident: $step:ident),*) => {$(
+        #[saga(version = 1, owner = "desk", deadline = "1h")]
+        pub async fn $saga(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
+            let made = $step(cx, &plan.item).await?;
+            glance(cx, &plan.item).await?;
+            if plan.refuse {
+                return Err(Refusal::Planned);
+            }
+            Ok(made.into_inner())
+        }
+    )*};
 }
 
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn natural(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = mark(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
-}
-
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn verified(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = charge(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
-}
-
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn reviewed(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = post(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
-}
-
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn numbered(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = ticket(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
-}
-
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn kept(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let made = archive(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(made.into_inner())
-}
-
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn reading(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let slot = reserve(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
-    if plan.refuse {
-        return Err(Refusal::Planned);
-    }
-    Ok(slot.into_inner())
+step_then_look! {
+    keyed: reserve, natural: mark, verified: charge, reviewed: post, numbered: ticket, kept: archive, reading: reserve
 }
 
 #[saga(version = 1, owner = "desk", deadline = "1h")]

@@ -140,13 +140,7 @@ pub(crate) fn what_exists_under_the_same_key_was_made_by_the_first_attempt() {
     });
 }
 
-#[step(compensable(undo = unbuy), idempotent(key), retry(times = 5, base = "20ms"), timeout = "20s")]
-pub async fn buy(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("buy", cx.key(), 1).await
-}
-pub async fn unbuy(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unbuy", cx.undo_key(), -1).await.map(drop)
-}
+step_with_undo! { buy(), compensable(undo = unbuy), idempotent(key), retry(times = 5, base = "20ms"), timeout = "20s" }
 
 #[saga(version = 1, owner = "desk")]
 pub async fn buying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
@@ -257,29 +251,16 @@ pub async fn trying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(tried(cx).await?.into_inner())
 }
 
-#[step(
-    compensable(undo = unwire),
+step_with_undo! {
+    wire(), compensable(undo = unwire),
     verifiable(check = find_wire),
-    idempotent(key, remembered = "30m"),
-    timeout = "20s"
-)]
-pub async fn wire(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("wire", cx.key(), 1).await
-}
-pub async fn unwire(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unwire", cx.undo_key(), -1).await.map(drop)
+    idempotent(key, remembered = "30m"), timeout = "20s"
 }
 pub async fn find_wire(cx: &UndoCx<World>) -> Result<Found<u64>, WorldError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
-#[step(compensable(undo = unremit), idempotent(key, remembered = "24h"), timeout = "20s")]
-pub async fn remit(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("remit", cx.key(), 1).await
-}
-pub async fn unremit(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unremit", cx.undo_key(), -1).await.map(drop)
-}
+step_with_undo! { remit(), compensable(undo = unremit), idempotent(key, remembered = "24h"), timeout = "20s" }
 
 #[saga(version = 1, owner = "desk")]
 pub async fn remitted(cx: &mut Saga, _what: String) -> Result<u64, Failed> {
@@ -343,12 +324,9 @@ pub(crate) fn attempts_are_counted_over_a_kill() {
     });
 }
 
-#[step(compensable(undo = unpace), idempotent(key), retry(times = 3, base = "100ms", factor = 2.0, jitter = false), timeout = "20s")]
-pub async fn pace(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("pace", cx.key(), 1).await
-}
-pub async fn unpace(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unpace", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    pace(), compensable(undo = unpace),
+    idempotent(key), retry(times = 3, base = "100ms", factor = 2.0, jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]
@@ -380,13 +358,7 @@ fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
     builder.saga::<creating>().saga::<buying>().saga::<published>().saga::<ordering>().saga::<trying>().saga::<pacing>()
 }
 
-#[step(compensable(undo = release, until = "7d"), idempotent(key), timeout = "20s")]
-pub async fn authorise(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("authorise", cx.key(), 1).await
-}
-pub async fn release(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("release", cx.undo_key(), -1).await.map(drop)
-}
+step_with_undo! { authorise(), compensable(undo = release, until = "7d"), idempotent(key), timeout = "20s" }
 
 #[saga(version = 1, owner = "desk", deadline = "6d")]
 pub async fn authorised(cx: &mut Saga) -> Result<(), Failed> {

@@ -240,12 +240,9 @@ pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
     });
 }
 
-#[step(compensable(undo = unpersist), idempotent(key), retry(times = 5, base = "700ms"), timeout = "20s")]
-pub async fn persist(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("persist", cx.key(), 1).await
-}
-pub async fn unpersist(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unpersist", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    persist(), compensable(undo = unpersist),
+    idempotent(key), retry(times = 5, base = "700ms"), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]

@@ -173,12 +173,9 @@ pub async fn freezing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(close(cx, &what).await?.into_inner())
 }
 
-#[step(compensable(undo = unlater), idempotent(key), retry(times = 2, base = "30s", jitter = false), timeout = "20s")]
-pub async fn later(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("later", cx.key(), 1).await
-}
-pub async fn unlater(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unlater", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    later(), compensable(undo = unlater),
+    idempotent(key), retry(times = 2, base = "30s", jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]

@@ -8,7 +8,7 @@ use crate::steps::*;
 use saga_core::journal::Reason;
 use saga_core::store::{Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
 use saga_core::time::seconds;
-use saga_core::{EngineBuilder, RunId, RunOutcome, Saga, Signal, StepCx, UndoCx, join, saga, signal, step};
+use saga_core::{EngineBuilder, RunId, RunOutcome, Saga, Signal, join, saga, signal};
 use saga_faults::before::Before;
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -225,14 +225,8 @@ pub(crate) fn a_worker_that_drains_claims_nothing_and_its_successor_of_the_same_
     });
 }
 
-/// Ends its worker each time: the test does it.
-#[step(compensable(undo = defuse), idempotent(key), timeout = "20s")]
-pub async fn explode(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("explode", cx.key(), 1).await
-}
-pub async fn defuse(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("defuse", cx.undo_key(), -1).await.map(drop)
-}
+// Ends its worker each time: the test does it.
+step_with_undo! { explode(), compensable(undo = defuse), idempotent(key), timeout = "20s" }
 
 #[saga(version = 1, owner = "desk")]
 pub async fn exploding(cx: &mut Saga) -> Result<u64, Failed> {

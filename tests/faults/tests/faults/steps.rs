@@ -1,9 +1,23 @@
 //! The steps and the sagas that most faults are played with: each class of step once, told by the world how to behave.
 
-use saga_core::{Found, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{Found, Saga, StepCx, StepError, saga, step};
 pub(crate) use saga_faults::{Act, Look, World, WorldError};
 
 pub(crate) type Failed = StepError<WorldError>;
+
+/// A step and its undo that only send their names to the world. The properties are those of `#[step]`.
+macro_rules! step_with_undo {
+    ($step:ident($($input:ident: $type:ty),*), compensable(undo = $undo:ident $($more:tt)*), $($properties:tt)*) => {
+        #[saga_core::step(compensable(undo = $undo $($more)*), $($properties)*)]
+        pub async fn $step(cx: &saga_core::StepCx<World>, $($input: $type),*) -> Result<u64, WorldError> {
+            cx.env().act(stringify!($step), cx.key(), 1).await
+        }
+        pub async fn $undo(cx: &saga_core::UndoCx<World>, $($input: $type,)* _made: Option<&u64>) -> Result<(), WorldError> {
+            cx.env().act(stringify!($undo), cx.undo_key(), -1).await.map(drop)
+        }
+    };
+}
+pub(crate) use step_with_undo;
 
 #[allow(deprecated, reason = "an undo may take the context of a step, as in older programs")]
 #[step(compensable(undo = unbook, retry(times = 3, base = "20ms")), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
@@ -15,56 +29,36 @@ pub async fn unbook(cx: &StepCx<World>, _what: &str, _made: Option<&u64>) -> Res
     cx.env().act("unbook", cx.key(), -1).await.map(drop)
 }
 
-#[step(compensable(undo = unpay, retry(times = 3, base = "20ms")), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
-pub async fn pay(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
-    cx.env().act("pay", cx.key(), 1).await
-}
-pub async fn unpay(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unpay", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    pay(_what: &str), compensable(undo = unpay, retry(times = 3, base = "20ms")),
+    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
 }
 
-#[step(compensable(undo = unship, retry(times = 3, base = "20ms")), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
-pub async fn ship(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
-    cx.env().act("ship", cx.key(), 1).await
-}
-pub async fn unship(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unship", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    ship(_what: &str), compensable(undo = unship, retry(times = 3, base = "20ms")),
+    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
 }
 
-/// The last word of most sagas here: refused, it unwinds them.
-#[step(compensable(undo = unclose), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
-pub async fn close(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
-    cx.env().act("close", cx.key(), 1).await
-}
-pub async fn unclose(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unclose", cx.undo_key(), -1).await.map(drop)
+// The last word of most sagas here: refused, it unwinds them.
+step_with_undo! {
+    close(_what: &str), compensable(undo = unclose),
+    idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s"
 }
 
-/// Not idempotent, and can be looked up.
-#[step(
-    compensable(undo = uncharge, retry(times = 3, base = "20ms")),
+// Not idempotent, and can be looked up.
+step_with_undo! {
+    charge(_what: &str), compensable(undo = uncharge, retry(times = 3, base = "20ms")),
     verifiable(check = find_charge, settle = "1500ms", retry(times = 4, base = "100ms", cap = "300ms")),
-    not_idempotent,
-    retry(times = 5, base = "20ms"),
-    timeout = "300ms"
-)]
-pub async fn charge(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
-    cx.env().act("charge", cx.key(), 1).await
-}
-pub async fn uncharge(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("uncharge", cx.undo_key(), -1).await.map(drop)
+    not_idempotent, retry(times = 5, base = "20ms"), timeout = "300ms"
 }
 pub async fn find_charge(cx: &StepCx<World>, _what: &str) -> Result<Found<u64>, WorldError> {
     cx.env().look("charge", cx.effect_key()).await
 }
 
-/// Not idempotent, and nobody but a person can find out.
-#[step(compensable(undo = unsend), not_idempotent, unknown = review, owner = "clerks", retry(times = 5, base = "20ms"), timeout = "20s")]
-pub async fn send(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
-    cx.env().act("send", cx.key(), 1).await
-}
-pub async fn unsend(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unsend", cx.undo_key(), -1).await.map(drop)
+// Not idempotent, and nobody but a person can find out.
+step_with_undo! {
+    send(_what: &str), compensable(undo = unsend),
+    not_idempotent, unknown = review, owner = "clerks", retry(times = 5, base = "20ms"), timeout = "20s"
 }
 
 /// The pivot.

@@ -89,12 +89,9 @@ pub(crate) fn no_delay_is_ever_too_short_too_long_or_a_panic() {
     }
 }
 
-#[step(compensable(undo = unburst), idempotent(key), retry(times = 3, base = "10s"), timeout = "20s")]
-pub async fn burst(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("burst", cx.key(), 1).await
-}
-pub async fn unburst(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unburst", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    burst(), compensable(undo = unburst),
+    idempotent(key), retry(times = 3, base = "10s"), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]
@@ -280,12 +277,9 @@ pub(crate) fn who_is_told_when_to_come_back_does_so_and_uses_up_no_attempt() {
     });
 }
 
-#[step(compensable(undo = unknock), idempotent(key), retry(times = 1000, base = "300ms", factor = 1.0, jitter = false), timeout = "20s")]
-pub async fn knock(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("knock", cx.key(), 1).await
-}
-pub async fn unknock(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unknock", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    knock(), compensable(undo = unknock),
+    idempotent(key), retry(times = 1000, base = "300ms", factor = 1.0, jitter = false), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]

@@ -6,7 +6,7 @@ use crate::cell::{
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::{CallNumber, EngineBuilder, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CallNumber, EngineBuilder, RunOutcome, Saga, StepError, saga};
 use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[
@@ -127,12 +127,9 @@ pub(crate) fn an_undo_that_conflicts_is_brought_before_a_person_and_not_repeated
     });
 }
 
-#[step(compensable(undo = unlock, retry(times = 6, base = "1s", factor = 2.0, cap = "60s", jitter = false)), idempotent(key), timeout = "20s")]
-pub async fn lock(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("lock", cx.key(), 1).await
-}
-pub async fn unlock(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unlock", cx.undo_key(), -1).await.map(drop)
+step_with_undo! {
+    lock(), compensable(undo = unlock, retry(times = 6, base = "1s", factor = 2.0, cap = "60s", jitter = false)),
+    idempotent(key), timeout = "20s"
 }
 
 #[saga(version = 1, owner = "desk")]

@@ -3,7 +3,7 @@
 use crate::cell::{everywhere, until_sent};
 use crate::registry::{Fault, here};
 use crate::steps::*;
-use saga_core::{CancelAnswer, EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+use saga_core::{CancelAnswer, EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, saga, step};
 use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[
@@ -30,18 +30,10 @@ pub(crate) const FAULTS: &[Fault] = &[
     },
 ];
 
-#[step(
-    compensable(undo = unwire),
+step_with_undo! {
+    wire(), compensable(undo = unwire),
     verifiable(check = find_wire, settle = "2s", retry(times = 20, base = "100ms", cap = "200ms")),
-    idempotent(key),
-    retry(times = 1),
-    timeout = "20s"
-)]
-pub async fn wire(cx: &StepCx<World>) -> Result<u64, WorldError> {
-    cx.env().act("wire", cx.key(), 1).await
-}
-pub async fn unwire(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
-    cx.env().act("unwire", cx.undo_key(), -1).await.map(drop)
+    idempotent(key), retry(times = 1), timeout = "20s"
 }
 pub async fn find_wire(cx: &StepCx<World>) -> Result<Found<u64>, WorldError> {
     cx.env().look("wire", cx.effect_key()).await
