@@ -1,6 +1,6 @@
 //! Kinds 14, 15 and 16: execution after a crash, idempotency keys, and counters of attempts.
 
-use crate::cell::{asked, by_manual_clock, ended, entries, everywhere, inspect, until, until_sent, with_one_worker};
+use crate::harness::{asked, by_manual_clock, ended, entries, everywhere, inspect, until, until_sent, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Decision};
@@ -288,7 +288,7 @@ pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
         let looks = client.start(wired(what())).await.unwrap().run();
         until_sent(&world, "remit", 1).await;
         until_sent(&world, "wire", 1).await;
-        workers.into_iter().for_each(crate::cell::Worker::kill);
+        workers.into_iter().for_each(crate::harness::Worker::kill);
         at.manual().advance(Duration::from_secs(25 * 3_600));
         for step in ["remit", "wire"] {
             world.always(step, Act::Apply);
@@ -378,11 +378,11 @@ pub(crate) fn an_effect_whose_time_for_an_undo_is_over_is_asked_about() {
         let workers = at.workers(&world, sagas).await;
         until_sent(&world, "authorise", 2).await;
         for run in [&early, &late] {
-            crate::cell::until_state(&client, run.run(), "waiting").await;
+            crate::harness::until_state(&client, run.run(), "waiting").await;
         }
         let _ = early.cancel("anna", "not needed").await.unwrap();
         assert_eq!(ended(&client, early.run()).await, "cancelled");
-        crate::cell::stop_all(workers).await;
+        crate::harness::stop_all(workers).await;
         at.manual().advance(Duration::from_secs(8 * 86_400));
         let _workers = at.workers(&world, sagas).await;
         let review = asked(&client, late.run()).await;

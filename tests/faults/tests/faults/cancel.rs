@@ -1,6 +1,6 @@
 //! Kinds 1 and 2: compensation lost on cancel, and work that completes after the unwind began.
 
-use crate::cell::{Cell, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
+use crate::harness::{Cell, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::decide::Command;
@@ -210,7 +210,7 @@ pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
             assert_eq!(world.count(undo), 1);
             assert!(of(undo).began >= of(slow).ended.unwrap(), "undone before it was settled: {world:?}");
             assert!(world.effects().is_empty());
-            crate::cell::stop_all(workers).await;
+            crate::harness::stop_all(workers).await;
         }
     });
 }
@@ -218,7 +218,7 @@ pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
 /// simplesourcing/simplesagas#20. The quick one is refused, and that is recorded; then the worker is killed with the slow one in flight.
 #[test]
 pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
-    crate::cell::with_three_workers(|at| async move {
+    crate::harness::with_three_workers(|at| async move {
         let at = at.short_leases();
         let world = World::default();
         world.always("book", Act::Refuse);

@@ -1,6 +1,6 @@
 //! Kinds 23 and 25: concurrent writes to the store, poison items, and head-of-line blocking.
 
-use crate::cell::{asked, ended, everywhere, kinds, on_sqlite, row, start_all, until};
+use crate::harness::{asked, ended, everywhere, kinds, on_sqlite, row, start_all, until};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::RunId;

@@ -1,6 +1,6 @@
 //! Kinds 27 and 28: cancel, completion and forced ends; interruptions, retention and leftovers.
 
-use crate::cell::{asked, entries, everywhere, start_all, until, with_one_worker};
+use crate::harness::{asked, entries, everywhere, start_all, until, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::JOURNAL_LIMIT;
@@ -175,11 +175,11 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert!(world.effects().is_empty());
         // Room that forward work leaves is used for the undo, however full the journal is.
-        assert!(crate::cell::row(&client, run.run()).await.length > JOURNAL_LIMIT);
+        assert!(crate::harness::row(&client, run.run()).await.length > JOURNAL_LIMIT);
     });
     let counted = counted.snapshot().into_vec();
     let (.., warned) = counted.iter().find(|(key, ..)| key.key().name() == "saga_journals_nearly_full_total").unwrap();
-    assert_eq!(*warned, metrics_util::debugging::DebugValue::Counter(crate::cell::stores()));
+    assert_eq!(*warned, metrics_util::debugging::DebugValue::Counter(crate::harness::stores()));
 }
 
 /// restatedev/restate#401. Refused without a reason.

@@ -1,6 +1,6 @@
 //! Kinds 12, 13 and 24: leases and fences, clocks that disagree, and renewal over a store that is slow or gone.
 
-use crate::cell::{
+use crate::harness::{
     START, by_jumping_clock, by_manual_clock, ended, entries, everywhere, inspect, row, start_all, until, until_sent,
     with_one_worker,
 };
@@ -218,7 +218,7 @@ pub(crate) fn no_clock_but_the_stores_decides() {
             assert!(state.updated == shows && state.started == shows, "no instant but the store's is stored");
             at.manual().advance(Duration::from_secs(35));
             assert_eq!(ended(&client, run).await, "completed");
-            crate::cell::stop_all(workers).await;
+            crate::harness::stop_all(workers).await;
         }
     });
 }
@@ -259,10 +259,10 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
         }
         assert_eq!(row(&client, run.run()).await.worker.as_ref(), Some(other.engine().worker()));
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        let written = crate::cell::kinds(&client, run.run()).await;
+        let written = crate::harness::kinds(&client, run.run()).await;
         until_sent(&world, "freeze", 2).await;
         tokio::time::sleep(Duration::from_millis(300)).await;
-        assert_eq!(crate::cell::kinds(&client, run.run()).await, written, "the late one wrote nothing");
+        assert_eq!(crate::harness::kinds(&client, run.run()).await, written, "the late one wrote nothing");
         let done = written.iter().filter(|kind| *kind == "step_done").count();
         assert_eq!((done, entries(&client, run.run(), "attempt_lost").await), (2, 1), "{written:?}");
         assert_eq!((world.made("freeze"), world.count("close")), (1, 1));

@@ -4,10 +4,10 @@
 
 mod again;
 mod cancel;
-mod cell;
 mod children;
 mod contention;
 mod ends;
+mod harness;
 mod leases;
 mod operators;
 mod order;

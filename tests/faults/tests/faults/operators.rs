@@ -1,6 +1,6 @@
 //! Kinds 29 and 30: operator actions; store parity and durability.
 
-use crate::cell::{asked, everywhere, on_sqlite, until, until_sent, with_one_worker};
+use crate::harness::{asked, everywhere, on_sqlite, until, until_sent, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Decision;
@@ -247,7 +247,7 @@ pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
         let client = at.client();
         let run = client.start(published(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
-        crate::cell::stop_all(workers).await;
+        crate::harness::stop_all(workers).await;
         let decide = async |by: &str| client.decide(run.run(), review.review, Decision::Retry, by, "").await;
         let (anna, berta) = tokio::join!(decide("anna"), decide("berta"));
         let (first, error) = match (anna, berta) {

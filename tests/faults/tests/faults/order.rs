@@ -1,6 +1,6 @@
 //! Kinds 8 and 9: the order of undos, and what an undo is given to work with.
 
-use crate::cell::{Cell, START, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
+use crate::harness::{Cell, START, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::store::RunRow;
@@ -138,7 +138,7 @@ pub(crate) fn a_failure_at_each_step_undoes_what_came_before_it() {
             expected.extend(steps[..index].iter().rev().map(|step| format!("un{step}")));
             assert_eq!(world.sent(), expected);
             assert!(world.effects().is_empty());
-            crate::cell::stop_all(workers).await;
+            crate::harness::stop_all(workers).await;
         }
     });
 }

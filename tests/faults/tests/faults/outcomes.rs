@@ -1,6 +1,6 @@
 //! Kinds 4 and 5: what an answer proves, and how an unknown outcome is verified.
 
-use crate::cell::{asked, ended, entries, everywhere, row};
+use crate::harness::{asked, ended, entries, everywhere, row};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Reason};
@@ -105,7 +105,7 @@ pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
         let run = client.start(charged(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((world.count("charge"), world.made("charge")), (1, 1));
-        let charge = crate::cell::inspect(&client, run.run()).await;
+        let charge = crate::harness::inspect(&client, run.run()).await;
         let charge = charge.step(saga_core::CallNumber(1)).unwrap();
         assert_eq!(charge.output().unwrap().text(), "7", "the reference that was found");
     });
@@ -195,9 +195,10 @@ pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
                 assert_eq!(ended(&client, run).await, end, "{look:?}");
             }
             assert_eq!((world.count("print"), world.made("print")), (sends, 1), "{look:?}");
-            let checks = crate::cell::inspect(&client, run).await.step(saga_core::CallNumber(1)).unwrap().check.started;
+            let checks =
+                crate::harness::inspect(&client, run).await.step(saga_core::CallNumber(1)).unwrap().check.started;
             assert_eq!(checks > 1, matches!(look, Look::Pending | Look::Busy | Look::NotApplied), "{look:?}: {checks}");
-            crate::cell::stop_all(workers).await;
+            crate::harness::stop_all(workers).await;
         }
     });
 }

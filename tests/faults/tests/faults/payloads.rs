@@ -1,6 +1,6 @@
 //! Kinds 20, 21 and 22: text, numbers and sizes of what is stored.
 
-use crate::cell::{asked, ended, everywhere, inspect, row, stop_all, until_state, with_one_worker};
+use crate::harness::{asked, ended, everywhere, inspect, row, stop_all, until_state, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Reason;
@@ -39,7 +39,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         seen: "A console rounds a 64-bit number, and the run that is started from it addresses another entity.",
         right: "What a person sees, copies or sends again keeps its digits.",
         tests: &[elsewhere![
-            "tests/tests/versions.rs": what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits,
+            "tests/tests/redaction.rs": what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits,
             "tests/tests/operators.rs": the_page_of_a_run_says_what_each_step_promised_and_did_and_masks_what_is_secret,
             "saga-cli/tests/command.rs": a_morning_on_a_file,
         ]],

@@ -1,6 +1,6 @@
 //! Kinds 10 and 11: recovery from the journal, and double execution around start and restart.
 
-use crate::cell::{
+use crate::harness::{
     by_manual_clock, ended, everywhere, row, start_all, stop_all, until, until_sent, until_state, with_one_worker,
 };
 use crate::registry::{Fault, elsewhere, here};
@@ -115,7 +115,7 @@ pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is
         for run in runs.iter().filter(|run| **run != runs[2]) {
             assert_eq!(ended(&client, *run).await, "completed");
         }
-        let review = crate::cell::asked(&client, runs[2]).await;
+        let review = crate::harness::asked(&client, runs[2]).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "desk"));
         assert_eq!(client.store().quarantined(Page::first(9)).await.unwrap().len(), 1);
         assert_eq!(world.count("pay"), 29);

@@ -1,6 +1,6 @@
 //! Kind 19: signals and events.
 
-use crate::cell::{by_manual_clock, everywhere, row, stop_all, until_sent, until_state, with_one_worker};
+use crate::harness::{by_manual_clock, everywhere, row, stop_all, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::{Command, State};

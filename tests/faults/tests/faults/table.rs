@@ -77,7 +77,7 @@ fn every_test_that_is_named_is_there_and_runs() {
 fn every_test_here_is_named_by_a_fault_and_says_where_it_was_met() {
     let named: BTreeSet<&str> = faults().into_iter().flat_map(tests).map(|test| test.name).collect();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/faults");
-    for file in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
+    for file in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_file()) {
         let text = std::fs::read_to_string(&file).unwrap();
         for rest in text.split("#[test]\npub(crate) fn ").skip(1) {
             let name = rest.split('(').next().unwrap();

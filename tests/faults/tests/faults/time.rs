@@ -1,6 +1,6 @@
 //! Kinds 17 and 18: backoff and bursts; deadlines and durable waits.
 
-use crate::cell::{
+use crate::harness::{
     by_manual_clock, ended, everywhere, row, start_all, stop_all, until, until_sent, until_state, with_one_worker,
 };
 use crate::registry::{Fault, elsewhere, here};

@@ -1,6 +1,6 @@
 //! Kinds 6 and 7: an undo that fails; and one that is retried for ever, too fast, or twice.
 
-use crate::cell::{
+use crate::harness::{
     asked, by_fast_clock, ended, entries, everywhere, inspect, kinds, row, start_all, stop_all, until_sent,
 };
 use crate::registry::{Fault, here};

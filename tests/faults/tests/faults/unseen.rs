@@ -1,6 +1,6 @@
 //! Kind 3: the undo of an action that is unseen, partial or late.
 
-use crate::cell::{everywhere, until_sent};
+use crate::harness::{everywhere, until_sent};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::{CancelAnswer, EngineBuilder, Found, RunOutcome, Saga, StepCx, StepError, saga, step};

@@ -1,6 +1,6 @@
 //! Kind 26: deploys and definition changes.
 
-use crate::cell::{asked, everywhere, stop_all, until, until_state};
+use crate::harness::{asked, everywhere, stop_all, until, until_state};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::Reason;

@@ -1,0 +1,29 @@
+//! People see no redacted input or output, and every digit of a number.
+
+use crate::world::{World, WorldError, virtual_store};
+use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
+
+#[step(compensable(undo = uncharge), idempotent(key), redact(card, output))]
+pub async fn charge(cx: &StepCx<World>, card: &str, amount: u64) -> Result<String, WorldError> {
+    let _ = amount;
+    cx.env().act("charge", cx.key(), 1).await.map(|_| format!("receipt of {card}"))
+}
+pub async fn uncharge(cx: &UndoCx<World>, _card: &str, _amount: u64, _made: Option<&String>) -> Result<(), WorldError> {
+    cx.env().act("uncharge", cx.undo_key(), -1).await.map(drop)
+}
+
+#[saga(version = 1, owner = "tills")]
+pub async fn sale(cx: &mut Saga, card: String) -> Result<String, StepError<WorldError>> {
+    Ok(charge(cx, &card, 18_446_744_073_709_551_615).await?.into_inner())
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits() {
+    let engine = Engine::builder(virtual_store(), World::default()).saga::<sale>().start().await.unwrap();
+    let run = engine.start(sale("4242".to_owned())).await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed("receipt of 4242".to_owned()));
+    let step = run.steps().await.unwrap().remove(0);
+    let shown = [("amount", "18446744073709551615"), ("card", "[redacted]")];
+    assert_eq!(step.inputs, shown.map(|(name, text)| (name.to_owned(), text.to_owned())));
+    assert_eq!((step.output.as_deref(), step.state), (Some("[redacted]"), "applied"));
+}

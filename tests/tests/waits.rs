@@ -1,0 +1,40 @@
+//! A run that waits for a signal: the signals that it leaves, and its deadline.
+
+use crate::versions::{Note, second};
+use crate::world::{World, WorldError, reserve, settings, virtual_store};
+use saga_core::{Client, Engine, RunOutcome, Saga, StepError, saga, signal};
+
+#[tokio::test(start_paused = true)]
+async fn signals_that_no_wait_took_up_are_counted_and_the_sender_of_a_late_one_is_told() {
+    let store = virtual_store();
+    let client = Client::new(store.clone());
+    let run = client.start(second::letters()).await.unwrap();
+    for number in [1, 2, 3] {
+        run.send(Note(number)).await.unwrap();
+    }
+    run.send_once("n", Note(4)).await.unwrap();
+    run.send_once("n", Note(4)).await.unwrap();
+    let _engine = Engine::builder(store, ()).saga::<second::letters>().settings(settings()).start().await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1]));
+    let status = run.status().await.unwrap();
+    assert_eq!(status.unconsumed_signals, 3, "{status}");
+    let late = run.send(Note(5)).await.unwrap_err().to_string();
+    assert!(late.ends_with("is already completed"), "{late}");
+}
+
+#[saga(version = 1, owner = "editors", deadline = "300ms")]
+pub async fn hurried(cx: &mut Saga) -> Result<u32, StepError<WorldError>> {
+    let _slot = reserve(cx, "a").await?;
+    let _: Note = signal::<Note>(cx).forever().await;
+    Ok(1)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_deadline_ends_forward_work_and_undoes_it() {
+    let world = World::default();
+    let engine =
+        Engine::builder(virtual_store(), world.clone()).saga::<hurried>().settings(settings()).start().await.unwrap();
+    let run = engine.start(hurried()).await.unwrap();
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("the saga's deadline passed".to_owned()));
+    assert_eq!(world.sent(), ["reserve", "unreserve"]);
+}
