@@ -11,7 +11,7 @@ mod typed;
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
-use saga_faults::{Act, World, WorldError, wait_until};
+use saga_faults::{Act, FakeRemote, RemoteError, wait_until};
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use serde_json::Value;
@@ -22,30 +22,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 #[step(compensable(undo = refund), idempotent(key), unknown = review, timeout = "200ms", redact(card))]
-pub async fn pay(cx: &StepCx<World>, card: &str, cents: u64) -> Result<u64, WorldError> {
+pub async fn pay(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Result<u64, RemoteError> {
     let _ = (card, cents);
     cx.env().act("pay", cx.key(), 1).await
 }
-pub async fn refund(cx: &UndoCx<World>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn order(cx: &mut Saga, card: String, cents: u64) -> Result<u64, StepError<WorldError>> {
+pub async fn order(cx: &mut Saga, card: String, cents: u64) -> Result<u64, StepError<RemoteError>> {
     Ok(pay(cx, &card, cents).await?.into_inner())
 }
 
 #[step(compensable(undo = take_back), idempotent(key), unknown = review, approval = "two", timeout = "200ms")]
-pub async fn transfer(cx: &StepCx<World>, cents: u64) -> Result<u64, WorldError> {
+pub async fn transfer(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {
     let _ = cents;
     cx.env().act("transfer", cx.key(), 1).await
 }
-pub async fn take_back(cx: &UndoCx<World>, _cents: u64, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn take_back(cx: &UndoCx<FakeRemote>, _cents: u64, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("take_back", cx.undo_key(), -1).await.map(drop)
 }
 
 #[saga(version = 1, owner = "payments")]
-pub async fn payout(cx: &mut Saga, cents: u64) -> Result<u64, StepError<WorldError>> {
+pub async fn payout(cx: &mut Saga, cents: u64) -> Result<u64, StepError<RemoteError>> {
     Ok(transfer(cx, cents).await?.into_inner())
 }
 
@@ -77,12 +77,12 @@ impl Shell {
 }
 
 /// Three orders whose payments lose their replies, and a worker.
-async fn three_questions(store: Arc<dyn Store>) -> Engine<World> {
-    let world = World::default();
-    world.script("pay", &[Act::LoseReply, Act::LoseReply, Act::LoseReply]);
+async fn three_questions(store: Arc<dyn Store>) -> Engine<FakeRemote> {
+    let remote = FakeRemote::default();
+    remote.script("pay", &[Act::LoseReply, Act::LoseReply, Act::LoseReply]);
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);
-    let engine = Engine::builder(store, world).saga::<order>().settings(settings).start().await.unwrap();
+    let engine = Engine::builder(store, remote).saga::<order>().settings(settings).start().await.unwrap();
     for key in ["a", "b", "c<b>\u{202e}"] {
         engine.start(order("4111".to_owned(), u64::MAX)).key(key).await.unwrap();
     }
@@ -95,9 +95,9 @@ async fn three_questions(store: Arc<dyn Store>) -> Engine<World> {
 async fn the_command_tells_what_others_did_and_finds_what_has_ended() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("sagas.db");
-    let (store, world) = (Arc::new(SqliteStore::open(&path).unwrap()), World::default());
-    world.script("transfer", &[Act::LoseReply]);
-    let engine = Engine::builder(store.clone(), world).saga::<payout>().start().await.unwrap();
+    let (store, remote) = (Arc::new(SqliteStore::open(&path).unwrap()), FakeRemote::default());
+    remote.script("transfer", &[Act::LoseReply]);
+    let engine = Engine::builder(store.clone(), remote).saga::<payout>().start().await.unwrap();
     let run = engine.start(payout(500)).key("invoice-7").await.unwrap();
     wait_until!(!engine.store().reviews(true, Page::first(9)).await.unwrap().is_empty());
     let (saga, id) = (Shell { store: path.to_str().unwrap().to_owned() }, run.run().to_string());

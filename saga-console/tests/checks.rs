@@ -108,8 +108,8 @@ async fn of_two_who_press_at_once_one_is_told_who_the_other_is() {
     assert!(late.text.contains(&format!("Nothing was done: {first} was first")), "{}", late.text);
     wait_until!(get(&place.app, "anna operator", done.to()).await.text.contains("Carried out: retry"), seconds = 10);
     // What is decided is written down before it is done.
-    wait_until!(place.world.sent().len() > 2, seconds = 5);
-    assert_eq!(place.world.sent(), ["reserve_table", "charge_card", "charge_card"]);
+    wait_until!(place.remote.sent().len() > 2, seconds = 5);
+    assert_eq!(place.remote.sent(), ["reserve_table", "charge_card", "charge_card"]);
 }
 
 #[tokio::test]
@@ -145,14 +145,14 @@ async fn what_cannot_be_taken_back_is_typed_first_and_shows_what_it_will_undo() 
         post(&place.app, "anna operator", &path(&question, "/decide"), &form).await.status,
         StatusCode::SEE_OTHER
     );
-    wait_until!(place.world.sent().len() >= 4);
-    assert_eq!(place.world.sent(), ["reserve_table", "charge_card", "refund", "free_table"]);
+    wait_until!(place.remote.sent().len() >= 4);
+    assert_eq!(place.remote.sent(), ["reserve_table", "charge_card", "refund", "free_table"]);
 }
 
 #[tokio::test]
 async fn what_two_people_must_agree_on_waits_for_the_second() {
     let place = place().await;
-    place.world.script("transfer", &[Act::LoseReply]);
+    place.remote.script("transfer", &[Act::LoseReply]);
     let run = place.engine.start(payout(1.1, 7, "fish market".to_owned())).key("p").await.unwrap().run();
     let question = place.question(run).await;
     let seen = question.length.to_string();

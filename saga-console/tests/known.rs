@@ -12,7 +12,7 @@ use saga_faults::wait_until;
 
 /// A transfer about which nobody knows, and two people have to decide.
 async fn transfer(place: &Place) -> Question {
-    place.world.script("transfer", &[Act::LoseReply]);
+    place.remote.script("transfer", &[Act::LoseReply]);
     let run = place.engine.start(payout(1.1, 7, "fish market".to_owned())).await.unwrap().run();
     place.question(run).await
 }

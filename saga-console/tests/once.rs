@@ -102,7 +102,7 @@ async fn every_form_that_does_something_has_its_own_key() {
     let place = place().await;
     let question = place.asked("a").await;
     let run = place.engine.start(reminder("a".to_owned())).key("b").await.unwrap().run();
-    place.world.script("transfer", &[place::Act::LoseReply]);
+    place.remote.script("transfer", &[place::Act::LoseReply]);
     let paid = place.engine.start(payout(1.0, 7, "fish".to_owned())).await.unwrap().run();
     let proposed = place.question(paid).await;
     let form = [("action", "abandon"), ("why", "x"), ("confirm", "abandon")];

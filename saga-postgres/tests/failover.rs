@@ -39,7 +39,7 @@ pub struct Gate {
 }
 
 #[derive(Environment)]
-struct World {
+struct Services {
     store: PgStore,
     gate: Arc<Gate>,
 }
@@ -100,12 +100,12 @@ pub async fn reservation(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     Ok(())
 }
 
-async fn engine(store: &PgStore, gate: &Arc<Gate>) -> Engine<World> {
+async fn engine(store: &PgStore, gate: &Arc<Gate>) -> Engine<Services> {
     // Longer than all of it takes: nobody takes a run over.
     let mut settings = Settings::default();
     settings.lease = Duration::from_secs(90);
-    let world = World { store: store.clone(), gate: gate.clone() };
-    let builder = Engine::builder(Arc::new(store.clone()), world).settings(settings);
+    let services = Services { store: store.clone(), gate: gate.clone() };
+    let builder = Engine::builder(Arc::new(store.clone()), services).settings(settings);
     builder.saga::<order>().saga::<slow_order>().saga::<reservation>().start().await.unwrap()
 }
 

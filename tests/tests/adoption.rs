@@ -1,6 +1,6 @@
 //! Runs that began before this library was there: what is known of them is not done again.
 
-use crate::world::{Decision, World, approval, engine_on, publish, reserve};
+use crate::fixtures::{Decision, FakeRemote, approval, engine_on, publish, reserve};
 use saga_core::decide::State;
 use saga_core::operator::{Answer, Operator, OperatorClient, Role};
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
@@ -8,16 +8,16 @@ use saga_core::{Engine, RunOutcome};
 use saga_faults::person;
 use std::sync::Arc;
 
-async fn place() -> (World, Arc<MemoryStore>, Engine<World>, Operator) {
-    let (world, store) = (World::default(), Arc::new(MemoryStore::new()));
-    let engine = engine_on(store.clone(), &world).await;
+async fn place() -> (FakeRemote, Arc<MemoryStore>, Engine<FakeRemote>, Operator) {
+    let (remote, store) = (FakeRemote::default(), Arc::new(MemoryStore::new()));
+    let engine = engine_on(store.clone(), &remote).await;
     let who = person("ada", Role::Admin);
-    (world, store.clone(), engine, OperatorClient::new(store).operator(who))
+    (remote, store.clone(), engine, OperatorClient::new(store).operator(who))
 }
 
 #[tokio::test]
 async fn what_is_known_to_have_taken_place_is_not_done_again() {
-    let (world, store, engine, ada) = place().await;
+    let (remote, store, engine, ada) = place().await;
     // ANCHOR: applied
     let adoption = || {
         engine.adopt(approval("a".to_owned())).key("old-17").applied::<reserve>(&7, "hold-17", "row 17 of the table")
@@ -25,7 +25,7 @@ async fn what_is_known_to_have_taken_place_is_not_done_again() {
     let planned = adoption().dry_run().await.unwrap();
     assert_eq!((planned.state, planned.steps.len(), planned.steps[0].state), (State::Waiting, 1, "applied"));
     assert!(planned.why.unwrap().contains("Decision"));
-    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && world.sent().is_empty());
+    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
     let run = adoption().by(&ada, "the old workflow is switched off").await.unwrap().unwrap();
     // ANCHOR_END: applied
     let twice = adoption().by(&ada, "the old workflow is switched off").await.unwrap().unwrap_err();
@@ -33,7 +33,7 @@ async fn what_is_known_to_have_taken_place_is_not_done_again() {
     let handle = engine.run::<approval>(run).await.unwrap();
     handle.send(Decision::Approve).await.unwrap();
     assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed(7));
-    assert_eq!(world.sent(), ["publish"], "the reservation was there");
+    assert_eq!(remote.sent(), ["publish"], "the reservation was there");
     let page = ada.run(run, false).await.unwrap();
     assert_eq!((page.steps[0].key.as_str(), page.steps[0].view.state), ("hold-17", "applied, consumed"));
     assert!(page.deeds[0].deed.detail.contains("reserve (hold-17): row 17 of the table"));
@@ -42,9 +42,9 @@ async fn what_is_known_to_have_taken_place_is_not_done_again() {
 #[tokio::test]
 async fn what_was_sent_and_not_answered_is_looked_up_and_not_sent_on_a_guess() {
     for there in [true, false] {
-        let (world, _, engine, ada) = place().await;
+        let (remote, _, engine, ada) = place().await;
         if there {
-            world.act("publish", "old-pub-17", 1).await.unwrap();
+            remote.act("publish", "old-pub-17", 1).await.unwrap();
         }
         // ANCHOR: sent
         let run = engine
@@ -59,37 +59,37 @@ async fn what_was_sent_and_not_answered_is_looked_up_and_not_sent_on_a_guess() {
         // ANCHOR_END: sent
         let handle = engine.run::<approval>(run).await.unwrap();
         assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!(world.sent(), ["publish"], "once, by the old workflow or by the new one");
+        assert_eq!(remote.sent(), ["publish"], "once, by the old workflow or by the new one");
     }
 }
 
 #[tokio::test]
 async fn an_adopted_effect_is_undone_like_any_other() {
-    let (world, _, engine, ada) = place().await;
+    let (remote, _, engine, ada) = place().await;
     let adoption = engine.adopt(approval("a".to_owned())).applied::<reserve>(&7, "hold-17", "row 17 of the table");
     let run = adoption.by(&ada, "switched off").await.unwrap().unwrap();
     assert!(ada.cancel(run, "nobody wants it").await.unwrap().is_accepted());
     let handle = engine.run::<approval>(run).await.unwrap();
     assert!(matches!(handle.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-    assert_eq!(world.sent(), ["unreserve"]);
+    assert_eq!(remote.sent(), ["unreserve"]);
 }
 
 #[tokio::test]
 async fn evidence_that_does_not_fit_the_saga_is_refused() {
-    let (world, store, engine, _) = place().await;
+    let (remote, store, engine, _) = place().await;
     let early = engine.adopt(approval("a".to_owned())).applied::<publish>(&7, "k", "?").dry_run().await.unwrap_err();
     assert!(early.to_string().contains("calls `reserve` where the evidence is about `publish`"), "{early}");
-    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && world.sent().is_empty());
+    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
 }
 
 #[tokio::test]
 async fn only_an_admin_may_adopt() {
-    let (world, store, engine, _) = place().await;
+    let (remote, store, engine, _) = place().await;
     for role in [Role::Viewer, Role::Operator, Role::Approver] {
         let bert = OperatorClient::new(store.clone()).operator(person("bert", role));
         let adoption = engine.adopt(approval("a".to_owned())).applied::<reserve>(&7, "hold-17", "row 17 of the table");
         let answer = adoption.by(&bert, "switched off").await.unwrap();
         assert!(matches!(&answer, Err(Answer::Refused { why }) if why.contains("role admin")), "{role}: {answer:?}");
     }
-    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && world.sent().is_empty());
+    assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
 }

@@ -1,6 +1,6 @@
 //! Runs that are set aside: their owner is asked, and what is decided is carried out, also where no worker could.
 
-use crate::world::{self, Act, World, approval, engine_on, patient, settings, virtual_store};
+use crate::fixtures::{self, Act, FakeRemote, approval, engine_on, patient, settings, virtual_store};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{
     Append, Claim, DefinitionRow, Due, LeaseAction, MemoryStore, NewEntry, Page, Refused, ReviewRow, Store, WorkerId,
@@ -37,8 +37,8 @@ async fn the_owner_of_a_crash_loop_is_asked_and_may_have_it_tried_again() {
         claimed(&store, Duration::from_millis(1)).await;
         tokio::time::sleep(Duration::from_millis(3)).await;
     }
-    let world = World::default();
-    let engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let engine = engine_on(store.clone(), &remote).await;
     let question = asked(&*store, run.run()).await;
     assert_eq!((question.reason, question.owner.as_str(), question.review), (Reason::CrashLoop, "editors", 0));
     assert_eq!(question.actions, [Action::Retry, Action::Escalate, Action::Abandon]);
@@ -50,11 +50,14 @@ async fn the_owner_of_a_crash_loop_is_asked_and_may_have_it_tried_again() {
     engine.decide(run.run(), 0, Decision::Retry, "anna", "more memory").await.unwrap();
     let handle = engine.run::<approval>(run.run()).await.unwrap();
     assert!(matches!(handle.outcome().await.unwrap(), RunOutcome::Refused(_)), "the wait for a decision ended");
-    assert_eq!(world.sent(), ["reserve", "unreserve"]);
+    assert_eq!(remote.sent(), ["reserve", "unreserve"]);
 }
 
 #[saga_core::saga(version = 1, owner = "editors")]
-pub async fn stillborn(cx: &mut saga_core::Saga, stuck: bool) -> Result<u32, saga_core::StepError<world::WorldError>> {
+pub async fn stillborn(
+    cx: &mut saga_core::Saga,
+    stuck: bool,
+) -> Result<u32, saga_core::StepError<fixtures::RemoteError>> {
     assert!(!stuck, "the body's own fault");
     saga_core::sleep(cx, Duration::from_millis(1)).await;
     Ok(1)
@@ -73,8 +76,8 @@ async fn the_owner_of_a_run_that_is_stuck_from_the_first_is_asked() {
 }
 
 /// A run whose step is sent, and then an entry that nobody can read.
-async fn broken(store: &Arc<MemoryStore>, world: &World) -> RunId {
-    let engine = engine_on(store.clone(), world).await;
+async fn broken(store: &Arc<MemoryStore>, remote: &FakeRemote) -> RunId {
+    let engine = engine_on(store.clone(), remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap().run();
     wait_until!(store.run(run).await.unwrap().unwrap().state.name() == "waiting");
     engine.stop(Duration::ZERO).await;
@@ -108,14 +111,14 @@ async fn broken(store: &Arc<MemoryStore>, world: &World) -> RunId {
 /// Something arrives, so that the run is due.
 async fn engine_free(store: &Arc<MemoryStore>, run: RunId) {
     let handle = Client::new(store.clone()).run::<approval>(run).await.unwrap();
-    handle.send(world::Decision::Approve).await.unwrap();
+    handle.send(fixtures::Decision::Approve).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_run_with_a_broken_journal_can_be_given_up_on_evidence_and_says_what_may_be_left() {
-    let (store, world) = (virtual_store(), World::default());
-    let run = broken(&store, &world).await;
-    let engine = engine_on(store.clone(), &world).await;
+    let (store, remote) = (virtual_store(), FakeRemote::default());
+    let run = broken(&store, &remote).await;
+    let engine = engine_on(store.clone(), &remote).await;
     let question = asked(&*store, run).await;
     assert_eq!((question.reason, question.owner.as_str()), (Reason::JournalBroken, "editors"));
     assert_eq!(question.actions, [Action::Escalate, Action::Abandon]);
@@ -130,7 +133,7 @@ async fn a_run_with_a_broken_journal_can_be_given_up_on_evidence_and_says_what_m
     assert_eq!(outcome.await.unwrap().unwrap(), abandoned);
     assert!(store.reviews(true, Page::first(9)).await.unwrap().is_empty());
     assert!(store.quarantined(Page::first(9)).await.unwrap().is_empty());
-    assert_eq!(world.sent(), ["reserve"]);
+    assert_eq!(remote.sent(), ["reserve"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -140,7 +143,7 @@ async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_questio
     let elsewhere = || {
         let mut settings = settings();
         settings.missing_after = Duration::from_millis(200);
-        Engine::builder(store.clone(), World::default()).saga::<approval>().settings(settings).start()
+        Engine::builder(store.clone(), FakeRemote::default()).saga::<approval>().settings(settings).start()
     };
     let others = [elsewhere().await.unwrap(), elsewhere().await.unwrap()];
     let question = asked(&*store, run).await;
@@ -148,8 +151,8 @@ async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_questio
     assert_eq!(question.actions, [Action::Escalate, Action::Abandon]);
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(store.reviews(false, Page::first(9)).await.unwrap(), [question]);
-    let world = World::default();
-    let _engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let _engine = engine_on(store.clone(), &remote).await;
     wait_until!(store.reviews(true, Page::first(9)).await.unwrap().is_empty());
     assert_eq!(store.run(run).await.unwrap().unwrap().state.name(), "waiting");
     drop(others);
@@ -157,9 +160,9 @@ async fn the_owner_of_a_run_that_no_worker_can_run_is_asked_once_and_the_questio
 
 #[tokio::test(start_paused = true)]
 async fn a_run_that_no_worker_can_run_can_be_given_up_without_one_and_its_journal_tells_why() {
-    let (store, world) = (virtual_store(), World::default());
-    world.script("reserve", &[Act::Hang]);
-    let engine = engine_on(store.clone(), &world).await;
+    let (store, remote) = (virtual_store(), FakeRemote::default());
+    remote.script("reserve", &[Act::Hang]);
+    let engine = engine_on(store.clone(), &remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap().run();
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert!(engine.stop(Duration::ZERO).await);

@@ -1,6 +1,6 @@
 //! Bad input to the engine and the client: a typed error that says what was expected, and nothing is stored.
 
-use crate::world::{self, World, approval, patient};
+use crate::fixtures::{self, FakeRemote, approval, patient};
 use saga_core::store::{MemoryStore, Page, Refused, RunFilter, Store};
 use saga_core::{BuildError, Client, ClientError, Engine, RunId, Settings, journal};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::time::Duration;
 async fn refused(change: impl FnOnce(&mut Settings)) -> String {
     let mut settings = Settings::default();
     change(&mut settings);
-    let builder = Engine::builder(Arc::new(MemoryStore::default()), World::default()).saga::<approval>();
+    let builder = Engine::builder(Arc::new(MemoryStore::default()), FakeRemote::default()).saga::<approval>();
     let error = builder.settings(settings).start().await.unwrap_err();
     assert!(matches!(error, BuildError::Setting { .. }));
     error.to_string()
@@ -61,10 +61,10 @@ async fn requests_to_the_wrong_run_say_so() {
 }
 
 mod copied {
-    use super::world::WorldError;
+    use super::fixtures::RemoteError;
     use saga_core::{Saga, StepError, saga};
     #[saga(version = 1, owner = "editors")]
-    pub async fn patient(cx: &mut Saga, number: u32) -> Result<u32, StepError<WorldError>> {
+    pub async fn patient(cx: &mut Saga, number: u32) -> Result<u32, StepError<RemoteError>> {
         saga_core::sleep(cx, saga_core::time::days(2)).await;
         Ok(number + 1)
     }
@@ -77,50 +77,53 @@ async fn two_sagas_of_one_name_version_and_shape_are_not_mistaken_for_one() {
 }
 
 #[saga_core::saga(version = 1, owner = "editors")]
-pub async fn drawer(cx: &mut saga_core::Saga, many: u32) -> Result<u32, saga_core::StepError<world::WorldError>> {
-    let slot = world::reserve(cx, "a").await?.into_inner();
+pub async fn drawer(cx: &mut saga_core::Saga, many: u32) -> Result<u32, saga_core::StepError<fixtures::RemoteError>> {
+    let slot = fixtures::reserve(cx, "a").await?.into_inner();
     for _ in 0..many {
         let _ = saga_core::new_uuid(cx).await;
     }
-    let again = world::reserve(cx, "b").await?.into_inner();
+    let again = fixtures::reserve(cx, "b").await?.into_inner();
     Ok(u32::try_from(slot + again).unwrap())
 }
 
 #[tokio::test]
 async fn more_entries_than_one_append_may_hold_are_written_in_several() {
-    let world = World::default();
+    let remote = FakeRemote::default();
     let engine =
-        Engine::builder(Arc::new(MemoryStore::default()), world.clone()).saga::<drawer>().start().await.unwrap();
+        Engine::builder(Arc::new(MemoryStore::default()), remote.clone()).saga::<drawer>().start().await.unwrap();
     let run = engine.start(drawer(3_000)).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(14));
-    assert_eq!(world.sent(), ["reserve", "reserve"]);
+    assert_eq!(remote.sent(), ["reserve", "reserve"]);
 }
 
 #[saga_core::step(compensable(undo = unweigh), idempotent, retry(times = 2, base = "1ms"))]
-pub async fn weigh(cx: &saga_core::StepCx<World>) -> Result<f64, world::WorldError> {
+pub async fn weigh(cx: &saga_core::StepCx<FakeRemote>) -> Result<f64, fixtures::RemoteError> {
     cx.env().act("weigh", cx.key(), 1).await.map(|_| f64::NAN)
 }
-pub async fn unweigh(cx: &saga_core::StepCx<World>, made: Option<&f64>) -> Result<(), world::WorldError> {
+pub async fn unweigh(cx: &saga_core::StepCx<FakeRemote>, made: Option<&f64>) -> Result<(), fixtures::RemoteError> {
     assert!(made.is_none());
     cx.env().act("unweigh", cx.key(), -1).await.map(drop)
 }
 
 #[saga_core::saga(version = 1, owner = "editors")]
-pub async fn weighing(cx: &mut saga_core::Saga, least: f64) -> Result<f64, saga_core::StepError<world::WorldError>> {
+pub async fn weighing(
+    cx: &mut saga_core::Saga,
+    least: f64,
+) -> Result<f64, saga_core::StepError<fixtures::RemoteError>> {
     Ok(weigh(cx).await?.max(least))
 }
 
 #[tokio::test]
 async fn what_would_not_survive_the_journal_is_refused_before_it_is_relied_on() {
-    let world = World::default();
+    let remote = FakeRemote::default();
     let engine =
-        Engine::builder(Arc::new(MemoryStore::default()), world.clone()).saga::<weighing>().start().await.unwrap();
+        Engine::builder(Arc::new(MemoryStore::default()), remote.clone()).saga::<weighing>().start().await.unwrap();
     let error = engine.start(weighing(f64::NAN)).await.unwrap_err();
     assert!(matches!(error, ClientError::Unreadable(_)), "{error}");
     let run = engine.start(weighing(1.0)).await.unwrap();
     let outcome = run.outcome().await.unwrap();
     assert!(matches!(outcome, saga_core::RunOutcome::Refused(saga_core::StepError::Unanswered(_))), "{outcome:?}");
-    assert!(world.effects().is_empty());
+    assert!(remote.effects().is_empty());
 }
 
 pub struct Bomb;
@@ -133,7 +136,7 @@ impl Drop for Bomb {
 }
 
 #[saga_core::saga(version = 1, owner = "editors")]
-pub async fn bombed(cx: &mut saga_core::Saga) -> Result<u32, saga_core::StepError<world::WorldError>> {
+pub async fn bombed(cx: &mut saga_core::Saga) -> Result<u32, saga_core::StepError<fixtures::RemoteError>> {
     let _bomb = Bomb;
     saga_core::sleep(cx, saga_core::time::days(1)).await;
     Ok(1)

@@ -1,6 +1,6 @@
 //! What the engine costs its store, and what it does when the store fails: counted through a store around the memory store.
 
-use crate::world::{Decision, World, WorldError, approval, engine_on, patient, settings};
+use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, engine_on, patient, settings};
 use saga_core::store::{MemoryStore, Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_faults::before::{Before, Behind, cut_off};
@@ -61,20 +61,20 @@ fn watched() -> (Arc<dyn Store>, Arc<Watched>) {
 }
 
 #[step(read_only, idempotent)]
-pub async fn look(cx: &StepCx<World>, at: u32) -> Result<u32, WorldError> {
+pub async fn look(cx: &StepCx<FakeRemote>, at: u32) -> Result<u32, RemoteError> {
     let _ = cx;
     Ok(at + 1)
 }
 
 #[saga(version = 1, owner = "editors")]
-pub async fn three(cx: &mut Saga, at: u32) -> Result<u32, StepError<WorldError>> {
+pub async fn three(cx: &mut Saga, at: u32) -> Result<u32, StepError<RemoteError>> {
     let at = look(cx, at).await?.into_inner();
     let at = look(cx, at).await?.into_inner();
     Ok(look(cx, at).await?.into_inner())
 }
 
-async fn engine_of_three(store: &Arc<dyn Store>) -> Engine<World> {
-    Engine::builder(store.clone(), World::default()).saga::<three>().settings(settings()).start().await.unwrap()
+async fn engine_of_three(store: &Arc<dyn Store>) -> Engine<FakeRemote> {
+    Engine::builder(store.clone(), FakeRemote::default()).saga::<three>().settings(settings()).start().await.unwrap()
 }
 
 #[tokio::test]
@@ -90,8 +90,8 @@ async fn a_run_of_three_steps_takes_four_commits_and_no_read_of_its_journal() {
 #[tokio::test]
 async fn a_run_that_waits_in_this_process_is_not_read_again() {
     let (store, watched) = watched();
-    let world = World::default();
-    let engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let engine = engine_on(store.clone(), &remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
     assert_eq!(run.status().await.unwrap().state.name(), "waiting");
@@ -103,21 +103,21 @@ async fn a_run_that_waits_in_this_process_is_not_read_again() {
 #[tokio::test]
 async fn an_outcome_in_hand_outlives_a_store_that_fails_for_a_while() {
     let (store, watched) = watched();
-    let world = World::default();
-    let engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let engine = engine_on(store.clone(), &remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
     run.send(Decision::Approve).await.unwrap();
     watched.unavailable.store(3, Ordering::SeqCst);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-    assert_eq!(world.sent(), ["reserve", "publish"]);
+    assert_eq!(remote.sent(), ["reserve", "publish"]);
 }
 
 #[tokio::test]
 async fn a_write_that_the_store_refuses_for_good_sets_one_run_aside_and_harms_no_other() {
     let (store, watched) = watched();
-    let world = World::default();
-    let engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let engine = engine_on(store.clone(), &remote).await;
     *watched.refuses.lock().unwrap() = Some("wait_started");
     let poison = engine.start(approval("poison".to_owned())).await.unwrap();
     wait_until!(!engine.store().quarantined(Page::first(10)).await.unwrap().is_empty());
@@ -178,15 +178,15 @@ async fn together<F: Future + Unpin>(mut futures: Vec<F>) -> Vec<F::Output> {
 #[tokio::test]
 async fn waiting_runs_cost_a_restart_nothing() {
     let (store, watched) = watched();
-    let world = World::default();
-    let engine = engine_on(store.clone(), &world).await;
+    let remote = FakeRemote::default();
+    let engine = engine_on(store.clone(), &remote).await;
     for number in 0..50 {
         let _ = engine.start(patient(number)).await.unwrap();
     }
     tokio::time::sleep(Duration::from_millis(300)).await;
     engine.stop(Duration::ZERO).await;
     let before = watched.commits.load(Ordering::SeqCst);
-    let engine = engine_on(store.clone(), &world).await;
+    let engine = engine_on(store.clone(), &remote).await;
     tokio::time::sleep(Duration::from_millis(300)).await;
     assert_eq!(watched.journals_read.load(Ordering::SeqCst), 0);
     assert_eq!(watched.commits.load(Ordering::SeqCst), before);

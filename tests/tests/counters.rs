@@ -1,6 +1,6 @@
 //! The metrics that operators watch have the right values and labels.
 
-use crate::world::{Act, Decision, World, approval, engine_on, patient, settings, virtual_store};
+use crate::fixtures::{Act, Decision, FakeRemote, approval, engine_on, patient, settings, virtual_store};
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
 use saga_core::store::{Refused, Store, StoreFuture, Write, Written};
 use saga_core::time::seconds;
@@ -56,10 +56,10 @@ impl Before for CommitSizes {
 
 #[tokio::test(start_paused = true)]
 async fn runs_attempts_and_commits_are_counted_once() {
-    let (world, sizes) = (World::default(), Arc::new(CommitSizes::default()));
-    world.script("reserve", &[Act::Busy, Act::Slow(seconds(1) / 8)]);
+    let (remote, sizes) = (FakeRemote::default(), Arc::new(CommitSizes::default()));
+    remote.script("reserve", &[Act::Busy, Act::Slow(seconds(1) / 8)]);
     let metrics = Metrics::of(async {
-        let engine = engine_on(Arc::new(Behind::new(virtual_store(), sizes.clone())), &world).await;
+        let engine = engine_on(Arc::new(Behind::new(virtual_store(), sizes.clone())), &remote).await;
         let run = engine.start(approval("a".to_owned())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     })
@@ -89,11 +89,11 @@ impl Notifier for FailsTwice {
 
 #[tokio::test(start_paused = true)]
 async fn a_review_and_its_notifications_are_counted() {
-    let world = World::default();
-    world.always("unreserve", Act::Busy);
+    let remote = FakeRemote::default();
+    remote.always("unreserve", Act::Busy);
     let metrics = Metrics::of(async {
         let engine =
-            Engine::builder(virtual_store(), world).saga::<approval>().notify(FailsTwice).start().await.unwrap();
+            Engine::builder(virtual_store(), remote).saga::<approval>().notify(FailsTwice).start().await.unwrap();
         engine.start(approval("a".to_owned())).await.unwrap().send(Decision::Reject).await.unwrap();
         tokio::time::sleep(seconds(600)).await;
     });
@@ -111,7 +111,7 @@ async fn a_quarantined_run_is_counted_once() {
     Client::new(store.clone()).start(patient(1)).await.unwrap();
     let metrics = Metrics::of(async {
         let _engine =
-            Engine::builder(store, World::default()).saga::<approval>().settings(settings).start().await.unwrap();
+            Engine::builder(store, FakeRemote::default()).saga::<approval>().settings(settings).start().await.unwrap();
         tokio::time::sleep(seconds(10)).await;
     });
     metrics.await.assert(&[("saga_quarantined_total reason=definition_missing", &[1.0])]);
@@ -123,7 +123,7 @@ async fn the_time_that_a_run_waited_for_a_worker_is_recorded() {
     Client::new(store.clone()).start(patient(1)).await.unwrap();
     tokio::time::sleep(seconds(3)).await;
     let metrics = Metrics::of(async {
-        let _engine = engine_on(store, &World::default()).await;
+        let _engine = engine_on(store, &FakeRemote::default()).await;
         tokio::time::sleep(seconds(1)).await;
     });
     metrics.await.assert(&[("saga_claim_wait_seconds", &[3.0])]);

@@ -1,6 +1,6 @@
 //! A run keeps the times and IDs that it drew over a restart, and each step gets its part of the environment.
 
-use crate::world::{World, WorldError, reserve, settings, virtual_store};
+use crate::fixtures::{FakeRemote, RemoteError, reserve, settings, virtual_store};
 use saga_core::time::millis;
 use saga_core::{Engine, Environment, RunOutcome, Saga, StepCx, StepError, saga, step};
 use std::sync::Arc;
@@ -8,20 +8,20 @@ use std::time::Duration;
 
 #[derive(Clone, Environment)]
 pub struct Whole {
-    world: World,
+    remote: FakeRemote,
     mailer: Mailer,
 }
 #[derive(Clone, Default)]
 pub struct Mailer(Arc<std::sync::Mutex<Vec<String>>>);
 
 #[step(irreversible, idempotent(key), retriable)]
-pub async fn mail(cx: &StepCx<Mailer>, text: &str) -> Result<(), WorldError> {
+pub async fn mail(cx: &StepCx<Mailer>, text: &str) -> Result<(), RemoteError> {
     cx.env().0.lock().unwrap().push(format!("{} {text}", cx.key()));
     Ok(())
 }
 
 #[saga(version = 1, owner = "editors")]
-pub async fn stamped(cx: &mut Saga) -> Result<(i64, uuid::Uuid), StepError<WorldError>> {
+pub async fn stamped(cx: &mut Saga) -> Result<(i64, uuid::Uuid), StepError<RemoteError>> {
     let at = saga_core::now(cx).await;
     let id = saga_core::new_uuid(cx).await;
     let _slot = reserve(cx, "a").await?;
@@ -33,7 +33,7 @@ pub async fn stamped(cx: &mut Saga) -> Result<(i64, uuid::Uuid), StepError<World
 #[tokio::test(start_paused = true)]
 async fn what_was_drawn_is_the_same_after_a_restart_and_each_step_has_its_environment() {
     let store = virtual_store();
-    let whole = Whole { world: World::default(), mailer: Mailer::default() };
+    let whole = Whole { remote: FakeRemote::default(), mailer: Mailer::default() };
     let start = || Engine::builder(store.clone(), whole.clone()).saga::<stamped>().settings(settings()).start();
     let engine = start().await.unwrap();
     let run = engine.start(stamped()).await.unwrap().run();
@@ -44,5 +44,5 @@ async fn what_was_drawn_is_the_same_after_a_restart_and_each_step_has_its_enviro
     let run = engine.run::<stamped>(run).await.unwrap();
     let RunOutcome::Completed((at, id)) = run.outcome().await.unwrap() else { panic!("{run:?}") };
     assert_eq!(*whole.mailer.0.lock().unwrap(), [format!("{}:4:mail {at} {id}", run.run())]);
-    assert_eq!(whole.world.sent(), ["reserve"]);
+    assert_eq!(whole.remote.sent(), ["reserve"]);
 }

@@ -1,24 +1,24 @@
-//! The engine on the memory store: whole runs of real sagas against a small fake world.
+//! The engine on the memory store: whole runs of real sagas against a small fake remote.
 
-use crate::world::{Act, Decision, Refusal, World, WorldError, approval, engine, settings, virtual_store};
+use crate::fixtures::{Act, Decision, FakeRemote, Refusal, RemoteError, approval, engine, settings, virtual_store};
 use saga_core::{CancelAnswer, Engine, RunOutcome, StepError};
 use saga_faults::wait_for;
 use std::time::Duration;
 
 #[tokio::test(start_paused = true)]
 async fn an_approved_run_completes_with_each_effect_once() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).key("k").await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-    assert_eq!(world.sent(), ["reserve", "publish"]);
+    assert_eq!(remote.sent(), ["reserve", "publish"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_signal_that_comes_during_the_wait_wakes_it() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(200)).await;
     let status = run.status().await.unwrap();
@@ -26,17 +26,17 @@ async fn a_signal_that_comes_during_the_wait_wakes_it() {
     assert!(status.why.unwrap().contains("Decision"));
     run.send(Decision::Reject).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(Refusal::Rejected));
-    assert_eq!(world.sent(), ["reserve", "unreserve"]);
-    assert!(world.effects().is_empty());
+    assert_eq!(remote.sent(), ["reserve", "unreserve"]);
+    assert!(remote.effects().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_wait_that_ends_refuses_and_undoes() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(Refusal::Expired));
-    assert!(world.effects().is_empty());
+    assert!(remote.effects().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -54,53 +54,53 @@ async fn every_outcome_of_a_compensable_step_is_settled() {
         (vec![Hang, Apply], true, 2),
         (vec![Panic, Apply], true, 2),
     ] {
-        let world = World::default();
-        world.script("reserve", &acts);
-        let engine = engine(&world).await;
+        let remote = FakeRemote::default();
+        remote.script("reserve", &acts);
+        let engine = engine(&remote).await;
         let run = engine.start(approval("a".to_owned())).await.unwrap();
         let _ = run.send(Decision::Approve).await; // a run whose first step fails is over before
         let outcome = run.outcome().await.unwrap();
         assert_eq!(matches!(outcome, RunOutcome::Completed(7)), completes, "{acts:?} {outcome:?}");
-        assert_eq!(world.sent().iter().filter(|step| *step == "reserve").count(), sends, "{acts:?}");
+        assert_eq!(remote.sent().iter().filter(|step| *step == "reserve").count(), sends, "{acts:?}");
         let doubtful = acts.iter().any(|act| matches!(act, LoseReply | LoseRequest | Hang | Panic));
-        let undone = world.sent().contains(&"unreserve".to_owned());
+        let undone = remote.sent().contains(&"unreserve".to_owned());
         assert_eq!(undone, !completes && doubtful, "{acts:?}");
-        assert_eq!(world.effects().contains(&"reserve".to_owned()), completes, "{acts:?}");
+        assert_eq!(remote.effects().contains(&"reserve".to_owned()), completes, "{acts:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_pivot_that_is_not_idempotent_is_verified_and_never_sent_on_a_guess() {
     for (acts, sends) in [(vec![Act::LoseReply], 1), (vec![Act::LoseRequest], 2), (vec![Act::Hang], 1)] {
-        let world = World::default();
-        world.script("publish", &acts);
-        let engine = engine(&world).await;
+        let remote = FakeRemote::default();
+        remote.script("publish", &acts);
+        let engine = engine(&remote).await;
         let run = engine.start(approval("a".to_owned())).await.unwrap();
         run.send(Decision::Approve).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7), "{acts:?}");
-        assert_eq!(world.sent().iter().filter(|step| *step == "publish").count(), sends, "{acts:?}");
+        assert_eq!(remote.sent().iter().filter(|step| *step == "publish").count(), sends, "{acts:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_refused_pivot_unwinds() {
-    let world = World::default();
-    world.script("publish", &[Act::Refuse]);
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    remote.script("publish", &[Act::Refuse]);
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(
         run.outcome().await.unwrap(),
-        RunOutcome::Refused(Refusal::World(StepError::Failed(WorldError::Refused)))
+        RunOutcome::Refused(Refusal::Remote(StepError::Failed(RemoteError::Refused)))
     );
-    assert!(world.effects().is_empty());
+    assert!(remote.effects().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_undo_that_fails_opens_one_review_with_both_causes() {
-    let world = World::default();
-    world.script("unreserve", &[Act::Busy, Act::Busy]);
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    remote.script("unreserve", &[Act::Busy, Act::Busy]);
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
     let review = wait_for!(engine.reviews(saga_core::store::Page::first(10)).await.unwrap().into_iter().next());
@@ -111,28 +111,28 @@ async fn an_undo_that_fails_opens_one_review_with_both_causes() {
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyUnwinding);
     engine.decide(run.run(), review.review, saga_core::journal::Decision::Retry, "anna", "").await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(Refusal::Rejected));
-    assert!(world.effects().is_empty());
+    assert!(remote.effects().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
 async fn cancel_gives_its_four_answers() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
     assert_eq!(run.cancel("anna", "no longer needed").await.unwrap(), CancelAnswer::Accepted);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("cancelled by anna: no longer needed".to_owned()));
     assert!(matches!(run.cancel("anna", "").await.unwrap(), CancelAnswer::AlreadyEnded(_)));
-    assert!(world.effects().is_empty());
+    assert!(remote.effects().is_empty());
 
-    world.script("publish", &[Act::Hang]);
+    remote.script("publish", &[Act::Hang]);
     let run = engine.start(approval("b".to_owned())).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     tokio::time::sleep(Duration::from_millis(150)).await;
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::PastPivot);
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
 
-    world.script("unreserve", &[Act::Hang]);
+    remote.script("unreserve", &[Act::Hang]);
     let run = engine.start(approval("c".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
     tokio::time::sleep(Duration::from_millis(150)).await;
@@ -141,8 +141,8 @@ async fn cancel_gives_its_four_answers() {
 
 #[tokio::test(start_paused = true)]
 async fn a_key_gives_the_same_run_or_a_clear_conflict() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let first = engine.start(approval("a".to_owned())).key("k").await.unwrap();
     let again = engine.start(approval("a".to_owned())).key("k").await.unwrap();
     assert_eq!(first.run(), again.run());
@@ -154,19 +154,20 @@ async fn a_key_gives_the_same_run_or_a_clear_conflict() {
 
 #[tokio::test(start_paused = true)]
 async fn a_stop_hands_over_and_never_unwinds() {
-    let world = World::default();
+    let remote = FakeRemote::default();
     let store = virtual_store();
-    world.script("reserve", &[Act::Hang]);
-    let start = |world: World| Engine::builder(store.clone(), world).saga::<approval>().settings(settings()).start();
-    let first = start(world.clone()).await.unwrap();
+    remote.script("reserve", &[Act::Hang]);
+    let start =
+        |remote: FakeRemote| Engine::builder(store.clone(), remote).saga::<approval>().settings(settings()).start();
+    let first = start(remote.clone()).await.unwrap();
     let run = first.start(approval("a".to_owned())).await.unwrap();
     tokio::time::sleep(Duration::from_millis(50)).await;
     assert!(first.stop(Duration::from_millis(10)).await);
-    let second = start(world.clone()).await.unwrap();
+    let second = start(remote.clone()).await.unwrap();
     let run = second.run::<approval>(run.run()).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-    assert_eq!(world.sent(), ["reserve", "reserve", "publish"]);
+    assert_eq!(remote.sent(), ["reserve", "reserve", "publish"]);
     let journal = second.inspect(run.run()).await.unwrap();
     let reserve = journal.step(saga_core::CallNumber(0)).unwrap();
     assert_eq!(reserve.forward.failed, 0, "an interruption is not a failed attempt");
@@ -175,8 +176,8 @@ async fn a_stop_hands_over_and_never_unwinds() {
 /// Each of these signals wakes the run, and none of them is what it waits for: that is no crash loop.
 #[tokio::test(start_paused = true)]
 async fn a_run_that_is_woken_for_nothing_many_times_goes_on() {
-    let world = World::default();
-    let engine = engine(&world).await;
+    let remote = FakeRemote::default();
+    let engine = engine(&remote).await;
     let run = engine.start(approval("a".to_owned())).await.unwrap();
     for _ in 0..12 {
         tokio::time::sleep(Duration::from_millis(30)).await;

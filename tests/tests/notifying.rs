@@ -1,6 +1,6 @@
 //! The owner of a question is told: also after a crash, also when telling fails for a while, and no run waits for it.
 
-use crate::world::{Act, Decision, World, approval, settings, virtual_store};
+use crate::fixtures::{Act, Decision, FakeRemote, approval, settings, virtual_store};
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, EngineBuilder, Notice, Notifier, NotifyError, RunId, RunOutcome};
 use saga_faults::wait_until;
@@ -50,15 +50,15 @@ impl Notifier for Pager {
     }
 }
 
-fn builder(store: &Arc<MemoryStore>, world: &World) -> EngineBuilder<World> {
+fn builder(store: &Arc<MemoryStore>, remote: &FakeRemote) -> EngineBuilder<FakeRemote> {
     let mut settings = settings();
     settings.notify_within = Duration::from_millis(100);
-    Engine::builder(store.clone(), world.clone()).saga::<approval>().settings(settings)
+    Engine::builder(store.clone(), remote.clone()).saga::<approval>().settings(settings)
 }
 
 /// A run whose undo fails, so that somebody is asked.
-async fn asks(engine: &Engine<World>, world: &World) -> RunId {
-    world.script("unreserve", &[Act::Busy, Act::Busy]);
+async fn asks(engine: &Engine<FakeRemote>, remote: &FakeRemote) -> RunId {
+    remote.script("unreserve", &[Act::Busy, Act::Busy]);
     let run = engine.start(approval("a secret".to_owned())).await.unwrap();
     run.send(Decision::Reject).await.unwrap();
     wait_until!(run.status().await.unwrap().state.name() == "review");
@@ -67,13 +67,13 @@ async fn asks(engine: &Engine<World>, world: &World) -> RunId {
 
 #[tokio::test(start_paused = true)]
 async fn the_owner_is_told_once_however_many_workers_there_are() {
-    let (store, world, pager) = (virtual_store(), World::default(), Pager::default());
-    let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
+    let (store, remote, pager) = (virtual_store(), FakeRemote::default(), Pager::default());
+    let engine = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
     let others = [
-        builder(&store, &world).notify(pager.clone()).start().await.unwrap(),
-        builder(&store, &world).start().await.unwrap(),
+        builder(&store, &remote).notify(pager.clone()).start().await.unwrap(),
+        builder(&store, &remote).start().await.unwrap(),
     ];
-    let run = asks(&engine, &world).await;
+    let run = asks(&engine, &remote).await;
     let notice = pager.called(1).await.remove(0);
     assert_eq!((notice.run, notice.review, notice.owner.as_str(), notice.attempt), (run, 1, "editors", 1));
     assert_eq!((notice.saga.as_str(), notice.step.as_deref()), ("approval", Some("reserve")));
@@ -86,15 +86,15 @@ async fn the_owner_is_told_once_however_many_workers_there_are() {
 
 #[tokio::test(start_paused = true)]
 async fn who_was_asked_before_a_crash_is_told_after_it() {
-    let (store, world, pager) = (virtual_store(), World::default(), Pager::that(&[Behaves::Hangs]));
-    let without = builder(&store, &world).start().await.unwrap();
-    let run = asks(&without, &world).await;
+    let (store, remote, pager) = (virtual_store(), FakeRemote::default(), Pager::that(&[Behaves::Hangs]));
+    let without = builder(&store, &remote).start().await.unwrap();
+    let run = asks(&without, &remote).await;
     drop(without);
     // This one is lost while it tells.
-    let first = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
+    let first = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
     assert_eq!(pager.called(1).await[0].run, run);
     drop(first);
-    let _second = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
+    let _second = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
     let told = pager.called(2).await;
     assert_eq!((told[1].run, told[1].attempt), (run, 2));
     tokio::time::sleep(Duration::from_millis(600)).await;
@@ -104,10 +104,10 @@ async fn who_was_asked_before_a_crash_is_told_after_it() {
 #[tokio::test(start_paused = true)]
 async fn a_notifier_that_fails_panics_or_hangs_is_tried_again_and_holds_no_run_up() {
     use Behaves::{Fails, Hangs, Panics};
-    let (store, world) = (virtual_store(), World::default());
+    let (store, remote) = (virtual_store(), FakeRemote::default());
     let pager = Pager::that(&[Fails, Panics, Hangs]);
-    let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
-    let run = asks(&engine, &world).await;
+    let engine = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
+    let run = asks(&engine, &remote).await;
     pager.called(1).await;
     let other = engine.start(approval("b".to_owned())).await.unwrap();
     other.send(Decision::Approve).await.unwrap();
@@ -121,9 +121,9 @@ async fn a_notifier_that_fails_panics_or_hangs_is_tried_again_and_holds_no_run_u
 
 #[tokio::test(start_paused = true)]
 async fn whoever_a_question_is_escalated_to_is_told() {
-    let (store, world, pager) = (virtual_store(), World::default(), Pager::default());
-    let engine = builder(&store, &world).notify(pager.clone()).start().await.unwrap();
-    let run = asks(&engine, &world).await;
+    let (store, remote, pager) = (virtual_store(), FakeRemote::default(), Pager::default());
+    let engine = builder(&store, &remote).notify(pager.clone()).start().await.unwrap();
+    let run = asks(&engine, &remote).await;
     pager.called(1).await;
     let boss = saga_core::journal::Decision::Escalate { owner: "boss".to_owned() };
     engine.decide(run, 1, boss, "anna", "").await.unwrap();

@@ -1,6 +1,6 @@
 //! People who look after runs: what they see, what they may do, and what is written down about it.
 
-use crate::world::{Act, World, WorldError, patient, reserve, settings};
+use crate::fixtures::{Act, FakeRemote, RemoteError, patient, reserve, settings};
 use saga_core::decide::{Plan, RunSummary, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
@@ -16,35 +16,35 @@ use std::sync::Arc;
 use std::time::Duration;
 
 #[step(compensable(undo = refund), idempotent(key), unknown = review, approval = "two", owner = "payments", redact(card), timeout = "200ms")]
-pub async fn pay(cx: &StepCx<World>, card: &str, cents: u64) -> Result<u64, WorldError> {
+pub async fn pay(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Result<u64, RemoteError> {
     let _ = (card, cents);
     cx.env().act("pay", cx.key(), 1).await
 }
-pub async fn refund(cx: &UndoCx<World>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("refund", cx.undo_key(), -1).await.map(drop)
 }
 
 #[saga(version = 1, owner = "shop")]
-pub async fn order(cx: &mut Saga, card: String, cents: u64) -> Result<u64, StepError<WorldError>> {
+pub async fn order(cx: &mut Saga, card: String, cents: u64) -> Result<u64, StepError<RemoteError>> {
     reserve(cx, "a table").await?;
     Ok(pay(cx, &card, cents).await?.into_inner())
 }
 
 struct Place {
-    world: World,
+    remote: FakeRemote,
     store: Arc<MemoryStore>,
-    engine: Engine<World>,
+    engine: Engine<FakeRemote>,
     desk: OperatorClient,
 }
 
 /// An engine, and the desk of its store. Payments lose their replies as `acts` say.
 async fn place(acts: &[Act]) -> Place {
-    let (world, store) = (World::default(), Arc::new(MemoryStore::new()));
-    world.script("pay", acts);
-    let engine = Engine::builder(store.clone(), world.clone()).saga::<order>().saga::<patient>();
+    let (remote, store) = (FakeRemote::default(), Arc::new(MemoryStore::new()));
+    remote.script("pay", acts);
+    let engine = Engine::builder(store.clone(), remote.clone()).saga::<order>().saga::<patient>();
     let engine = engine.settings(settings()).start().await.unwrap();
     let desk = OperatorClient::new(store.clone());
-    Place { world, store, engine, desk }
+    Place { remote, store, engine, desk }
 }
 
 impl Place {
@@ -65,7 +65,7 @@ impl Place {
         wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 5)
     }
 
-    async fn outcome(&self, run: RunId) -> RunOutcome<u64, StepError<WorldError>> {
+    async fn outcome(&self, run: RunId) -> RunOutcome<u64, StepError<RemoteError>> {
         self.engine.run::<order>(run).await.unwrap().outcome().await.unwrap()
     }
 
@@ -135,7 +135,7 @@ async fn of_two_operators_the_second_is_told_who_was_first_and_both_are_on_recor
     assert_eq!(place.outcome(question.run).await, RunOutcome::Completed(7));
     let third = decide(bert).await;
     assert!(matches!(&third, Answer::Already { by, what, .. } if by == "anna" && what == "retry"), "{third:?}");
-    assert_eq!(place.world.sent().iter().filter(|step| *step == "pay").count(), 2);
+    assert_eq!(place.remote.sent().iter().filter(|step| *step == "pay").count(), 2);
     assert_eq!(place.record().await, ["anna retry", "bert retry refused", "bert retry refused"]);
 }
 
@@ -155,7 +155,7 @@ async fn what_cannot_be_taken_back_needs_two_people_where_the_step_asks_for_them
     assert!(matches!(&own, Answer::Refused { why } if why.contains("second person")), "{own}");
     let bert = place.as_role("bert", Role::Operator).approve(run, review, first, "", seen).await.unwrap();
     assert!(matches!(&bert, Answer::Refused { why } if why.contains("takes the role approver")), "{bert}");
-    assert_eq!(place.world.sent(), ["reserve", "pay"], "nothing was undone yet");
+    assert_eq!(place.remote.sent(), ["reserve", "pay"], "nothing was undone yet");
     let waiting = place.question(run).await.proposed.unwrap();
     assert_eq!(
         (waiting.action, waiting.by.as_str(), waiting.why.as_str()),
@@ -174,7 +174,7 @@ async fn what_cannot_be_taken_back_needs_two_people_where_the_step_asks_for_them
     let carl = carl.approve(run, review, second, "I saw it", seen).await.unwrap();
     assert!(matches!(carl, Answer::Done { .. }), "{carl}");
     assert!(matches!(place.outcome(run).await, RunOutcome::Refused(_)));
-    assert_eq!(place.world.sent(), ["reserve", "pay", "refund", "unreserve"]);
+    assert_eq!(place.remote.sent(), ["reserve", "pay", "refund", "unreserve"]);
     let page = anna.run(run, false).await.unwrap();
     let settled = page.moments.iter().find(|moment| moment.kind == "review_settled").unwrap();
     assert!(
@@ -242,7 +242,7 @@ async fn each_attempt_is_told_with_the_worker_that_made_it() {
     let mut place = place(&[Act::LoseReply]).await;
     let question = place.asked("a").await;
     let first = place.engine.worker().0.clone();
-    let engine = Engine::builder(place.store.clone(), place.world.clone()).saga::<order>().saga::<patient>();
+    let engine = Engine::builder(place.store.clone(), place.remote.clone()).saga::<order>().saga::<patient>();
     let next = engine.settings(settings()).start().await.unwrap();
     let second = next.worker().0.clone();
     std::mem::replace(&mut place.engine, next).stop(Duration::from_secs(5)).await;
@@ -285,7 +285,7 @@ async fn a_paused_saga_begins_nothing_and_says_so_until_it_is_resumed() {
     tokio::time::sleep(settings().renew * 3).await;
     let run = place.engine.start(order("4111".to_owned(), 1)).await.unwrap();
     tokio::time::sleep(settings().renew * 2).await;
-    assert!(place.world.sent().is_empty());
+    assert!(place.remote.sent().is_empty());
     let status = run.status().await.unwrap().to_string();
     assert!(status.contains("order v1 was paused by ada") && status.contains("the bank is down"), "{status}");
     assert!(admin.resume("order", 1, "").await.unwrap().is_accepted());

@@ -1,6 +1,6 @@
 //! Payloads through a codec: exact, unreadable in the store, never the same twice, and a wrong key loses nothing.
 
-use crate::world::{Decision, World, WorldError, approval, settings};
+use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, settings};
 use saga_core::store::{MemoryStore, Page, Refused, Store};
 use saga_core::{
     Client, ClientError, CodecError, Engine, PayloadCodec, PayloadError, RunId, RunOutcome, Saga, StepCx, StepError,
@@ -38,8 +38,8 @@ impl PayloadCodec for Cipher {
     }
 }
 
-async fn engine(store: &Arc<MemoryStore>, world: &World, codec: impl PayloadCodec) -> Engine<World> {
-    let builder = Engine::builder(store.clone(), world.clone()).saga::<approval>().saga::<echo>();
+async fn engine(store: &Arc<MemoryStore>, remote: &FakeRemote, codec: impl PayloadCodec) -> Engine<FakeRemote> {
+    let builder = Engine::builder(store.clone(), remote.clone()).saga::<approval>().saga::<echo>();
     builder.settings(settings()).codec(codec).start().await.unwrap()
 }
 
@@ -52,13 +52,13 @@ async fn stored(store: &MemoryStore, run: RunId) -> String {
 }
 
 #[step(read_only, idempotent)]
-pub async fn repeat(cx: &StepCx<World>, text: &str, number: u64) -> Result<(String, u64), WorldError> {
+pub async fn repeat(cx: &StepCx<FakeRemote>, text: &str, number: u64) -> Result<(String, u64), RemoteError> {
     let _ = cx;
     Ok((text.to_owned(), number))
 }
 
 #[saga(version = 1, owner = "editors")]
-pub async fn echo(cx: &mut Saga, text: String) -> Result<(String, u64), StepError<WorldError>> {
+pub async fn echo(cx: &mut Saga, text: String) -> Result<(String, u64), StepError<RemoteError>> {
     let drawn = saga_core::new_uuid(cx).await;
     saga_core::sleep(cx, Duration::from_millis(1_200)).await;
     let _ = drawn;
@@ -67,16 +67,16 @@ pub async fn echo(cx: &mut Saga, text: String) -> Result<(String, u64), StepErro
 
 #[tokio::test]
 async fn what_is_stored_is_unreadable_and_what_comes_back_is_exact() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let text = "secret \u{0}\u{1F980} \"quoted\" \\u0000".to_owned();
-    let first = engine(&store, &world, cipher(7)).await;
+    let first = engine(&store, &remote, cipher(7)).await;
     let run = first.start(echo(text.clone())).await.unwrap().run();
     let other = first.start(approval("secret".to_owned())).await.unwrap();
     other.send(Decision::Approve).await.unwrap();
     assert_eq!(other.outcome().await.unwrap(), RunOutcome::Completed(7));
     // The rest is done by an engine that has to decode everything.
     first.stop(Duration::ZERO).await;
-    let second = engine(&store, &world, cipher(7)).await;
+    let second = engine(&store, &remote, cipher(7)).await;
     let handle = second.run::<echo>(run).await.unwrap();
     assert_eq!(handle.outcome().await.unwrap(), RunOutcome::Completed((text.clone(), u64::MAX)));
     let shown = handle.steps().await.unwrap().remove(0);
@@ -95,22 +95,22 @@ async fn what_is_stored_is_unreadable_and_what_comes_back_is_exact() {
 
 #[tokio::test]
 async fn a_signal_waits_in_the_inbox_unreadable() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let client = Client::new(store.clone()).with_codec(cipher(7));
     let run = client.start(approval("secret".to_owned())).await.unwrap();
     run.send(Decision::Approve).await.unwrap();
     let item = store.inbox(run.run(), 0, 9).await.unwrap().remove(0);
     let text = String::from_utf8(item.body).unwrap();
     assert!(text.contains("coded") && !text.contains("Approve"), "{text}");
-    let _engine = engine(&store, &world, cipher(7)).await;
+    let _engine = engine(&store, &remote, cipher(7)).await;
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
 }
 
 #[tokio::test]
 async fn a_key_gives_the_same_run_although_nothing_is_encoded_the_same_way_twice() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let before = Client::new(store.clone()).start(approval("old".to_owned())).key("before").await.unwrap();
-    let engine = engine(&store, &world, cipher(7)).await;
+    let engine = engine(&store, &remote, cipher(7)).await;
     let client = Client::new(store.clone()).with_codec(cipher(7));
     let run = engine.start(approval("a".to_owned())).key("k").await.unwrap().run();
     assert_eq!(engine.start(approval("a".to_owned())).key("k").await.unwrap().run(), run);
@@ -130,10 +130,10 @@ async fn a_key_gives_the_same_run_although_nothing_is_encoded_the_same_way_twice
 
 #[tokio::test]
 async fn with_another_key_a_run_is_set_aside_and_nothing_is_lost() {
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
+    let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
     let client = Client::new(store.clone()).with_codec(cipher(7));
     let run = client.start(approval("secret".to_owned())).key("k").await.unwrap();
-    let wrong = engine(&store, &world, cipher(9)).await;
+    let wrong = engine(&store, &remote, cipher(9)).await;
     wait_until!(!store.quarantined(Page::first(9)).await.unwrap().is_empty());
     let why = run.status().await.unwrap().why.unwrap();
     let words = "entry 1 (`started`): a stored payload cannot be decoded: sealed with another key";
@@ -144,9 +144,9 @@ async fn with_another_key_a_run_is_set_aside_and_nothing_is_lost() {
     assert!(matches!(error, ClientError::Payload(PayloadError::Undecodable { .. })), "{error}");
     let error = Client::new(store.clone()).inspect(run.run()).await.unwrap_err().to_string();
     assert!(error.ends_with("it was written with a codec, and none is set here"), "{error}");
-    assert!(world.sent().is_empty());
+    assert!(remote.sent().is_empty());
     wrong.stop(Duration::ZERO).await;
-    let _right = engine(&store, &world, cipher(7)).await;
+    let _right = engine(&store, &remote, cipher(7)).await;
     run.send(Decision::Approve).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
     assert!(store.reviews(true, Page::first(9)).await.unwrap().is_empty());
@@ -184,8 +184,8 @@ async fn sizes_count_as_they_are_stored() {
 #[tokio::test]
 async fn whoever_looks_after_runs_without_the_codec_puts_nothing_plain_beside_what_is_encoded() {
     use saga_core::operator::{OperatorClient, Role};
-    let (store, world) = (Arc::new(MemoryStore::new()), World::default());
-    let engine = engine(&store, &world, cipher(7)).await;
+    let (store, remote) = (Arc::new(MemoryStore::new()), FakeRemote::default());
+    let engine = engine(&store, &remote, cipher(7)).await;
     let run = engine.start(approval("secret".to_owned())).await.unwrap().run();
     let who = person("ada", Role::Admin);
     let again = async |desk: OperatorClient| {

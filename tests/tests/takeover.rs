@@ -1,7 +1,7 @@
 //! A worker loses its store, and another one takes its run over: how soon, and what the metrics say.
 
 use crate::counters::Metrics;
-use crate::world::{Act, World, WorldError, settings, virtual_store};
+use crate::fixtures::{Act, FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::store::{Store, StoreError, StoreFuture};
 use saga_core::time::millis;
 use saga_core::{Engine, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
@@ -10,12 +10,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 #[step(irreversible, idempotent(key), timeout = "1h")]
-async fn ship(cx: &StepCx<World>) -> Result<u64, WorldError> {
+async fn ship(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("ship", cx.key(), 1).await
 }
 
 #[saga(version = 1, owner = "desk")]
-async fn shipping(cx: &mut Saga) -> Result<u64, StepError<WorldError>> {
+async fn shipping(cx: &mut Saga) -> Result<u64, StepError<RemoteError>> {
     Ok(ship(cx).await?.into_inner())
 }
 
@@ -32,22 +32,22 @@ impl Before for Outage {
 
 #[tokio::test(start_paused = true)]
 async fn a_run_is_taken_over_within_a_lease_and_a_poll() {
-    let (store, world, outage) = (virtual_store(), World::default(), Arc::new(Outage::default()));
+    let (store, remote, outage) = (virtual_store(), FakeRemote::default(), Arc::new(Outage::default()));
     // A short lease: after two seconds of virtual time, workers poll less often.
     let Settings { lease, poll, .. } = settings();
     let start =
-        |store: Arc<dyn Store>| Engine::builder(store, world.clone()).saga::<shipping>().settings(settings()).start();
-    world.script("ship", &[Act::Hang]);
+        |store: Arc<dyn Store>| Engine::builder(store, remote.clone()).saga::<shipping>().settings(settings()).start();
+    remote.script("ship", &[Act::Hang]);
     let metrics = Metrics::of(async {
         let first = start(Arc::new(Behind::new(store.clone(), outage.clone()))).await.unwrap();
         let run = first.start(shipping()).await.unwrap().run();
         outage.0.store(true, Ordering::SeqCst);
         let second = start(store).await.unwrap();
         tokio::time::sleep(lease - millis(1)).await;
-        assert_eq!(world.count("ship"), 1, "the lease still holds");
+        assert_eq!(remote.count("ship"), 1, "the lease still holds");
         // Jitter makes a poll up to a quarter longer.
         tokio::time::sleep(poll * 5 / 4 + millis(2)).await;
-        assert_eq!(world.count("ship"), 2, "a lease and a poll have passed");
+        assert_eq!(remote.count("ship"), 2, "a lease and a poll have passed");
         assert_eq!(second.run::<shipping>(run).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(7));
     });
     metrics.await.assert(&[("saga_leases_lost_total", &[1.0]), ("saga_runs_taken_over_total", &[1.0])]);

@@ -1,6 +1,6 @@
 //! Versions and fingerprints: what a run keeps over deploys.
 
-use crate::world::{World, WorldError, settings, virtual_store};
+use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::journal::Reason;
 use saga_core::store::{Page, Store};
 use saga_core::time::seconds;
@@ -17,7 +17,7 @@ pub struct Note(pub u32);
 mod first {
     use super::*;
     #[saga(version = 1, owner = "editors")]
-    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<WorldError>> {
+    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<RemoteError>> {
         let mut seen = Vec::new();
         for _ in 0..3 {
             if let Some(Note(number)) = signal::<Note>(cx).within(seconds(60)).await {
@@ -31,7 +31,7 @@ mod first {
 mod changed {
     use super::*;
     #[saga(version = 1, owner = "editors")]
-    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<WorldError>> {
+    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<RemoteError>> {
         let Some(Note(number)) = signal::<Note>(cx).within(seconds(60)).await else { return Ok(Vec::new()) };
         Ok(vec![number])
     }
@@ -40,7 +40,7 @@ mod changed {
 pub mod second {
     use super::*;
     #[saga(version = 2, owner = "editors")]
-    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<WorldError>> {
+    pub async fn letters(cx: &mut Saga) -> Result<Vec<u32>, StepError<RemoteError>> {
         let Some(Note(number)) = signal::<Note>(cx).within(seconds(60)).await else { return Ok(Vec::new()) };
         Ok(vec![number])
     }
@@ -50,11 +50,11 @@ pub mod second {
 mod numbers {
     use super::*;
     #[step(read_only, idempotent)]
-    pub async fn count(_cx: &StepCx<World>) -> Result<u32, WorldError> {
+    pub async fn count(_cx: &StepCx<FakeRemote>) -> Result<u32, RemoteError> {
         Ok(7)
     }
     #[saga(version = 1, owner = "editors")]
-    pub async fn counting(cx: &mut Saga) -> Result<String, StepError<WorldError>> {
+    pub async fn counting(cx: &mut Saga) -> Result<String, StepError<RemoteError>> {
         let counted = count(cx).await?;
         let _ = signal::<Note>(cx).within(seconds(60)).await;
         Ok(counted.to_string())
@@ -64,11 +64,11 @@ mod numbers {
 mod words {
     use super::*;
     #[step(read_only, idempotent)]
-    pub async fn count(_cx: &StepCx<World>) -> Result<String, WorldError> {
+    pub async fn count(_cx: &StepCx<FakeRemote>) -> Result<String, RemoteError> {
         Ok("seven".to_owned())
     }
     #[saga(version = 1, owner = "editors")]
-    pub async fn counting(cx: &mut Saga) -> Result<String, StepError<WorldError>> {
+    pub async fn counting(cx: &mut Saga) -> Result<String, StepError<RemoteError>> {
         let counted = count(cx).await?;
         let _ = signal::<Note>(cx).within(seconds(60)).await;
         Ok(counted.to_string())
@@ -78,8 +78,9 @@ mod words {
 #[tokio::test(start_paused = true)]
 async fn a_changed_output_type_sets_the_run_aside_and_the_old_code_goes_on_with_it() {
     let store = virtual_store();
-    let start = async |builder: saga_core::EngineBuilder<World>| builder.settings(settings()).start().await.unwrap();
-    let builder = || Engine::builder(store.clone(), World::default());
+    let start =
+        async |builder: saga_core::EngineBuilder<FakeRemote>| builder.settings(settings()).start().await.unwrap();
+    let builder = || Engine::builder(store.clone(), FakeRemote::default());
     let old = start(builder().saga::<numbers::counting>()).await;
     let run = old.start(numbers::counting()).await.unwrap().run();
     let handle = old.run::<numbers::counting>(run).await.unwrap();

@@ -1,7 +1,7 @@
 //! A run that waits for a signal: the signals that it leaves, and its deadline.
 
+use crate::fixtures::{FakeRemote, RemoteError, reserve, settings, virtual_store};
 use crate::versions::{Note, second};
-use crate::world::{World, WorldError, reserve, settings, virtual_store};
 use saga_core::{Client, Engine, RunOutcome, Saga, StepError, saga, signal};
 
 #[tokio::test(start_paused = true)]
@@ -23,7 +23,7 @@ async fn signals_that_no_wait_took_up_are_counted_and_the_sender_of_a_late_one_i
 }
 
 #[saga(version = 1, owner = "editors", deadline = "300ms")]
-pub async fn hurried(cx: &mut Saga) -> Result<u32, StepError<WorldError>> {
+pub async fn hurried(cx: &mut Saga) -> Result<u32, StepError<RemoteError>> {
     let _slot = reserve(cx, "a").await?;
     let _: Note = signal::<Note>(cx).forever().await;
     Ok(1)
@@ -31,10 +31,10 @@ pub async fn hurried(cx: &mut Saga) -> Result<u32, StepError<WorldError>> {
 
 #[tokio::test(start_paused = true)]
 async fn a_deadline_ends_forward_work_and_undoes_it() {
-    let world = World::default();
+    let remote = FakeRemote::default();
     let engine =
-        Engine::builder(virtual_store(), world.clone()).saga::<hurried>().settings(settings()).start().await.unwrap();
+        Engine::builder(virtual_store(), remote.clone()).saga::<hurried>().settings(settings()).start().await.unwrap();
     let run = engine.start(hurried()).await.unwrap();
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("the saga's deadline passed".to_owned()));
-    assert_eq!(world.sent(), ["reserve", "unreserve"]);
+    assert_eq!(remote.sent(), ["reserve", "unreserve"]);
 }

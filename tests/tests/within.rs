@@ -1,6 +1,6 @@
 //! The step property `within` ends the attempts of a step, although `retry` allows more.
 
-use crate::world::{Act, World, WorldError, virtual_store};
+use crate::fixtures::{Act, FakeRemote, RemoteError, virtual_store};
 use saga_core::store::MemoryStore;
 use saga_core::time::seconds;
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, sleep, step};
@@ -14,49 +14,49 @@ use tokio::time::Instant;
     timeout = "4s",
     within = "35s"
 )]
-async fn book(cx: &StepCx<World>) -> Result<u64, WorldError> {
+async fn book(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await
 }
-async fn unbook(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+async fn unbook(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unbook", cx.undo_key(), -1).await.map(drop)
 }
 
 /// Sleeps first: the limit counts from the first attempt, not from the start of the run.
 #[saga(version = 1, owner = "desk")]
-async fn booking(cx: &mut Saga) -> Result<u64, StepError<WorldError>> {
+async fn booking(cx: &mut Saga) -> Result<u64, StepError<RemoteError>> {
     sleep(cx, seconds(100)).await;
     Ok(book(cx).await?.into_inner())
 }
 
-async fn engine(store: Arc<MemoryStore>, world: &World) -> Engine<World> {
-    Engine::builder(store, world.clone()).saga::<booking>().start().await.unwrap()
+async fn engine(store: Arc<MemoryStore>, remote: &FakeRemote) -> Engine<FakeRemote> {
+    Engine::builder(store, remote.clone()).saga::<booking>().start().await.unwrap()
 }
 
 #[tokio::test(start_paused = true)]
 async fn no_attempt_begins_after_the_limit() {
     // Attempts begin after 0, 10, 20 and 30 seconds; after 0, 14 and 28 if each times out.
     for (act, attempts, undos) in [(Act::Busy, 4, 0), (Act::LoseReply, 4, 1), (Act::Hang, 3, 1)] {
-        let world = World::default();
-        world.always("book", act);
-        let (engine, began) = (engine(virtual_store(), &world).await, Instant::now());
+        let remote = FakeRemote::default();
+        remote.always("book", act);
+        let (engine, began) = (engine(virtual_store(), &remote).await, Instant::now());
         let outcome = engine.start(booking()).await.unwrap().outcome().await.unwrap();
         assert!(matches!(outcome, RunOutcome::Refused(_)), "{act:?}: {outcome:?}");
-        assert_eq!((world.count("book"), world.count("unbook")), (attempts, undos), "{act:?}: attempts and undos");
+        assert_eq!((remote.count("book"), remote.count("unbook")), (attempts, undos), "{act:?}: attempts and undos");
         assert!(began.elapsed() < seconds(135), "{act:?}: the run waited for an attempt that could not begin");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_limit_also_passes_while_no_worker_runs() {
-    let (store, world) = (virtual_store(), World::default());
-    world.script("book", &[Act::Busy]);
-    let first = engine(store.clone(), &world).await;
+    let (store, remote) = (virtual_store(), FakeRemote::default());
+    remote.script("book", &[Act::Busy]);
+    let first = engine(store.clone(), &remote).await;
     let run = first.start(booking()).await.unwrap().run();
     tokio::time::sleep(seconds(105)).await;
     assert!(first.stop(seconds(1)).await);
     tokio::time::sleep(seconds(60)).await;
-    let second = engine(store, &world).await;
+    let second = engine(store, &remote).await;
     let outcome = second.run::<booking>(run).await.unwrap().outcome().await.unwrap();
-    assert_eq!(outcome, RunOutcome::Refused(StepError::Failed(WorldError::Busy)));
-    assert_eq!(world.sent(), ["book"]);
+    assert_eq!(outcome, RunOutcome::Refused(StepError::Failed(RemoteError::Busy)));
+    assert_eq!(remote.sent(), ["book"]);
 }

@@ -2,13 +2,13 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
 
-mod world;
+mod gateway_process;
 
 use approval::gateway::GatewayError;
 use approval::gateway::wire::{Lookup, Outcome, ReservationState};
 use approval::model::Slot;
+use gateway_process::{GatewayProcess, submission};
 use std::collections::BTreeSet;
-use world::{World, submission};
 
 fn refusal(error: GatewayError) -> (String, Option<String>) {
     match error {
@@ -19,8 +19,8 @@ fn refusal(error: GatewayError) -> (String, Option<String>) {
 
 #[tokio::test]
 async fn the_same_key_is_answered_the_same_and_applied_once() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("r", &text).await.unwrap();
     assert_eq!(gateway.reserve("r", &text).await.unwrap(), slot);
     let publication = gateway.publish("p", &slot, &text).await.unwrap();
@@ -33,20 +33,20 @@ async fn the_same_key_is_answered_the_same_and_applied_once() {
     assert_eq!(ledger.publications.len(), 1);
     assert_eq!(ledger.publications[0].publication, publication);
     assert_eq!(ledger.publications[0].body, text.body);
-    assert_eq!(world.outcomes("r").await, [Outcome::Applied, Outcome::Duplicate, Outcome::Duplicate]);
-    assert_eq!(world.outcomes("p").await, [Outcome::Applied, Outcome::Duplicate]);
+    assert_eq!(process.outcomes("r").await, [Outcome::Applied, Outcome::Duplicate, Outcome::Duplicate]);
+    assert_eq!(process.outcomes("p").await, [Outcome::Applied, Outcome::Duplicate]);
     assert_eq!(gateway.find_publication("p").await.unwrap(), Lookup::Applied { publication: publication.clone() });
     assert_eq!(gateway.find_publication("r").await.unwrap(), Lookup::NotFound);
-    let (status, page) = world.raw("GET", &publication.url, "", "");
+    let (status, page) = process.raw("GET", &publication.url, "", "");
     assert_eq!(status, 200);
     assert!(page.contains("On slots"), "{page}");
-    assert_eq!(world.raw("GET", "/publications/publication-01", "", "").0, 404);
+    assert_eq!(process.raw("GET", "/publications/publication-01", "", "").0, 404);
 }
 
 #[tokio::test]
 async fn keys_with_any_visible_character_are_kept_apart_and_found() {
-    let world = World::start(&[]);
-    let gateway = world.gateway();
+    let process = GatewayProcess::start(&[]);
+    let gateway = process.gateway();
     for key in ["run:1:publish", "a/b", "a%2Fb", "a?b#c", "\"'&<>"] {
         let slot = gateway.reserve(&format!("reserve-{key}"), &submission("a")).await.unwrap();
         let publication = gateway.publish(key, &slot, &submission("a")).await.unwrap();
@@ -56,34 +56,34 @@ async fn keys_with_any_visible_character_are_kept_apart_and_found() {
 
 #[tokio::test]
 async fn the_same_key_with_another_request_is_told_apart() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("k", &text).await.unwrap();
     let other = gateway.reserve("k", &submission("b")).await.unwrap_err();
     assert!(matches!(other, GatewayError::KeyReused { reference: Some(_), .. }), "{other:?}");
     let other = gateway.publish("k", &slot, &text).await.unwrap_err();
     assert!(matches!(other, GatewayError::KeyReused { .. }), "{other:?}");
     let body = r#"{"submission": {"id": "b", "revision": 1, "title": "t", "body": ""}}"#;
-    assert_eq!(world.raw("POST", "/reserve", "idempotency-key: k\r\n", body).0, 422);
+    assert_eq!(process.raw("POST", "/reserve", "idempotency-key: k\r\n", body).0, 422);
     assert_eq!(gateway.reserve("k", &text).await.unwrap(), slot);
     assert_eq!(gateway.ledger().await.unwrap().reservations.len(), 1);
 }
 
 #[tokio::test]
 async fn a_body_that_is_only_written_in_another_order_is_the_same_request() {
-    let world = World::start(&[]);
+    let process = GatewayProcess::start(&[]);
     let key = "idempotency-key: k\r\n";
     let one = r#"{"submission": {"id": "b", "revision": 1, "title": "t", "body": ""}}"#;
     let two = r#"{ "submission": {"title":"\u0074", "body": "", "revision": 1, "id": "b"} }"#;
-    let first = world.raw("POST", "/reserve", key, one);
+    let first = process.raw("POST", "/reserve", key, one);
     assert_eq!(first.0, 200);
-    assert_eq!(world.raw("POST", "/reserve", key, two), first);
+    assert_eq!(process.raw("POST", "/reserve", key, two), first);
 }
 
 #[tokio::test]
 async fn a_publish_needs_a_held_slot_of_its_own_submission() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     let none = Slot { number: 1, reservation: "reservation-1".to_owned() };
     let (code, reference) = refusal(gateway.publish("p0", &none, &text).await.unwrap_err());
     assert_eq!((code.as_str(), reference.as_deref()), ("no_reservation", Some("effect-1")));
@@ -113,8 +113,8 @@ async fn a_publish_needs_a_held_slot_of_its_own_submission() {
 
 #[tokio::test]
 async fn slots_are_limited_and_come_back() {
-    let world = World::start(&["--slots", "2"]);
-    let gateway = world.gateway();
+    let process = GatewayProcess::start(&["--slots", "2"]);
+    let gateway = process.gateway();
     let first = gateway.reserve("r1", &submission("a")).await.unwrap();
     let second = gateway.reserve("r2", &submission("b")).await.unwrap();
     assert_eq!((first.number, second.number), (1, 2));
@@ -129,15 +129,15 @@ async fn slots_are_limited_and_come_back() {
 
 #[tokio::test]
 async fn a_release_gives_back_once_and_then_finds_nothing() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("r", &text).await.unwrap();
     assert_eq!(refusal(gateway.release("u0", "r", &submission("b")).await.unwrap_err()).0, "other_submission");
     gateway.release("u1", "r", &text).await.unwrap();
     gateway.release("u1", "r", &text).await.unwrap();
     gateway.release("u2", "r", &text).await.unwrap();
-    assert_eq!(world.outcomes("u1").await, [Outcome::Applied, Outcome::Duplicate]);
-    assert_eq!(world.outcomes("u2").await, [Outcome::Absent]);
+    assert_eq!(process.outcomes("u1").await, [Outcome::Applied, Outcome::Duplicate]);
+    assert_eq!(process.outcomes("u2").await, [Outcome::Absent]);
     assert_eq!(refusal(gateway.publish("p", &slot, &text).await.unwrap_err()).0, "no_reservation");
     let (code, reference) = refusal(gateway.reserve("r", &text).await.unwrap_err());
     assert_eq!(code, "released", "a late copy of the reserve must not be told that it holds a slot");
@@ -149,12 +149,12 @@ async fn a_release_gives_back_once_and_then_finds_nothing() {
 
 #[tokio::test]
 async fn a_release_that_comes_first_bars_its_reserve() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     gateway.release("u", "r", &text).await.unwrap();
     assert_eq!(refusal(gateway.reserve("r", &text).await.unwrap_err()).0, "released");
-    assert_eq!(world.outcomes("u").await, [Outcome::Absent]);
-    assert_eq!(world.outcomes("r").await, [Outcome::Refused]);
+    assert_eq!(process.outcomes("u").await, [Outcome::Absent]);
+    assert_eq!(process.outcomes("r").await, [Outcome::Refused]);
     let ledger = gateway.ledger().await.unwrap();
     assert_eq!((ledger.reservations[0].state, ledger.reservations[0].slot), (ReservationState::Barred, None));
     gateway.reserve("another", &text).await.unwrap();
@@ -162,33 +162,33 @@ async fn a_release_that_comes_first_bars_its_reserve() {
 
 #[tokio::test]
 async fn a_release_does_not_revoke_a_publication() {
-    let world = World::start(&[]);
-    let (gateway, text) = (world.gateway(), submission("a"));
+    let process = GatewayProcess::start(&[]);
+    let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("r", &text).await.unwrap();
     let publication = gateway.publish("p", &slot, &text).await.unwrap();
     gateway.release("u", "r", &text).await.unwrap();
-    assert_eq!(world.outcomes("u").await, [Outcome::Absent]);
+    assert_eq!(process.outcomes("u").await, [Outcome::Absent]);
     assert_eq!(gateway.find_publication("p").await.unwrap(), Lookup::Applied { publication });
     assert_eq!(refusal(gateway.release("u2", "p", &text).await.unwrap_err()).0, "not_a_reservation");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn many_at_once_share_neither_a_key_nor_a_slot() {
-    let world = World::start(&["--slots", "5"]);
+    let process = GatewayProcess::start(&["--slots", "5"]);
     let copies: Vec<_> = (0..20)
         .map(|_| {
-            let gateway = world.gateway();
+            let gateway = process.gateway();
             tokio::spawn(async move { gateway.reserve("one", &submission("a")).await.unwrap() })
         })
         .collect();
     for copy in copies {
         assert_eq!(copy.await.unwrap().number, 1);
     }
-    assert_eq!(world.outcomes("one").await.iter().filter(|outcome| **outcome == Outcome::Applied).count(), 1);
+    assert_eq!(process.outcomes("one").await.iter().filter(|outcome| **outcome == Outcome::Applied).count(), 1);
 
     let rivals: Vec<_> = (0..20)
         .map(|rival| {
-            let gateway = world.gateway();
+            let gateway = process.gateway();
             tokio::spawn(async move { gateway.reserve(&format!("rival-{rival}"), &submission("b")).await })
         })
         .collect();

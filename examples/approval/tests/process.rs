@@ -2,47 +2,49 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
 
-mod world;
+mod gateway_process;
 
 use approval::gateway::GatewayError;
 use approval::gateway::faults::FaultKind;
 use approval::gateway::wire::{Lookup, Operation, Outcome};
+use gateway_process::{GatewayProcess, command, submission, times};
 use std::time::Duration;
-use world::{World, command, submission, times};
 
 #[tokio::test]
 async fn a_killed_gateway_keeps_its_ledger_and_its_replies() {
-    let mut world = World::start(&[]);
+    let mut process = GatewayProcess::start(&[]);
     let text = submission("a");
-    let slot = world.gateway().reserve("r", &text).await.unwrap();
-    world.gateway().release("u", "never-arrived", &text).await.unwrap();
-    let before = world.gateway().ledger().await.unwrap();
-    world.kill();
-    world.start_again(&[]);
-    assert_eq!(world.gateway().ledger().await.unwrap(), before);
-    assert_eq!(world.gateway().reserve("r", &text).await.unwrap(), slot);
-    let barred = world.gateway().reserve("never-arrived", &text).await.unwrap_err();
+    let slot = process.gateway().reserve("r", &text).await.unwrap();
+    process.gateway().release("u", "never-arrived", &text).await.unwrap();
+    let before = process.gateway().ledger().await.unwrap();
+    process.kill();
+    process.start_again(&[]);
+    assert_eq!(process.gateway().ledger().await.unwrap(), before);
+    assert_eq!(process.gateway().reserve("r", &text).await.unwrap(), slot);
+    let barred = process.gateway().reserve("never-arrived", &text).await.unwrap_err();
     assert!(matches!(&barred, GatewayError::Refused { code, .. } if code == "released"), "{barred:?}");
-    world.gateway().publish("p", &slot, &text).await.unwrap();
+    process.gateway().publish("p", &slot, &text).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_between_commit_and_reply_it_gives_the_reply_afterwards() {
-    let mut world = World::start(&[]);
+    let mut process = GatewayProcess::start(&[]);
     let text = submission("a");
-    let slot = world.gateway().reserve("r", &text).await.unwrap();
-    world.tell(&[times(1, Operation::Publish, FaultKind::DelayAfterCommit { milliseconds: 60_000 })]).await;
-    let (gateway, sent) = (world.gateway().with_timeout(Duration::from_secs(60)), (slot.clone(), text.clone()));
+    let slot = process.gateway().reserve("r", &text).await.unwrap();
+    process.tell(&[times(1, Operation::Publish, FaultKind::DelayAfterCommit { milliseconds: 60_000 })]).await;
+    let (gateway, sent) = (process.gateway().with_timeout(Duration::from_secs(60)), (slot.clone(), text.clone()));
     let waiting = tokio::spawn(async move { gateway.publish("p", &sent.0, &sent.1).await });
-    world.landed("p").await;
-    world.kill();
+    process.landed("p").await;
+    process.kill();
     let error = waiting.await.unwrap().unwrap_err();
     assert!(matches!(error, GatewayError::ReplyLost { .. }), "{error:?}");
 
-    world.start_again(&[]);
-    let Lookup::Applied { publication } = world.gateway().find_publication("p").await.unwrap() else { panic!("lost") };
-    assert_eq!(world.gateway().publish("p", &slot, &text).await.unwrap(), publication);
-    assert_eq!(world.outcomes("p").await, [Outcome::Applied, Outcome::Duplicate]);
+    process.start_again(&[]);
+    let Lookup::Applied { publication } = process.gateway().find_publication("p").await.unwrap() else {
+        panic!("lost")
+    };
+    assert_eq!(process.gateway().publish("p", &slot, &text).await.unwrap(), publication);
+    assert_eq!(process.outcomes("p").await, [Outcome::Applied, Outcome::Duplicate]);
 }
 
 #[tokio::test]
@@ -51,12 +53,12 @@ async fn it_says_where_it_listens_and_takes_faults_from_a_file() {
     let faults = r#"{"faults": [{"operation": "reserve", "fault": {"refuse": {"code": "full"}}, "times": 1}]}"#;
     std::fs::write(directory.path().join("faults.json"), faults).unwrap();
     let arguments = ["--port", "0", "--faults", "faults.json", "--address-file", "address", "--ledger", "other.db"];
-    let world = World::start_in(directory, &arguments);
-    let address = std::fs::read_to_string(world.directory.path().join("address")).unwrap();
-    assert_eq!(address, format!("{}\n", world.address));
-    assert!(world.address.starts_with("http://127.0.0.1:"), "{}", world.address);
-    assert!(world.directory.path().join("other.db").exists());
-    let error = world.gateway().reserve("r", &submission("a")).await.unwrap_err();
+    let process = GatewayProcess::start_in(directory, &arguments);
+    let address = std::fs::read_to_string(process.directory.path().join("address")).unwrap();
+    assert_eq!(address, format!("{}\n", process.address));
+    assert!(process.address.starts_with("http://127.0.0.1:"), "{}", process.address);
+    assert!(process.directory.path().join("other.db").exists());
+    let error = process.gateway().reserve("r", &submission("a")).await.unwrap_err();
     assert!(matches!(&error, GatewayError::Refused { code, .. } if code == "full"), "{error:?}");
 }
 
@@ -91,7 +93,7 @@ fn a_start_that_cannot_succeed_ends_with_a_reason() {
 
 #[tokio::test]
 async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
-    let world = World::start(&[]);
+    let process = GatewayProcess::start(&[]);
     let key = "idempotency-key: k\r\n";
     let text = r#"{"id": "a", "revision": 1, "title": "t", "body": ""}"#;
     let reserve = format!(r#"{{"submission": {text}}}"#);
@@ -135,7 +137,7 @@ async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
         ("/faults", "", r#"[]"#, "expected JSON like"),
     ];
     for (path, headers, body, expected) in cases {
-        let (status, said) = world.raw("POST", path, headers, body);
+        let (status, said) = process.raw("POST", path, headers, body);
         assert_eq!(status, 400, "{path} {headers}{body:.200}: {said}");
         let problem: serde_json::Value = serde_json::from_str(&said).unwrap();
         assert_eq!(problem["code"], "bad_request");
@@ -143,15 +145,15 @@ async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
         assert!(message.contains(expected), "{path} {headers}{body:.200}: {message}");
     }
     for (method, path) in [("GET", "/"), ("GET", "/reserve"), ("DELETE", "/ledger"), ("GET", "/publications/by-key/")] {
-        let (status, said) = world.raw(method, path, "", "");
+        let (status, said) = process.raw(method, path, "", "");
         assert_eq!(status, 404, "{method} {path}");
         assert!(said.contains("expected one of POST /reserve"), "{said}");
     }
-    let ledger = world.gateway().ledger().await.unwrap();
+    let ledger = process.gateway().ledger().await.unwrap();
     assert!(ledger.reservations.is_empty() && ledger.effects.is_empty());
 
-    let unsent = world.gateway().reserve("a\nb", &submission("a")).await.unwrap_err();
+    let unsent = process.gateway().reserve("a\nb", &submission("a")).await.unwrap_err();
     assert!(matches!(&unsent, GatewayError::Refused { code, .. } if code == "not_sent"), "{unsent:?}");
-    let refused = world.gateway().reserve("a b", &submission("a")).await.unwrap_err();
+    let refused = process.gateway().reserve("a b", &submission("a")).await.unwrap_err();
     assert!(matches!(&refused, GatewayError::Refused { code, .. } if code == "bad_request"), "{refused:?}");
 }

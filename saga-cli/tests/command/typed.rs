@@ -4,7 +4,7 @@ use super::Shell;
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
-use saga_faults::{Act, World, WorldError, wait_until};
+use saga_faults::{Act, FakeRemote, RemoteError, wait_until};
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use serde::{Deserialize, Serialize};
@@ -23,25 +23,29 @@ pub(crate) struct Record {
 
 /// Two people have to agree what became of it.
 #[step(compensable(undo = deregister), idempotent(key), unknown = review, timeout = "200ms", approval = "two")]
-pub async fn register(cx: &StepCx<World>, record: &Record) -> Result<String, WorldError> {
+pub async fn register(cx: &StepCx<FakeRemote>, record: &Record) -> Result<String, RemoteError> {
     cx.env().act("register", cx.key(), 1).await.map(|number| format!("R-{}-{number}", record.id))
 }
-pub(crate) async fn deregister(cx: &UndoCx<World>, _record: &Record, _made: Option<&String>) -> Result<(), WorldError> {
+pub(crate) async fn deregister(
+    cx: &UndoCx<FakeRemote>,
+    _record: &Record,
+    _made: Option<&String>,
+) -> Result<(), RemoteError> {
     cx.env().act("deregister", cx.undo_key(), -1).await.map(drop)
 }
 
 #[saga(version = 1, owner = "registry")]
-pub async fn import(cx: &mut Saga, record: Record) -> Result<String, StepError<WorldError>> {
+pub async fn import(cx: &mut Saga, record: Record) -> Result<String, StepError<RemoteError>> {
     Ok(register(cx, &record).await?.into_inner())
 }
 
 /// So many imports whose replies are lost.
-async fn asked(store: Arc<dyn Store>, runs: usize) -> Engine<World> {
-    let world = World::default();
-    world.script("register", &vec![Act::LoseReply; runs]);
+async fn asked(store: Arc<dyn Store>, runs: usize) -> Engine<FakeRemote> {
+    let remote = FakeRemote::default();
+    remote.script("register", &vec![Act::LoseReply; runs]);
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);
-    let engine = Engine::builder(store, world).saga::<import>().settings(settings).start().await.unwrap();
+    let engine = Engine::builder(store, remote).saga::<import>().settings(settings).start().await.unwrap();
     for number in 0..runs {
         let record = Record { id: number.to_string(), note: None };
         engine.start(import(record)).key(format!("r{number}")).await.unwrap();

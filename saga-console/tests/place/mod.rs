@@ -14,7 +14,7 @@ use saga_core::{
     Done, Engine, Failure, Found, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
 };
 use saga_faults::wait_for;
-pub use saga_faults::{Act, World, WorldError};
+pub use saga_faults::{Act, FakeRemote, RemoteError};
 use saga_sqlite::SqliteStore;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -33,38 +33,38 @@ pub enum BankError {
     Refused(String),
 }
 
-/// What the world did, as a bank says it.
-fn bank(answer: Result<u64, WorldError>, key: &str) -> Result<u64, BankError> {
+/// What the remote did, as a bank says it.
+fn bank(answer: Result<u64, RemoteError>, key: &str) -> Result<u64, BankError> {
     answer.map_err(|error| match error {
-        WorldError::Lost => BankError::NoReply { reference: format!("pay_{}", key.get(24..36).unwrap_or("0")) },
+        RemoteError::Lost => BankError::NoReply { reference: format!("pay_{}", key.get(24..36).unwrap_or("0")) },
         other => BankError::Refused(format!("the bank says: {other}")),
     })
 }
 
 #[step(compensable(undo = free_table), idempotent(key), timeout = "2s")]
-pub async fn reserve_table(cx: &StepCx<World>, guests: u32) -> Result<u64, WorldError> {
+pub async fn reserve_table(cx: &StepCx<FakeRemote>, guests: u32) -> Result<u64, RemoteError> {
     let _ = guests;
     cx.env().act("reserve_table", cx.key(), 1).await
 }
-pub async fn free_table(cx: &UndoCx<World>, _guests: u32, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn free_table(cx: &UndoCx<FakeRemote>, _guests: u32, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("free_table", cx.undo_key(), -1).await.map(drop)
 }
 
 // A review of it is a day old in some tests, and can still send it again.
 #[step(compensable(undo = refund), verifiable(check = find_charge), idempotent(key, remembered = "7d"), unknown = review, owner = "payments", redact(card), timeout = "2s")]
-pub async fn charge_card(cx: &StepCx<World>, card: &str, cents: u64) -> Result<u64, BankError> {
+pub async fn charge_card(cx: &StepCx<FakeRemote>, card: &str, cents: u64) -> Result<u64, BankError> {
     let _ = (card, cents);
     bank(cx.env().act("charge_card", cx.key(), 1).await, cx.key())
 }
-pub async fn refund(cx: &UndoCx<World>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), BankError> {
+pub async fn refund(cx: &UndoCx<FakeRemote>, _card: &str, _cents: u64, _made: Option<&u64>) -> Result<(), BankError> {
     bank(cx.env().act("refund", cx.undo_key(), -1).await, cx.undo_key()).map(drop)
 }
-pub async fn find_charge(cx: &StepCx<World>, _card: &str, _cents: u64) -> Result<Found<u64>, BankError> {
+pub async fn find_charge(cx: &StepCx<FakeRemote>, _card: &str, _cents: u64) -> Result<Found<u64>, BankError> {
     cx.env().look("charge_card", cx.key()).await.map_err(|error| BankError::Refused(error.to_string()))
 }
 
 #[step(irreversible, idempotent(key), retriable, timeout = "2s")]
-pub async fn tell_kitchen(cx: &StepCx<World>, charge: Done<charge_card>) -> Result<u64, WorldError> {
+pub async fn tell_kitchen(cx: &StepCx<FakeRemote>, charge: Done<charge_card>) -> Result<u64, RemoteError> {
     let _ = charge;
     cx.env().act("tell_kitchen", cx.key(), 1).await
 }
@@ -80,7 +80,7 @@ pub enum NoDinner {
     #[error("the guests did not come")]
     NoGuests,
     #[error(transparent)]
-    World(#[from] StepError<WorldError>),
+    FakeRemote(#[from] StepError<RemoteError>),
     #[error(transparent)]
     Bank(#[from] StepError<BankError>),
 }
@@ -98,7 +98,7 @@ pub async fn dinner(cx: &mut Saga, guests: u32, card: String, cents: u64) -> Res
 }
 
 #[step(compensable(undo = take_back), idempotent(key), unknown = review, approval = "two", timeout = "2s")]
-pub async fn transfer(cx: &StepCx<World>, amount: f64, account: u64, to: &str) -> Result<u64, BankError> {
+pub async fn transfer(cx: &StepCx<FakeRemote>, amount: f64, account: u64, to: &str) -> Result<u64, BankError> {
     let _ = (amount, account);
     if to.contains('<') {
         return Err(BankError::Refused(format!("no such account: {to}")));
@@ -106,7 +106,7 @@ pub async fn transfer(cx: &StepCx<World>, amount: f64, account: u64, to: &str) -
     bank(cx.env().act("transfer", cx.key(), 1).await, cx.key())
 }
 pub async fn take_back(
-    cx: &UndoCx<World>,
+    cx: &UndoCx<FakeRemote>,
     _amount: f64,
     _account: u64,
     _to: &str,
@@ -123,16 +123,16 @@ pub async fn payout(cx: &mut Saga, amount: f64, account: u64, to: String) -> Res
 
 /// A run that only waits.
 #[saga(version = 3, owner = "restaurant")]
-pub async fn reminder(cx: &mut Saga, guest: String) -> Result<String, StepError<WorldError>> {
+pub async fn reminder(cx: &mut Saga, guest: String) -> Result<String, StepError<RemoteError>> {
     sleep(cx, days(1)).await;
     Ok(guest)
 }
 
 pub struct Place {
     pub folder: TempDir,
-    pub world: World,
+    pub remote: FakeRemote,
     pub store: Arc<SqliteStore>,
-    pub engine: Engine<World>,
+    pub engine: Engine<FakeRemote>,
     pub desk: OperatorClient,
     pub app: Router,
 }
@@ -144,19 +144,19 @@ fn settings() -> Settings {
 }
 
 /// A worker of the shop.
-pub async fn engine(store: &Arc<SqliteStore>, world: &World) -> Engine<World> {
-    let engine = Engine::builder(store.clone(), world.clone()).saga::<dinner>().saga::<payout>().saga::<reminder>();
+pub async fn engine(store: &Arc<SqliteStore>, remote: &FakeRemote) -> Engine<FakeRemote> {
+    let engine = Engine::builder(store.clone(), remote.clone()).saga::<dinner>().saga::<payout>().saga::<reminder>();
     engine.settings(settings()).start().await.unwrap()
 }
 
 /// The shop, and its console with whoever a request says it is from.
 pub async fn place() -> Place {
     let folder = tempfile::tempdir().unwrap();
-    let (world, store) = (World::default(), Arc::new(SqliteStore::open(folder.path().join("shop.db")).unwrap()));
-    let engine = engine(&store, &world).await;
+    let (remote, store) = (FakeRemote::default(), Arc::new(SqliteStore::open(folder.path().join("shop.db")).unwrap()));
+    let engine = engine(&store, &remote).await;
     let desk = OperatorClient::new(store.clone());
     let app = Console::new(desk.clone(), named).router();
-    Place { folder, world, store, engine, desk, app }
+    Place { folder, remote, store, engine, desk, app }
 }
 
 /// Who a request says it is from: `anna operator`. A test trusts it.
@@ -219,7 +219,7 @@ impl Place {
 
     /// Starts a dinner whose charge is not answered, and waits for its question.
     pub async fn asked(&self, key: &str) -> Question {
-        self.world.script("charge_card", &[Act::LoseReply]);
+        self.remote.script("charge_card", &[Act::LoseReply]);
         let run = self.engine.start(dinner(4, "4111".to_owned(), 18_000)).key(key).await.unwrap().run();
         self.question(run).await
     }

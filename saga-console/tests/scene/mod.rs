@@ -2,7 +2,7 @@
 //! the store is set, so that ages are those of days.
 #![allow(unreachable_pub, missing_docs, reason = "it is one of several files of a test")]
 
-use super::place::{self, Act, Guests, World, dinner, payout, reminder};
+use super::place::{self, Act, FakeRemote, Guests, dinner, payout, reminder};
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
 use saga_core::store::audit::{Actor, ActorKind};
@@ -17,7 +17,7 @@ use tempfile::TempDir;
 
 pub struct Scene {
     _folder: TempDir,
-    _engine: Engine<World>,
+    _engine: Engine<FakeRemote>,
     pub desk: OperatorClient,
     /// A dinner whose payment nobody is sure about.
     pub asked: RunId,
@@ -40,18 +40,18 @@ impl Clock for Past {
 struct Play {
     clock: Past,
     store: Arc<SqliteStore>,
-    world: World,
+    remote: FakeRemote,
     desk: OperatorClient,
 }
 
 impl Play {
     /// A worker, so many minutes ago. The one before it has stopped: no lease sees the clock jump.
-    async fn at(&self, minutes: u64, before: Option<Engine<World>>) -> Engine<World> {
+    async fn at(&self, minutes: u64, before: Option<Engine<FakeRemote>>) -> Engine<FakeRemote> {
         if let Some(before) = before {
             assert!(before.stop(Duration::from_secs(5)).await);
         }
         self.clock.0.store(minutes, Ordering::Relaxed);
-        place::engine(&self.store, &self.world).await
+        place::engine(&self.store, &self.remote).await
     }
 
     fn operator(&self, name: &str, role: Role) -> Operator {
@@ -83,11 +83,11 @@ impl Scene {
 
 pub async fn play() -> Scene {
     let folder = tempfile::tempdir().unwrap();
-    let (clock, world) = (Past::default(), World::default());
+    let (clock, remote) = (Past::default(), FakeRemote::default());
     clock.0.store(3_100, Ordering::Relaxed);
     let store = SqliteOptions::file(folder.path().join("shop.db")).clock(clock.clone()).open().unwrap();
     let store = Arc::new(store);
-    let play = Play { clock, world: world.clone(), desk: OperatorClient::new(store.clone()), store };
+    let play = Play { clock, remote: remote.clone(), desk: OperatorClient::new(store.clone()), store };
     let (bert, carla) = (play.operator("bert", Role::Operator), play.operator("carla", Role::Admin));
     let guests = |number: u32, cents: u64| dinner(number, "4111 1111 1111 1111".to_owned(), cents);
 
@@ -97,7 +97,7 @@ pub async fn play() -> Scene {
         let paid = payout(310.5, 90_071_992_547_409_931 + invoice, "Fish market".to_owned());
         let _ = engine.start(paid).key(format!("invoice-{invoice}")).await.unwrap().outcome().await.unwrap();
     }
-    world.script("transfer", &[Act::LoseReply]);
+    remote.script("transfer", &[Act::LoseReply]);
     let owed = payout(1_249.9, 90_071_992_547_409_931, "Nordic Wines".to_owned());
     let owed = engine.start(owed).key("invoice-2207").await.unwrap().run();
     let owed = play.question(owed, Reason::UnknownOutcome).await;
@@ -110,7 +110,7 @@ pub async fn play() -> Scene {
         play.waiting(run.run()).await;
     }
     play.waiting(undone.run()).await;
-    world.script("charge_card", &[Act::LoseReply]);
+    remote.script("charge_card", &[Act::LoseReply]);
     let asked = engine.start(guests(4, 18_000)).key("sat-20:30-table-9").await.unwrap().run();
     let question = play.question(asked, Reason::UnknownOutcome).await;
     bert.note(asked, Some(question.review), "Their status page says that card payments were down until 20:10.")
@@ -123,7 +123,7 @@ pub async fn play() -> Scene {
     let _ = engine.run::<dinner>(undone.run()).await.unwrap().outcome().await.unwrap();
     let stuck = engine.start(guests(2, 9_000)).key("sun-12:00-table-1").await.unwrap();
     play.waiting(stuck.run()).await;
-    world.script("refund", &[Act::Refuse]);
+    remote.script("refund", &[Act::Refuse]);
     stuck.send(Guests::Cancelled).await.unwrap();
     let stuck = play.question(stuck.run(), Reason::UndoRefused).await;
     bert.assign(stuck.run, stuck.review, Some("bert")).await.unwrap();
@@ -136,7 +136,7 @@ pub async fn play() -> Scene {
     for guest in ["Lind", "Okafor", "Petrov", "Sato", "Moreau", "Haddad"] {
         engine.start(reminder(guest.to_owned())).key(format!("remind-{}", guest.to_lowercase())).await.unwrap();
     }
-    world.script("charge_card", &[Act::LoseReply]);
+    remote.script("charge_card", &[Act::LoseReply]);
     let late = engine.start(guests(8, 36_000)).key("sun-19:00-table-4").await.unwrap().run();
     play.question(late, Reason::UnknownOutcome).await;
     carla.pause("reminder", 3, "The texts have the wrong opening hours").await.unwrap();

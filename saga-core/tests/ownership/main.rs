@@ -11,7 +11,7 @@ mod world;
 use saga_core::store::{Page, RunFilter, Store, WorkerId};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 use std::hash::{Hash, Hasher};
-use world::{Action, LEASE, RUNS, Seldom, Truth, Worker, World, answer, append, body, claim, clock};
+use world::{Action, LEASE, ModelState, RUNS, Seldom, Truth, Worker, answer, append, body, claim, clock};
 
 /// How often each run is granted: one of them back to whom it was taken from.
 const GRANTS: [u64; 2] = [3, 2];
@@ -32,7 +32,7 @@ struct Seen<'a> {
 /// The epoch, who has it, how many ticks are left, and the length of the journal.
 type SeenRun = (u64, Option<(usize, u8)>, i64, usize);
 
-impl World {
+impl ModelState {
     /// Whichever of the two workers is called the first: a world and its mirror image go on alike.
     fn seen(&self) -> Seen<'_> {
         self.seen_with(0).min(self.seen_with(1))
@@ -56,13 +56,13 @@ impl World {
     }
 }
 
-impl PartialEq for World {
-    fn eq(&self, other: &World) -> bool {
+impl PartialEq for ModelState {
+    fn eq(&self, other: &ModelState) -> bool {
         self.seen() == other.seen()
     }
 }
 
-impl Hash for World {
+impl Hash for ModelState {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.seen().hash(hasher);
     }
@@ -71,14 +71,14 @@ impl Hash for World {
 struct Ownership;
 
 impl Model for Ownership {
-    type State = World;
+    type State = ModelState;
     type Action = Action;
 
-    fn init_states(&self) -> Vec<World> {
-        vec![World::new()]
+    fn init_states(&self) -> Vec<ModelState> {
+        vec![ModelState::new()]
     }
 
-    fn actions(&self, world: &World, actions: &mut Vec<Action>) {
+    fn actions(&self, world: &ModelState, actions: &mut Vec<Action>) {
         for worker in 0..2 {
             for (run, entries) in ENTRIES.into_iter().enumerate() {
                 let believes = world.workers[worker].believes[run];
@@ -104,7 +104,7 @@ impl Model for Ownership {
         actions.push(Action::Tick);
     }
 
-    fn next_state(&self, world: &World, action: Action) -> Option<World> {
+    fn next_state(&self, world: &ModelState, action: Action) -> Option<ModelState> {
         let after = world.after(action);
         if (0..2)
             .all(|run| after.truth[run].epoch == GRANTS[run] && after.truth[run].accepted.len() as u64 == ENTRIES[run])
@@ -114,25 +114,25 @@ impl Model for Ownership {
         Some(after)
     }
 
-    fn within_boundary(&self, world: &World) -> bool {
+    fn within_boundary(&self, world: &ModelState) -> bool {
         world.truth.iter().zip(GRANTS).all(|(truth, grants)| truth.epoch <= grants)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
-            Property::always("every answer is the one that ownership demands", |_, world: &World| {
+            Property::always("every answer is the one that ownership demands", |_, world: &ModelState| {
                 world.wrong.is_none()
             }),
-            Property::always("one worker for each epoch, and epochs only grow", |_, world: &World| {
+            Property::always("one worker for each epoch, and epochs only grow", |_, world: &ModelState| {
                 world.truth.iter().all(|truth| {
                     truth.accepted.is_sorted_by_key(|(epoch, ..)| *epoch)
                         && truth.accepted.windows(2).all(|two| two[0].0 != two[1].0 || two[0] == two[1])
                 })
             }),
-            Property::always("no entry is lost, overwritten or out of sequence", |_, world: &World| {
+            Property::always("no entry is lost, overwritten or out of sequence", |_, world: &ModelState| {
                 (0..2).all(|run| journal_is_true(world, run))
             }),
-            Property::always("whoever has a run is whom it was granted to", |_, world: &World| {
+            Property::always("whoever has a run is whom it was granted to", |_, world: &ModelState| {
                 let rows = answer(world.store.list(RunFilter::default(), Page::first(9)));
                 let owner = |run: usize| world.truth[run].held.map(|(worker, start, _)| world::identity(worker, start));
                 rows.iter().all(|row| {
@@ -142,13 +142,13 @@ impl Model for Ownership {
             }),
             Property::always(
                 "a run whose lease has ended can be taken over, and then only its new owner writes",
-                |_, world: &World| can_be_taken_over(world),
+                |_, world: &ModelState| can_be_taken_over(world),
             ),
         ]
     }
 }
 
-fn journal_is_true(world: &World, run: usize) -> bool {
+fn journal_is_true(world: &ModelState, run: usize) -> bool {
     let journal = answer(world.store.journal(RUNS[run], 0, 100));
     let accepted = &world.truth[run].accepted;
     journal.len() == accepted.len()
@@ -158,7 +158,7 @@ fn journal_is_true(world: &World, run: usize) -> bool {
 }
 
 /// In a copy of the store, later: a stranger gets every run, writes to it, and everybody else is refused.
-fn can_be_taken_over(world: &World) -> bool {
+fn can_be_taken_over(world: &ModelState) -> bool {
     let later = world.store.fork(clock(world.ticks + LEASE));
     let claimed = claim(&later, WorkerId("stranger/1".to_owned()), 9);
     let there = world.truth.iter().filter(|truth| truth.epoch > 0).count();

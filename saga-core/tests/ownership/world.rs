@@ -90,7 +90,7 @@ pub(crate) struct Truth {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct World {
+pub(crate) struct ModelState {
     pub(crate) store: MemoryStore,
     pub(crate) ticks: u32,
     pub(crate) workers: [Worker; 2],
@@ -163,9 +163,9 @@ fn index(run: RunId) -> usize {
     usize::from(run == RUNS[1])
 }
 
-impl World {
-    pub(crate) fn new() -> World {
-        World {
+impl ModelState {
+    pub(crate) fn new() -> ModelState {
+        ModelState {
             store: MemoryStore::with_clock(clock(0)),
             ticks: 0,
             workers: Default::default(),
@@ -176,9 +176,9 @@ impl World {
     }
 
     /// The world after one more action, with a store of its own.
-    pub(crate) fn after(&self, action: Action) -> World {
+    pub(crate) fn after(&self, action: Action) -> ModelState {
         let ticks = self.ticks + u32::from(action == Action::Tick);
-        let mut world = World { store: self.store.fork(clock(ticks)), ticks, ..self.clone() };
+        let mut world = ModelState { store: self.store.fork(clock(ticks)), ticks, ..self.clone() };
         match action {
             Action::Create { worker, run } => world.create(worker, run),
             Action::Claim { worker } => world.claims(worker),

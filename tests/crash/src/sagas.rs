@@ -1,8 +1,8 @@
 //! One saga for every class of step: the step under test, then a look, so that its record is not yet the run's end.
 #![allow(missing_docs, reason = "a saga's name and its body say all there is")]
 
+use crate::ledger_client::{LedgerClient, LedgerError};
 use crate::steps::{archive, charge, deliver, glance, mark, post, print, publish, reserve, ticket};
-use crate::world::{World, WorldError};
 use saga_core::time::{millis, seconds};
 use saga_core::{
     CancelAnswer, Client, ClientError, EngineBuilder, RunId, Saga, Signal, StepError, child, join, saga, signal, sleep,
@@ -25,7 +25,7 @@ pub enum Refusal {
     #[error("nobody said go")]
     Expired,
     #[error(transparent)]
-    World(#[from] StepError<WorldError>),
+    Step(#[from] StepError<LedgerError>),
     #[error("the child: {0}")]
     Child(String),
 }
@@ -146,7 +146,7 @@ macro_rules! classes {
         pub const CLASSES: &[(&str, &str)] = &[$((stringify!($saga), $step)),*];
 
         /// Registers all of them.
-        pub fn register(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+        pub fn register(builder: EngineBuilder<LedgerClient>) -> EngineBuilder<LedgerClient> {
             builder$(.saga::<$saga>())*
         }
 

@@ -2,23 +2,23 @@
 #![allow(missing_docs, reason = "a step's name and its properties say all there is")]
 
 use crate::ledger::{Named, Remote};
-use crate::world::{World, WorldError};
+use crate::ledger_client::{LedgerClient, LedgerError};
 use saga_core::{Done, Found, StepCx, step};
 
 #[step(compensable(undo = unreserve, retry(times = 8, base = "20ms")), idempotent(key), timeout = "20s")]
-pub async fn reserve(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "reserve", cx.key(), Remote::DropsDuplicates).await
 }
-pub async fn unreserve(cx: &StepCx<World>, _item: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unreserve(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
     cx.env().undo(cx, "reserve", cx.effect_key(), Named::ByKey).await
 }
 
 /// Naturally idempotent: a mark on the item is the same mark, whatever call sets it.
 #[step(compensable(undo = unmark), idempotent, timeout = "20s")]
-pub async fn mark(cx: &StepCx<World>, item: &str) -> Result<u64, WorldError> {
+pub async fn mark(cx: &StepCx<LedgerClient>, item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "mark", item, Remote::DropsDuplicates).await
 }
-pub async fn unmark(cx: &StepCx<World>, item: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
     cx.env().undo(cx, "mark", item, Named::ByKey).await
 }
 
@@ -28,21 +28,21 @@ pub async fn unmark(cx: &StepCx<World>, item: &str, _made: Option<&u64>) -> Resu
     not_idempotent,
     timeout = "20s"
 )]
-pub async fn charge(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "charge", cx.key(), Remote::TakesEverything).await
 }
-pub async fn refund(cx: &StepCx<World>, _item: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn refund(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
     cx.env().undo(cx, "charge", cx.effect_key(), Named::ByKey).await
 }
-pub async fn find_charge(cx: &StepCx<World>, _item: &str) -> Result<Found<u64>, WorldError> {
+pub async fn find_charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
     cx.env().look(cx, "charge").await
 }
 
 #[step(compensable(undo = recall), not_idempotent, unknown = review, owner = "clerks", timeout = "20s")]
-pub async fn post(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn post(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "post", cx.key(), Remote::TakesEverything).await
 }
-pub async fn recall(cx: &StepCx<World>, _item: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
     cx.env().undo(cx, "post", cx.effect_key(), Named::ByKey).await
 }
 
@@ -53,13 +53,13 @@ pub async fn recall(cx: &StepCx<World>, _item: &str, _made: Option<&u64>) -> Res
     not_idempotent,
     timeout = "20s"
 )]
-pub async fn ticket(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "ticket", cx.key(), Remote::TakesEverything).await
 }
-pub async fn cancel_ticket(cx: &StepCx<World>, _item: &str, made: &u64) -> Result<(), WorldError> {
+pub async fn cancel_ticket(cx: &StepCx<LedgerClient>, _item: &str, made: &u64) -> Result<(), LedgerError> {
     cx.env().undo(cx, "ticket", cx.effect_key(), Named::ByNumber(*made)).await
 }
-pub async fn find_ticket(cx: &StepCx<World>, _item: &str) -> Result<Found<u64>, WorldError> {
+pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
     cx.env().look(cx, "ticket").await
 }
 
@@ -69,20 +69,20 @@ pub async fn find_ticket(cx: &StepCx<World>, _item: &str) -> Result<Found<u64>, 
     not_idempotent,
     timeout = "20s"
 )]
-pub async fn archive(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn archive(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "archive", cx.key(), Remote::TakesEverything).await
 }
-pub async fn find_archived(cx: &StepCx<World>, _item: &str) -> Result<Found<u64>, WorldError> {
+pub async fn find_archived(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
     cx.env().look(cx, "archive").await
 }
 
 #[step(read_only, idempotent, timeout = "20s")]
-pub async fn glance(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn glance(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "glance", cx.key(), Remote::OnlyReads).await
 }
 
 #[step(irreversible, idempotent(key), timeout = "20s")]
-pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, WorldError> {
+pub async fn publish(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<u64, LedgerError> {
     cx.env().send(cx, "publish", cx.key(), Remote::DropsDuplicates).await
 }
 
@@ -92,10 +92,10 @@ pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Wo
     not_idempotent,
     timeout = "20s"
 )]
-pub async fn print(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, WorldError> {
+pub async fn print(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<u64, LedgerError> {
     cx.env().send(cx, "print", cx.key(), Remote::TakesEverything).await
 }
-pub async fn find_printed(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, WorldError> {
+pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<Found<u64>, LedgerError> {
     cx.env().look(cx, "print").await
 }
 
@@ -105,9 +105,9 @@ pub async fn find_printed(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Fo
     retriable,
     timeout = "20s"
 )]
-pub async fn deliver(cx: &StepCx<World>, _item: &str) -> Result<u64, WorldError> {
+pub async fn deliver(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "deliver", cx.key(), Remote::TakesEverything).await
 }
-pub async fn find_delivered(cx: &StepCx<World>, _item: &str) -> Result<Found<u64>, WorldError> {
+pub async fn find_delivered(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
     cx.env().look(cx, "deliver").await
 }

@@ -4,8 +4,8 @@
 pub mod before;
 pub mod kills;
 mod people;
+mod remote;
 mod wait;
-mod world;
 
 pub use people::person;
-pub use world::{Act, Look, Sent, World, WorldError};
+pub use remote::{Act, FakeRemote, Look, RemoteError, Sent};

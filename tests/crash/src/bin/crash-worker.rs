@@ -6,8 +6,8 @@ use saga_core::{Client, Engine, Settings};
 use saga_crash::deaths::Deaths;
 use saga_crash::killing::Killing;
 use saga_crash::ledger::Ledger;
+use saga_crash::ledger_client::LedgerClient;
 use saga_crash::sagas::{Plan, begin, register};
-use saga_crash::world::World;
 use saga_faults::before::Behind;
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
@@ -82,14 +82,14 @@ async fn main() -> Result<(), Box<dyn Error>> {
         begin(&Client::new(store), &class, Plan { item: "item".to_owned(), refuse: false }).await?;
         return Ok(());
     }
-    let world = World::new(Ledger::open(&options.ledger)?, options.deaths, options.slow, options.undo_down);
+    let client = LedgerClient::new(Ledger::open(&options.ledger)?, options.deaths, options.slow, options.undo_down);
     let mut settings = Settings::default();
     settings.name = "crash".to_owned();
     settings.lease = options.lease;
     settings.renew = options.lease / 4;
     settings.poll = Duration::from_millis(40);
     settings.concurrency = options.concurrency;
-    let engine = register(Engine::builder(store, world)).settings(settings).start().await?;
+    let engine = register(Engine::builder(store, client)).settings(settings).start().await?;
     terminate.recv().await;
     if engine.stop(options.grace).await { Ok(()) } else { Err("runs had to be left to their leases".into()) }
 }

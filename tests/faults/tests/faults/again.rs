@@ -99,13 +99,13 @@ pub(crate) const FAULTS: &[Fault] = &[
 
 /// Makes a thing under a name; it is there already if an earlier attempt made it.
 #[step(compensable(undo = uncreate), idempotent(key), timeout = "20s")]
-pub async fn create(cx: &StepCx<World>, name: &str) -> Result<u64, WorldError> {
+pub async fn create(cx: &StepCx<FakeRemote>, name: &str) -> Result<u64, RemoteError> {
     if cx.env().change(name, None, cx.key()).is_err() && cx.env().value(name).as_deref() != Some(cx.key()) {
-        return Err(WorldError::Conflict);
+        return Err(RemoteError::Conflict);
     }
     cx.env().act("create", cx.key(), 1).await
 }
-pub async fn uncreate(cx: &UndoCx<World>, _name: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn uncreate(cx: &UndoCx<FakeRemote>, _name: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("uncreate", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -120,23 +120,23 @@ pub async fn creating(cx: &mut Saga, name: String) -> Result<u64, Failed> {
 pub(crate) fn what_exists_under_the_same_key_was_made_by_the_first_attempt() {
     everywhere(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.script("create", &[Act::Hang]);
-        let first = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("create", &[Act::Hang]);
+        let first = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(creating("mine".to_owned())).await.unwrap();
-        until_sent(&world, "create", 1).await;
+        until_sent(&remote, "create", 1).await;
         first.kill();
-        world.change("theirs", None, "somebody else's key").unwrap();
-        let _workers = at.workers(&world, sagas).await;
+        remote.change("theirs", None, "somebody else's key").unwrap();
+        let _workers = at.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!((world.made("create"), world.count("create"), world.count("uncreate")), (1, 2, 0));
+        assert_eq!((remote.made("create"), remote.count("create"), remote.count("uncreate")), (1, 2, 0));
 
         let run = client.start(creating("theirs".to_owned())).await.unwrap();
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Conflict));
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Conflict));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(world.value("theirs").as_deref(), Some("somebody else's key"), "theirs is left alone");
-        assert_eq!((world.count("uncreate"), world.count("unbook")), (0, 1));
+        assert_eq!(remote.value("theirs").as_deref(), Some("somebody else's key"), "theirs is left alone");
+        assert_eq!((remote.count("uncreate"), remote.count("unbook")), (0, 1));
     });
 }
 
@@ -153,29 +153,29 @@ pub async fn buying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 pub(crate) fn the_key_of_a_step_stays_the_same_and_its_undo_has_its_own() {
     everywhere(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.script("buy", &[Act::LoseReply, Act::LoseReply, Act::Hang]);
-        world.always("close", Act::Refuse);
-        let first = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("buy", &[Act::LoseReply, Act::LoseReply, Act::Hang]);
+        remote.always("close", Act::Refuse);
+        let first = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(buying(what())).await.unwrap();
-        until_sent(&world, "buy", 3).await;
+        until_sent(&remote, "buy", 3).await;
         first.kill();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         let key = format!("{}:0:buy", run.run());
-        assert_eq!(world.keys("buy"), vec![key.clone(); 4]);
-        assert_eq!(world.keys("unbuy"), [format!("{key}:undo")]);
-        assert_eq!((world.made("buy"), world.standing("buy")), (1, 0));
+        assert_eq!(remote.keys("buy"), vec![key.clone(); 4]);
+        assert_eq!(remote.keys("unbuy"), [format!("{key}:undo")]);
+        assert_eq!((remote.made("buy"), remote.standing("buy")), (1, 0));
 
-        world.always("publish", Act::LoseReply);
+        remote.always("publish", Act::LoseReply);
         let run = client.start(published(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
-        world.always("publish", Act::Apply);
+        remote.always("publish", Act::Apply);
         client.decide(run.run(), review.review, Decision::Retry, "anna", "").await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        let keys: BTreeSet<_> = world.keys("publish").into_iter().collect();
-        assert_eq!((world.count("publish"), keys.len(), world.made("publish")), (4, 1, 1));
+        let keys: BTreeSet<_> = remote.keys("publish").into_iter().collect();
+        assert_eq!((remote.count("publish"), keys.len(), remote.made("publish")), (4, 1, 1));
     });
 }
 
@@ -224,24 +224,24 @@ pub(crate) fn a_known_key_with_another_input_or_version_is_a_conflict_that_names
         let error = client.start(later::ordering(amounts(10))).key("K").await.unwrap_err();
         assert_eq!(taken(error).2, "version");
         assert_eq!(client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().len(), 1);
-        let world = World::default();
-        let _worker = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _worker = at.worker(&remote, sagas).await;
         assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(
             client.start(ordering(amounts(10))).key("K").await.unwrap().run(),
             first.run(),
             "also when it is over"
         );
-        assert_eq!(world.count("book"), 1);
+        assert_eq!(remote.count("book"), 1);
     });
 }
 
 #[step(compensable(undo = untry), idempotent(key), retry(times = 3, base = "800ms"), timeout = "20s")]
-pub async fn tried(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn tried(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().note(format!("attempt {}", cx.attempt()));
     cx.env().act("tried", cx.key(), 1).await
 }
-pub async fn untry(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn untry(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("untried", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -256,7 +256,7 @@ step_with_undo! {
     verifiable(check = find_wire),
     idempotent(key, remembered = "30m"), timeout = "20s"
 }
-pub async fn find_wire(cx: &UndoCx<World>) -> Result<Found<u64>, WorldError> {
+pub async fn find_wire(cx: &UndoCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
@@ -272,32 +272,32 @@ pub async fn wired(cx: &mut Saga, _what: String) -> Result<u64, Failed> {
     Ok(wire(cx).await?.into_inner())
 }
 
-/// docs.stripe.com/api/idempotent_requests. The world counts every request, as if it had forgotten the key.
+/// docs.stripe.com/api/idempotent_requests. The remote counts every request, as if it had forgotten the key.
 #[test]
 pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
     by_manual_clock(|at| async move {
-        let world = World::default();
+        let remote = FakeRemote::default();
         for step in ["remit", "wire"] {
-            world.counts_every_send(step);
-            world.always(step, Act::Hang);
+            remote.counts_every_send(step);
+            remote.always(step, Act::Hang);
         }
-        let sagas = |builder: EngineBuilder<World>| builder.saga::<remitted>().saga::<wired>();
-        let workers = at.workers(&world, sagas).await;
+        let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<remitted>().saga::<wired>();
+        let workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let asks = client.start(remitted(what())).await.unwrap().run();
         let looks = client.start(wired(what())).await.unwrap().run();
-        until_sent(&world, "remit", 1).await;
-        until_sent(&world, "wire", 1).await;
+        until_sent(&remote, "remit", 1).await;
+        until_sent(&remote, "wire", 1).await;
         workers.into_iter().for_each(crate::harness::Worker::kill);
         at.manual().advance(Duration::from_secs(25 * 3_600));
         for step in ["remit", "wire"] {
-            world.always(step, Act::Apply);
+            remote.always(step, Act::Apply);
         }
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         let review = asked(&client, asks).await;
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         assert_eq!(ended(&client, looks).await, "completed");
-        assert_eq!((world.count("remit"), world.count("wire")), (1, 1));
+        assert_eq!((remote.count("remit"), remote.count("wire")), (1, 1));
     });
 }
 
@@ -306,9 +306,9 @@ pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
 pub(crate) fn attempts_are_counted_over_a_kill() {
     everywhere(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.always("tried", Act::Busy);
-        let first = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("tried", Act::Busy);
+        let first = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(trying(what())).await.unwrap();
         until("the second failure recorded", async || {
@@ -316,11 +316,11 @@ pub(crate) fn attempts_are_counted_over_a_kill() {
         })
         .await;
         first.kill();
-        let _workers = at.workers(&world, sagas).await;
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Busy));
+        let _workers = at.workers(&remote, sagas).await;
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Busy));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(world.notes(), ["attempt 1", "attempt 2", "attempt 3"]);
-        assert_eq!((world.count("untried"), world.count("unbook")), (0, 1));
+        assert_eq!(remote.notes(), ["attempt 1", "attempt 2", "attempt 3"]);
+        assert_eq!((remote.count("untried"), remote.count("unbook")), (0, 1));
     });
 }
 
@@ -339,13 +339,14 @@ pub async fn pacing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn attempts_grow_apart_and_end() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("pace", Act::Busy);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("pace", Act::Busy);
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(pacing(what())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        let began: Vec<_> = world.requests().iter().filter(|sent| sent.step == "pace").map(|sent| sent.began).collect();
+        let began: Vec<_> =
+            remote.requests().iter().filter(|sent| sent.step == "pace").map(|sent| sent.began).collect();
         assert_eq!(began.len(), 3);
         let (first, second) = (began[1] - began[0], began[2] - began[1]);
         assert!(first >= Duration::from_millis(100) && second >= Duration::from_millis(200), "{first:?} {second:?}");
@@ -354,7 +355,7 @@ pub(crate) fn attempts_grow_apart_and_end() {
     });
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<creating>().saga::<buying>().saga::<published>().saga::<ordering>().saga::<trying>().saga::<pacing>()
 }
 
@@ -371,12 +372,12 @@ pub async fn authorised(cx: &mut Saga) -> Result<(), Failed> {
 #[test]
 pub(crate) fn an_effect_whose_time_for_an_undo_is_over_is_asked_about() {
     by_manual_clock(|at| async move {
-        let world = World::default();
-        let sagas = |builder: EngineBuilder<World>| builder.saga::<authorised>();
+        let remote = FakeRemote::default();
+        let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<authorised>();
         let client = at.client();
         let (early, late) = (client.start(authorised()).await.unwrap(), client.start(authorised()).await.unwrap());
-        let workers = at.workers(&world, sagas).await;
-        until_sent(&world, "authorise", 2).await;
+        let workers = at.workers(&remote, sagas).await;
+        until_sent(&remote, "authorise", 2).await;
         for run in [&early, &late] {
             crate::harness::until_state(&client, run.run(), "waiting").await;
         }
@@ -384,10 +385,10 @@ pub(crate) fn an_effect_whose_time_for_an_undo_is_over_is_asked_about() {
         assert_eq!(ended(&client, early.run()).await, "cancelled");
         crate::harness::stop_all(workers).await;
         at.manual().advance(Duration::from_secs(8 * 86_400));
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         let review = asked(&client, late.run()).await;
         assert_eq!(review.last.code.as_deref(), Some("undo_too_late"), "{review:?}");
         assert!(review.actions.contains(&Action::Retry) && review.actions.contains(&Action::MarkUndone));
-        assert_eq!(world.count("release"), 1);
+        assert_eq!(remote.count("release"), 1);
     });
 }

@@ -66,13 +66,13 @@ pub(crate) const FAULTS: &[Fault] = &[
 
 /// Takes long, and gives up when the run is cancelled.
 #[step(compensable(undo = unlinger), idempotent(key), timeout = "60s")]
-pub async fn linger(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn linger(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     tokio::select! {
-        () = cx.cancelled() => Err(WorldError::Refused),
+        () = cx.cancelled() => Err(RemoteError::Refused),
         () = tokio::time::sleep(Duration::from_secs(50)) => cx.env().act("linger", cx.key(), 1).await,
     }
 }
-pub async fn unlinger(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unlinger(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unlinger", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -87,8 +87,8 @@ pub async fn lingering(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn a_cancel_ends_forward_work_and_cannot_reach_the_undos() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(lingering(what())).await.unwrap();
         until("the slow step in flight", async || {
@@ -97,8 +97,8 @@ pub(crate) fn a_cancel_ends_forward_work_and_cannot_reach_the_undos() {
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert_eq!(world.sent(), ["book", "pay", "unpay", "unbook"]);
-        assert!(world.effects().is_empty());
+        assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
+        assert!(remote.effects().is_empty());
     });
 }
 
@@ -107,11 +107,11 @@ pub struct Payment(u64);
 
 /// The reference under which the other side knows a payment is its number and a thousand.
 #[step(compensable(undo = refund), idempotent(key), timeout = "20s")]
-pub async fn collect(cx: &StepCx<World>, number: u64) -> Result<u64, WorldError> {
+pub async fn collect(cx: &StepCx<FakeRemote>, number: u64) -> Result<u64, RemoteError> {
     cx.env().act("collect", cx.key(), 1).await?;
     Ok(1_000 + number)
 }
-pub async fn refund(cx: &StepCx<World>, _number: u64, made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn refund(cx: &StepCx<FakeRemote>, _number: u64, made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().note(format!("refund {}", made.unwrap()));
     cx.env().act("uncollect", cx.key(), -1).await.map(drop)
 }
@@ -130,22 +130,22 @@ pub async fn gathering(cx: &mut Saga, wanted: u32) -> Result<u32, Failed> {
 #[test]
 pub(crate) fn what_was_gathered_before_a_cancel_is_given_back_each_with_its_own_reference() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(gathering(5)).await.unwrap();
         for number in 1..=3 {
             run.send(Payment(number)).await.unwrap();
         }
-        until_sent(&world, "collect", 3).await;
+        until_sent(&remote, "collect", 3).await;
         until("the fourth wait", async || {
-            inspect(&client, run.run()).await.open_waits().next().map(drop).filter(|()| world.count("collect") == 3)
+            inspect(&client, run.run()).await.open_waits().next().map(drop).filter(|()| remote.count("collect") == 3)
         })
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert_eq!(world.notes(), ["refund 1003", "refund 1002", "refund 1001"]);
-        assert_eq!((world.made("collect"), world.standing("collect")), (3, 0));
+        assert_eq!(remote.notes(), ["refund 1003", "refund 1002", "refund 1001"]);
+        assert_eq!((remote.made("collect"), remote.standing("collect")), (3, 0));
     });
 }
 
@@ -164,8 +164,8 @@ pub async fn gathering_beside(cx: &mut Saga, numbers: Vec<u64>) -> Result<Vec<u6
 #[test]
 pub(crate) fn what_was_gathered_side_by_side_is_given_back_likewise() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(gathering_beside(vec![1, 2, 3, 4, 5])).await.unwrap();
         for number in 1..=3 {
@@ -179,10 +179,10 @@ pub(crate) fn what_was_gathered_side_by_side_is_given_back_likewise() {
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        let mut notes = world.notes();
+        let mut notes = remote.notes();
         notes.sort_unstable();
         assert_eq!(notes, ["refund 1001", "refund 1002", "refund 1003"]);
-        assert_eq!((world.made("collect"), world.standing("collect")), (3, 0));
+        assert_eq!((remote.made("collect"), remote.standing("collect")), (3, 0));
     });
 }
 
@@ -198,18 +198,18 @@ pub async fn pair(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
     everywhere(|at| async move {
         for [quick, slow, undo] in [["book", "pay", "unpay"], ["pay", "book", "unbook"]] {
-            let world = World::default();
-            world.always(quick, Act::Refuse);
-            world.always(slow, Act::Slow(Duration::from_millis(300)));
-            let workers = at.workers(&world, sagas).await;
+            let remote = FakeRemote::default();
+            remote.always(quick, Act::Refuse);
+            remote.always(slow, Act::Slow(Duration::from_millis(300)));
+            let workers = at.workers(&remote, sagas).await;
             let run = at.client().start(pair(what())).await.unwrap();
-            let refused = StepError::Failed(WorldError::Refused);
+            let refused = StepError::Failed(RemoteError::Refused);
             assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(refused));
-            let sent = world.requests();
+            let sent = remote.requests();
             let of = |step| sent.iter().find(|sent| sent.step == step).unwrap();
-            assert_eq!(world.count(undo), 1);
-            assert!(of(undo).began >= of(slow).ended.unwrap(), "undone before it was settled: {world:?}");
-            assert!(world.effects().is_empty());
+            assert_eq!(remote.count(undo), 1);
+            assert!(of(undo).began >= of(slow).ended.unwrap(), "undone before it was settled: {remote:?}");
+            assert!(remote.effects().is_empty());
             crate::harness::stop_all(workers).await;
         }
     });
@@ -220,10 +220,10 @@ pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
 pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
     crate::harness::with_three_workers(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.always("book", Act::Refuse);
-        world.script("pay", &[Act::Hang]);
-        let mut workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("book", Act::Refuse);
+        remote.script("pay", &[Act::Hang]);
+        let mut workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(pair(what())).await.unwrap();
         until("the refusal on record", async || {
@@ -235,8 +235,8 @@ pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
         let index = workers.iter().position(|worker| *worker.engine().worker() == has).unwrap();
         workers.remove(index).kill();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!(world.sent(), ["book", "pay", "pay", "unpay"]);
-        assert_eq!((world.made("pay"), world.effects().len()), (1, 0));
+        assert_eq!(remote.sent(), ["book", "pay", "pay", "unpay"]);
+        assert_eq!((remote.made("pay"), remote.effects().len()), (1, 0));
     });
 }
 
@@ -252,18 +252,18 @@ pub async fn persistent(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 }
 
 async fn cancelled_before_a_retry(at: Cell) {
-    let world = World::default();
-    world.script("persist", &[Act::Busy]);
-    world.script("unbook", &[Act::Slow(Duration::from_millis(1_500))]);
-    let _workers = at.workers(&world, sagas).await;
+    let remote = FakeRemote::default();
+    remote.script("persist", &[Act::Busy]);
+    remote.script("unbook", &[Act::Slow(Duration::from_millis(1_500))]);
+    let _workers = at.workers(&remote, sagas).await;
     let client = at.client();
     let run = client.start(persistent(what())).await.unwrap();
-    until_sent(&world, "persist", 1).await;
+    until_sent(&remote, "persist", 1).await;
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
     until_state(&client, run.run(), "unwinding").await;
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-    assert_eq!(world.sent(), ["book", "persist", "unbook"]);
-    assert!(world.effects().is_empty());
+    assert_eq!(remote.sent(), ["book", "persist", "unbook"]);
+    assert!(remote.effects().is_empty());
 }
 
 /// discovery-ukraine/saga-lara-flow#53. The undo takes longer than the delay of the retry.
@@ -272,7 +272,7 @@ pub(crate) fn a_retry_that_comes_due_while_the_run_unwinds_is_not_sent() {
     everywhere(cancelled_before_a_retry);
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     let builder = builder.saga::<lingering>().saga::<gathering>().saga::<persistent>();
     builder.saga::<gathering_beside>().saga::<pair>()
 }
@@ -315,12 +315,12 @@ impl Before for CancelFirst {
 #[test]
 pub(crate) fn a_cancel_that_was_accepted_is_how_the_run_ends() {
     with_one_worker(|at| async move {
-        let (world, first) = (World::default(), Arc::new(CancelFirst::default()));
-        world.always("pay", Act::Refuse);
-        let _worker = at.clone().behind(&first).worker(&world, |builder| builder.saga::<four>()).await;
+        let (remote, first) = (FakeRemote::default(), Arc::new(CancelFirst::default()));
+        remote.always("pay", Act::Refuse);
+        let _worker = at.clone().behind(&first).worker(&remote, |builder| builder.saga::<four>()).await;
         let run = at.client().start(four(what())).await.unwrap();
         let why = "cancelled by anna: too dear".to_owned();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled(why));
-        assert_eq!((world.standing("book"), world.count("unbook")), (0, 1));
+        assert_eq!((remote.standing("book"), remote.count("unbook")), (0, 1));
     });
 }

@@ -50,11 +50,11 @@ pub async fn letter(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 }
 
 #[step(compensable(undo = forget_card), idempotent(key), redact(card, output))]
-pub async fn keep_card(cx: &StepCx<World>, card: &str) -> Result<u64, WorldError> {
+pub async fn keep_card(cx: &StepCx<FakeRemote>, card: &str) -> Result<u64, RemoteError> {
     let _ = card;
     cx.env().act("keep_card", cx.key(), 1).await
 }
-pub async fn forget_card(cx: &UndoCx<World>, _card: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn forget_card(cx: &UndoCx<FakeRemote>, _card: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unkeep_card", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -112,7 +112,7 @@ pub async fn fleet(cx: &mut Saga, trips: Vec<String>) -> Result<Vec<u64>, TripEr
     Ok(paid)
 }
 
-fn families(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn families(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     let children = builder.saga::<payment>().saga::<patience>().saga::<letter>().saga::<published>();
     let parents = children.saga::<trip>().saga::<patient_trip>().saga::<mailing>().saga::<announcement>();
     parents.saga::<tour>().saga::<fleet>().saga::<discreet>().saga::<secretive>()
@@ -128,19 +128,19 @@ async fn child_of(client: &Client, parent: RunId, call: u32) -> RunRow {
     row(client, run.run).await
 }
 
-fn undos(world: &World) -> Vec<&'static str> {
-    world.requests().into_iter().map(|sent| sent.step).filter(|step| step.starts_with("un")).collect()
+fn undos(remote: &FakeRemote) -> Vec<&'static str> {
+    remote.requests().into_iter().map(|sent| sent.step).filter(|step| step.starts_with("un")).collect()
 }
 
 #[test]
 fn a_child_runs_for_itself_and_ends_with_its_parent() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("ship", Act::Slow(Duration::from_millis(300)));
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("ship", Act::Slow(Duration::from_millis(300)));
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
-        until_sent(&world, "ship", 1).await;
+        until_sent(&remote, "ship", 1).await;
         let held = child_of(&client, run.run(), 0).await;
         assert_eq!((held.state.name(), held.owner.as_str()), ("waiting", "cashiers"));
         assert_eq!(held.why.unwrap(), format!("is completed, and ends with its parent (run {})", run.run()));
@@ -148,21 +148,21 @@ fn a_child_runs_for_itself_and_ends_with_its_parent() {
         let payment = client.run::<payment>(held.run).await.unwrap();
         assert_eq!(payment.outcome().await.unwrap(), RunOutcome::Completed(8));
         assert_eq!(payment.key(), format!("{}:0:payment", run.run()));
-        assert_eq!((world.count("book"), world.count("pay"), undos(&world).len()), (1, 1, 0));
+        assert_eq!((remote.count("book"), remote.count("pay"), undos(&remote).len()), (1, 1, 0));
     });
 }
 
 #[test]
 fn the_unwind_of_a_parent_undoes_a_child_that_completed() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
-        let refused = StepError::Failed(WorldError::Refused);
+        let refused = StepError::Failed(RemoteError::Refused);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Step(refused)));
-        assert_eq!(undos(&world), ["unship", "unpay", "unbook"]);
+        assert_eq!(undos(&remote), ["unship", "unpay", "unbook"]);
         let child = child_of(&client, run.run(), 0).await;
         assert_eq!(child.state.name(), "cancelled", "it ends before its parent does");
         assert_eq!(child.error.unwrap(), format!("cancelled by its parent (run {}): refused", run.run()));
@@ -172,14 +172,14 @@ fn the_unwind_of_a_parent_undoes_a_child_that_completed() {
 #[test]
 fn a_child_that_is_refused_is_undone_and_an_err_to_its_parent() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("pay", Act::Refuse);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("pay", Act::Refuse);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
-        let refused = StepError::Failed(StepError::Failed(WorldError::Refused));
+        let refused = StepError::Failed(StepError::Failed(RemoteError::Refused));
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(refused)));
-        assert_eq!(undos(&world), ["unbook"]);
+        assert_eq!(undos(&remote), ["unbook"]);
         assert_eq!(child_of(&client, run.run(), 0).await.state.name(), "refused");
     });
 }
@@ -187,11 +187,11 @@ fn a_child_that_is_refused_is_undone_and_an_err_to_its_parent() {
 #[test]
 fn a_cancel_of_the_parent_undoes_a_child_that_is_under_way() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(patient_trip(what())).await.unwrap();
-        until_sent(&world, "book", 1).await;
+        until_sent(&remote, "book", 1).await;
         let child = child_of(&client, run.run(), 1).await.run;
         until_state(&client, child, "waiting").await;
         let waiting = until_state(&client, run.run(), "waiting").await;
@@ -199,15 +199,15 @@ fn a_cancel_of_the_parent_undoes_a_child_that_is_under_way() {
         assert_eq!(run.cancel("anna", "no more").await.unwrap(), CancelAnswer::Accepted);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled("cancelled by anna: no more".to_owned()));
         assert_eq!(row(&client, child).await.state.name(), "cancelled");
-        assert_eq!((undos(&world), world.count("pay")), (vec!["unbook", "unship"], 0));
+        assert_eq!((undos(&remote), remote.count("pay")), (vec!["unbook", "unship"], 0));
     });
 }
 
 #[test]
 fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_its_parents() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(patient_trip(what())).await.unwrap();
         let child = client.run::<patience>(child_of(&client, run.run(), 1).await.run).await.unwrap();
@@ -220,9 +220,9 @@ fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_
         }
         assert_eq!(child.outcome().await.unwrap(), RunOutcome::Cancelled(words));
 
-        world.always("ship", Act::Slow(Duration::from_millis(500)));
+        remote.always("ship", Act::Slow(Duration::from_millis(500)));
         let run = client.start(trip(what())).await.unwrap();
-        until_sent(&world, "ship", 2).await;
+        until_sent(&remote, "ship", 2).await;
         let child = client.run::<payment>(child_of(&client, run.run(), 0).await.run).await.unwrap();
         assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelAnswer::PastPivot);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
@@ -232,9 +232,9 @@ fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_
 #[test]
 fn a_parent_whose_child_is_given_up_asks_a_person() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("send", Act::LoseRequest);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("send", Act::LoseRequest);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(mailing(what())).await.unwrap();
         let child = child_of(&client, run.run(), 1).await.run;
@@ -247,16 +247,16 @@ fn a_parent_whose_child_is_given_up_asks_a_person() {
         let not = Decision::MarkNotApplied;
         client.decide(run.run(), question.review, not, "cleo", "the post office says so").await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(_))));
-        assert_eq!(undos(&world), ["unship"]);
+        assert_eq!(undos(&remote), ["unship"]);
     });
 }
 
 #[test]
 fn who_waits_for_a_run_learns_that_it_or_its_child_needs_a_person() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("send", Act::LoseRequest);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("send", Act::LoseRequest);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(mailing(what())).await.unwrap();
         let OutcomeOrReview::Review(status) = run.outcome_or_review().await.unwrap() else {
@@ -281,10 +281,10 @@ fn who_waits_for_a_run_learns_that_it_or_its_child_needs_a_person() {
 #[test]
 fn a_parent_that_is_given_up_lets_its_child_end() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        world.always("unship", Act::Refuse);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        remote.always("unship", Act::Refuse);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
         let question = asked(&client, run.run()).await;
@@ -300,34 +300,34 @@ fn a_parent_that_is_given_up_lets_its_child_end() {
 #[test]
 fn a_child_with_a_pivot_is_the_pivot_of_its_parent() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("publish", Act::Slow(Duration::from_millis(300)));
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("publish", Act::Slow(Duration::from_millis(300)));
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(announcement(what())).await.unwrap();
-        until_sent(&world, "publish", 1).await;
+        until_sent(&remote, "publish", 1).await;
         assert_eq!(run.cancel("anna", "no").await.unwrap(), CancelAnswer::PastPivot);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         // Refused before its pivot, the child leaves nothing, and its parent is undone as ever.
-        world.always("book", Act::Refuse);
+        remote.always("book", Act::Refuse);
         let run = client.start(announcement(what())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(_))));
-        assert_eq!(undos(&world), ["unship"]);
+        assert_eq!(undos(&remote), ["unship"]);
     });
 }
 
 #[test]
 fn the_children_of_a_child_are_undone_with_it() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("charge", Act::Refuse);
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("charge", Act::Refuse);
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(tour(what())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!(undos(&world), ["unclose", "unship", "unpay", "unbook"]);
+        assert_eq!(undos(&remote), ["unclose", "unship", "unpay", "unbook"]);
         // And end with it where all goes well.
-        world.always("charge", Act::Apply);
+        remote.always("charge", Act::Apply);
         let run = client.start(tour(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
         let trip = child_of(&client, run.run(), 0).await.run;
@@ -339,13 +339,13 @@ fn the_children_of_a_child_are_undone_with_it() {
 #[test]
 fn children_go_on_side_by_side_and_a_refused_one_undoes_the_others() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let trips: Vec<String> = (0..5).map(|number| format!("trip {number}")).collect();
         let run = client.start(fleet(trips.clone())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![8; 5]));
-        world.script("pay", &[Act::Refuse]);
+        remote.script("pay", &[Act::Refuse]);
         let run = client.start(fleet(trips)).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(TripError::Child(_))));
         let parent = inspect(&client, run.run()).await;
@@ -356,7 +356,7 @@ fn children_go_on_side_by_side_and_a_refused_one_undoes_the_others() {
         }
         ends.sort_unstable();
         assert_eq!(ends, ["cancelled", "cancelled", "cancelled", "cancelled", "refused"]);
-        assert_eq!((world.count("unpay"), world.count("unbook"), world.count("close")), (4, 5, 1));
+        assert_eq!((remote.count("unpay"), remote.count("unbook"), remote.count("close")), (4, 5, 1));
     });
 }
 
@@ -364,30 +364,30 @@ fn children_go_on_side_by_side_and_a_refused_one_undoes_the_others() {
 fn a_family_survives_its_workers() {
     with_three_workers(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        world.script("book", &[Act::Hang]);
-        world.script("unpay", &[Act::Hang]);
-        let mut workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        remote.script("book", &[Act::Hang]);
+        remote.script("unpay", &[Act::Hang]);
+        let mut workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
         for step in ["book", "unpay"] {
-            until_sent(&world, step, 1).await;
+            until_sent(&remote, step, 1).await;
             let child = child_of(&client, run.run(), 0).await;
             let index =
                 workers.iter().position(|worker| Some(worker.engine().worker()) == child.worker.as_ref()).unwrap();
             workers.remove(index).kill();
         }
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!(undos(&world), ["unship", "unpay", "unpay", "unbook"]);
+        assert_eq!(undos(&remote), ["unship", "unpay", "unpay", "unbook"]);
     });
 }
 
 #[test]
 fn what_a_child_masks_is_masked_in_its_parent() {
     with_one_worker(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, families).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(discreet("4242".to_owned())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
@@ -404,8 +404,8 @@ fn what_a_child_masks_is_masked_in_its_parent() {
 #[test]
 fn a_parent_is_not_registered_without_its_children() {
     everywhere(|at| async move {
-        let lonely = |builder: EngineBuilder<World>| builder.saga::<trip>();
-        let error = at.try_worker(&World::default(), lonely).await.err().unwrap();
+        let lonely = |builder: EngineBuilder<FakeRemote>| builder.saga::<trip>();
+        let error = at.try_worker(&FakeRemote::default(), lonely).await.err().unwrap();
         assert!(matches!(error, BuildError::ChildMissing { .. }));
         let words = "`trip` starts `payment` v1 as a child, and that saga is not registered: add `.saga::<payment>()`";
         assert_eq!(error.to_string(), words);

@@ -116,8 +116,8 @@ pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
     on_sqlite(3, |at, file| async move {
         // The file is locked nearly all the time, and a renewal waits its turn like every other write.
         let at = at.long_leases();
-        let world = World::default();
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let done = Arc::new(AtomicBool::new(false));
         let locks = std::thread::spawn({
@@ -144,7 +144,7 @@ pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
         }
         done.store(true, Ordering::SeqCst);
         for step in ["book", "pay", "ship", "close"] {
-            assert_eq!((world.count(step), world.made(step)), (60, 60));
+            assert_eq!((remote.count(step), remote.made(step)), (60, 60));
         }
         locks.join().unwrap();
     });
@@ -169,8 +169,8 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
         let text = "UPDATE saga_runs SET due = '2026-03-12 03:11:13' WHERE run = ?1";
         assert!(sql.execute(text, [bad[0].to_string()]).is_err());
         let good = start_all(&client, 30, |_| four(what())).await;
-        let world = World::default();
-        let _worker = at.worker(&world, all).await;
+        let remote = FakeRemote::default();
+        let _worker = at.worker(&remote, all).await;
         for run in good {
             assert_eq!(ended(&client, run).await, "completed");
         }
@@ -188,7 +188,7 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
             assert!(found.reason == reason && found.cause.contains(cause), "{found:?}");
         }
         assert_eq!(client.store().health().await.unwrap().quarantined, 3);
-        assert_eq!(world.count("book"), 30);
+        assert_eq!(remote.count("book"), 30);
     });
 }
 
@@ -224,11 +224,11 @@ impl Before for Refuses {
 pub(crate) fn a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_effect() {
     everywhere(|at| async move {
         let refuses = Arc::new(Refuses::default());
-        let world = World::default();
+        let remote = FakeRemote::default();
         let client = at.client();
         let run = client.start(four(what())).await.unwrap().run();
         *refuses.0.lock().unwrap() = Some(run);
-        let _workers = at.clone().behind(&refuses).workers(&world, all).await;
+        let _workers = at.clone().behind(&refuses).workers(&remote, all).await;
         let review = asked(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "desk"));
         assert!(review.last.message.contains("a constraint of its own"), "{}", review.last.message);
@@ -237,7 +237,7 @@ pub(crate) fn a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_
             assert_eq!(ended(&client, other).await, "completed");
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
-        assert_eq!((world.count("book"), world.count("pay")), (11, 0));
+        assert_eq!((remote.count("book"), remote.count("pay")), (11, 0));
         assert!(row(&client, run).await.quarantined.is_some());
     });
 }

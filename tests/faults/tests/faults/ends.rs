@@ -69,8 +69,8 @@ pub async fn racing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("pay", Act::Slow(Duration::from_millis(10)));
+        let remote = FakeRemote::default();
+        remote.always("pay", Act::Slow(Duration::from_millis(10)));
         let client = at.client();
         let runs = start_all(&client, 100, |_| racing(what())).await;
         // The first is cancelled before anybody works on it, and the last after its end: so both answers occur.
@@ -94,14 +94,14 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
             requested.iter().any(|row| row.cancel_requested).then_some(())
         })
         .await;
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         let (mut accepted, mut late) = (0, 0);
         for raced in racing {
             let (run, answer, outcome) = raced.await.unwrap();
             match (answer, outcome) {
-                (CancelAnswer::Accepted, RunOutcome::Cancelled(_)) if world.left(run) == 0 => accepted += 1,
-                (CancelAnswer::AlreadyEnded(_), RunOutcome::Completed(7)) if world.left(run) == 2 => late += 1,
-                (answer, outcome) => panic!("{answer:?}, and then {outcome:?}, {} left", world.left(run)),
+                (CancelAnswer::Accepted, RunOutcome::Cancelled(_)) if remote.left(run) == 0 => accepted += 1,
+                (CancelAnswer::AlreadyEnded(_), RunOutcome::Completed(7)) if remote.left(run) == 2 => late += 1,
+                (answer, outcome) => panic!("{answer:?}, and then {outcome:?}, {} left", remote.left(run)),
             }
         }
         assert!(accepted > 0 && late > 0 && accepted + late == 100, "{accepted} accepted, {late} late");
@@ -135,13 +135,13 @@ impl Before for CancelsBeforeTheEnd {
 #[test]
 pub(crate) fn a_cancel_just_before_the_last_commit_wins() {
     everywhere(|at| async move {
-        let (world, client) = (World::default(), at.client());
+        let (remote, client) = (FakeRemote::default(), at.client());
         let cancels = Arc::new(CancelsBeforeTheEnd(client.clone(), OnceLock::new()));
-        let _workers = at.clone().behind(&cancels).workers(&world, sagas).await;
+        let _workers = at.clone().behind(&cancels).workers(&remote, sagas).await;
         let outcome = client.start(racing(what())).await.unwrap().outcome().await.unwrap();
         assert_eq!(cancels.1.get(), Some(&CancelAnswer::Accepted));
         assert!(matches!(outcome, RunOutcome::Cancelled(_)), "{outcome:?}");
-        assert_eq!(world.sent(), ["book", "pay", "unpay", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
     });
 }
 
@@ -162,8 +162,8 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
     let counted = recorder.snapshotter();
     recorder.install().unwrap();
     with_one_worker(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(drawing(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
@@ -173,7 +173,7 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
         assert!((JOURNAL_LIMIT - 10..=JOURNAL_LIMIT).contains(&drawn), "{drawn}");
         client.decide(run.run(), review.review, Decision::Compensate, "anna", "it never ends").await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert!(world.effects().is_empty());
+        assert!(remote.effects().is_empty());
         // Room that forward work leaves is used for the undo, however full the journal is.
         assert!(crate::harness::row(&client, run.run()).await.length > JOURNAL_LIMIT);
     });
@@ -186,10 +186,10 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
 #[test]
 pub(crate) fn a_run_that_is_given_up_lists_the_effects_it_leaves() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        world.always("unship", Act::Refuse);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        remote.always("unship", Act::Refuse);
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
@@ -201,10 +201,10 @@ pub(crate) fn a_run_that_is_given_up_lists_the_effects_it_leaves() {
         client.decide(run.run(), review.review, Decision::Abandon, "anna", "the shop is gone").await.unwrap();
         let left = [0, 1, 2].map(CallNumber).to_vec();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Abandoned { by: "anna".to_owned(), left });
-        assert_eq!(world.effects(), ["book", "pay", "ship"]);
+        assert_eq!(remote.effects(), ["book", "pay", "ship"]);
     });
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<racing>().saga::<drawing>().saga::<four>()
 }

@@ -156,14 +156,14 @@ pub(crate) const FAULTS: &[Fault] = &[
 
 /// Blocks its thread at the first attempt: nothing of its worker moves, not even the renewal of its lease.
 #[step(compensable(undo = unfreeze), idempotent(key), timeout = "20s")]
-pub async fn freeze(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn freeze(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     if cx.attempt() == 1 {
         cx.env().note("frozen");
         std::thread::sleep(Duration::from_millis(2_500));
     }
     cx.env().act("freeze", cx.key(), 1).await
 }
-pub async fn unfreeze(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unfreeze(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unfreeze", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -184,7 +184,7 @@ pub async fn trying_later(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(later(cx).await?.into_inner())
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<freezing>().saga::<four>().saga::<trying_later>()
 }
 
@@ -197,20 +197,20 @@ pub(crate) fn no_clock_but_the_stores_decides() {
         let at = at.short_leases();
         for shows in [Timestamp(1_000_000), START.plus(Duration::from_secs(20 * 365 * 86_400))] {
             at.manual().set(shows);
-            let world = World::default();
-            world.script("book", &[Act::Slow(Duration::from_millis(2_700))]);
-            world.script("later", &[Act::Busy]);
-            let workers = at.workers(&world, sagas).await;
+            let remote = FakeRemote::default();
+            remote.script("book", &[Act::Slow(Duration::from_millis(2_700))]);
+            remote.script("later", &[Act::Busy]);
+            let workers = at.workers(&remote, sagas).await;
             let (client, began) = (at.client(), Instant::now());
             let run = client.start(trying_later(what())).await.unwrap().run();
-            until_sent(&world, "book", 1).await;
+            until_sent(&remote, "book", 1).await;
             assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
             let due = until("the retry", async || {
                 let row = row(&client, run).await;
-                row.due.filter(|_| row.worker.is_none() && world.count("later") == 1).map(|due| (due, row.fence))
+                row.due.filter(|_| row.worker.is_none() && remote.count("later") == 1).map(|due| (due, row.fence))
             });
             let (due, fence) = due.await;
-            assert_eq!((world.count("book"), fence), (1, 1), "nobody took it away");
+            assert_eq!((remote.count("book"), fence), (1, 1), "nobody took it away");
             // The engine reads the store's clock now and then, and counts on from there by its own.
             let late = due.since(shows.plus(Duration::from_secs(30)));
             assert!(due >= shows.plus(Duration::from_secs(30)) && late < Duration::from_secs(5), "{due} at {shows}");
@@ -223,20 +223,20 @@ pub(crate) fn no_clock_but_the_stores_decides() {
     });
 }
 
-/// aegra/aegra#547. Both workers have the same name. The frozen one's late request reaches the world, under the same key: a
+/// aegra/aegra#547. Both workers have the same name. The frozen one's late request reaches the remote, under the same key: a
 /// remote that counts every request can refuse it by the fence it is handed.
 #[test]
 pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
     with_one_worker(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        let frozen = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let frozen = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(freezing(what())).await.unwrap();
-        until("the freeze", async || (!world.notes().is_empty()).then_some(())).await;
-        world.script("close", &[Act::Slow(Duration::from_millis(1_000))]);
-        let other = at.worker(&world, sagas).await;
-        until_sent(&world, "close", 1).await;
+        until("the freeze", async || (!remote.notes().is_empty()).then_some(())).await;
+        remote.script("close", &[Act::Slow(Duration::from_millis(1_000))]);
+        let other = at.worker(&remote, sagas).await;
+        until_sent(&remote, "close", 1).await;
         // What the frozen one would still ask for, if it did not know better.
         let (store, state) = (client.store(), inspect(&client, run.run()).await);
         let lease = at.settings.lease;
@@ -260,12 +260,12 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
         assert_eq!(row(&client, run.run()).await.worker.as_ref(), Some(other.engine().worker()));
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let written = crate::harness::kinds(&client, run.run()).await;
-        until_sent(&world, "freeze", 2).await;
+        until_sent(&remote, "freeze", 2).await;
         tokio::time::sleep(Duration::from_millis(300)).await;
         assert_eq!(crate::harness::kinds(&client, run.run()).await, written, "the late one wrote nothing");
         let done = written.iter().filter(|kind| *kind == "step_done").count();
         assert_eq!((done, entries(&client, run.run(), "attempt_lost").await), (2, 1), "{written:?}");
-        assert_eq!((world.made("freeze"), world.count("close")), (1, 1));
+        assert_eq!((remote.made("freeze"), remote.count("close")), (1, 1));
         // The other one says so, with its next renewal.
         let took = async || {
             let workers = client.store().workers().await.unwrap();
@@ -285,22 +285,22 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
 pub(crate) fn the_run_of_a_killed_worker_is_claimed_again_when_its_lease_ends() {
     everywhere(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.script("book", &[Act::Hang]);
-        let first = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Hang]);
+        let first = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
-        until_sent(&world, "book", 1).await;
+        until_sent(&remote, "book", 1).await;
         first.kill();
         let killed = Instant::now();
         let lease_end = row(&client, run.run()).await.due.unwrap();
         assert!(lease_end <= client.store().now().await.unwrap().plus(at.settings.lease), "{lease_end}");
-        let _others = at.workers(&world, sagas).await;
-        until_sent(&world, "book", 2).await;
+        let _others = at.workers(&remote, sagas).await;
+        until_sent(&remote, "book", 2).await;
         assert!(killed.elapsed() < Duration::from_secs(5), "{:?}", killed.elapsed());
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(row(&client, run.run()).await.fence, 2, "two claims");
-        assert_eq!(world.made("book"), 1);
+        assert_eq!(remote.made("book"), 1);
     });
 }
 
@@ -339,16 +339,16 @@ pub(crate) fn renewals_never_overlap_and_a_slow_store_loses_no_lease() {
     with_one_worker(|at| async move {
         let at = at.short_leases();
         let line = Arc::new(Line { takes: Duration::from_millis(200), ..Line::default() });
-        let world = World::default();
-        world.always("book", Act::Slow(Duration::from_millis(2_700)));
-        let _workers = at.clone().behind(&line).workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("book", Act::Slow(Duration::from_millis(2_700)));
+        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
         let client = at.client();
         let runs = start_all(&client, 4, |_| four(what())).await;
         for run in runs {
             assert_eq!(ended(&client, run).await, "completed");
             assert_eq!(row(&client, run).await.fence, 1, "no lease was lost");
         }
-        assert_eq!(world.count("book"), 4);
+        assert_eq!(remote.count("book"), 4);
         assert!(line.renewed.load(Ordering::SeqCst) > 5 && !line.overlapped.load(Ordering::SeqCst));
     });
 }
@@ -359,21 +359,21 @@ pub(crate) fn a_worker_without_its_store_begins_nothing_and_nothing_runs_twice_w
     everywhere(|at| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        let world = World::default();
-        world.script("book", &[Act::Slow(Duration::from_millis(300))]);
-        let _workers = at.clone().behind(&line).workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
+        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
-        until_sent(&world, "book", 1).await;
+        until_sent(&remote, "book", 1).await;
         line.is_down.store(true, Ordering::SeqCst);
         tokio::time::sleep(Duration::from_millis(2_000)).await;
-        assert_eq!(world.sent(), ["book"], "an intent that is not durable is not acted on");
+        assert_eq!(remote.sent(), ["book"], "an intent that is not durable is not acted on");
         line.is_down.store(false, Ordering::SeqCst);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         for step in ["book", "pay", "ship", "close"] {
-            assert_eq!(world.made(step), 1, "{step}");
+            assert_eq!(remote.made(step), 1, "{step}");
         }
-        assert!(world.count("book") <= 2 && world.count("pay") == 1, "{:?}", world.sent());
+        assert!(remote.count("book") <= 2 && remote.count("pay") == 1, "{:?}", remote.sent());
     });
 }
 
@@ -384,11 +384,11 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
     with_one_worker(|at| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        let world = World::default();
-        world.script("book", &[Act::Slow(Duration::from_millis(300))]);
-        let _workers = at.clone().behind(&line).workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
+        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
         let run = at.client().start(four(what())).await.unwrap();
-        until_sent(&world, "book", 1).await;
+        until_sent(&remote, "book", 1).await;
         line.is_down.store(true, Ordering::SeqCst);
         line.answers_no_claim.store(true, Ordering::SeqCst);
         tokio::time::sleep(Duration::from_millis(2_000)).await;
@@ -397,7 +397,7 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
         until("renewals", async || (line.renewed.load(Ordering::SeqCst) > renewed + 1).then_some(())).await;
         line.answers_no_claim.store(false, Ordering::SeqCst);
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!((world.made("book"), world.count("pay")), (1, 1));
+        assert_eq!((remote.made("book"), remote.count("pay")), (1, 1));
     });
 }
 
@@ -405,17 +405,17 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
 #[test]
 pub(crate) fn a_clock_that_jumps_takes_no_run_from_its_worker() {
     by_jumping_clock(|at| async move {
-        let world = World::default();
-        world.script("book", &[Act::Slow(Duration::from_millis(1_500))]);
-        world.script("send", &[Act::Slow(Duration::from_millis(1_500))]);
-        let _workers = at.workers(&world, |builder| builder.saga::<posted>()).await;
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Slow(Duration::from_millis(1_500))]);
+        remote.script("send", &[Act::Slow(Duration::from_millis(1_500))]);
+        let _workers = at.workers(&remote, |builder| builder.saga::<posted>()).await;
         let run = at.client().start(posted(what())).await.unwrap();
         for step in ["book", "send"] {
-            until_sent(&world, step, 1).await;
+            until_sent(&remote, step, 1).await;
             at.jump(3_600);
         }
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!(world.sent(), ["book", "send", "close"]);
+        assert_eq!(remote.sent(), ["book", "send", "close"]);
     });
 }
 
@@ -441,21 +441,21 @@ pub(crate) fn a_worker_that_cannot_renew_takes_no_run() {
         let at = at.short_leases();
         let renewal = Arc::new(NoRenewal::default());
         renewal.is_on.store(true, Ordering::SeqCst);
-        let world = World::default();
-        world.always("send", Act::Slow(Duration::from_millis(1_200)));
-        let worker = at.clone().behind(&renewal).worker(&world, |builder| builder.saga::<posted>()).await;
+        let remote = FakeRemote::default();
+        remote.always("send", Act::Slow(Duration::from_millis(1_200)));
+        let worker = at.clone().behind(&renewal).worker(&remote, |builder| builder.saga::<posted>()).await;
         // A claim may be on its way before the first renewal fails.
         until("renewals", async || (renewal.refused.load(Ordering::SeqCst) > 15).then_some(())).await;
         let client = at.client();
         let runs = start_all(&client, 10, |_| posted(what())).await;
         let here = worker.engine().start(posted(what())).await.unwrap().run();
         tokio::time::sleep(Duration::from_millis(2_500)).await;
-        assert_eq!(world.sent(), [""; 0], "nothing is begun");
+        assert_eq!(remote.sent(), [""; 0], "nothing is begun");
         renewal.is_on.store(false, Ordering::SeqCst);
         for run in runs.into_iter().chain([here]) {
             assert_eq!(ended(&client, run).await, "completed");
         }
-        assert_eq!(world.count("send"), 11);
+        assert_eq!(remote.count("send"), 11);
     });
 }
 
@@ -466,10 +466,10 @@ pub(crate) fn a_step_that_blocks_its_thread_is_named() {
         if format!("{at:?}").contains("postgres") {
             return; // The answers of the server come to the only thread, which is blocked.
         }
-        let world = World::default();
-        let worker = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let worker = at.worker(&remote, sagas).await;
         let run = at.client().start(freezing(what())).await.unwrap().run();
-        until("the freeze", async || (!world.notes().is_empty()).then_some(())).await;
+        until("the freeze", async || (!remote.notes().is_empty()).then_some(())).await;
         let run = worker.engine().run::<freezing>(run).await.unwrap();
         let told = until("a word about it", async || {
             run.status().await.unwrap().why.filter(|why| why.contains("has blocked its thread"))
@@ -481,7 +481,7 @@ pub(crate) fn a_step_that_blocks_its_thread_is_named() {
 
 /// It is sent once: if its answer were lost, a person would be asked.
 #[step(irreversible, not_idempotent, unknown = review, timeout = "20s")]
-pub async fn announce(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn announce(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("announce", cx.key(), 1).await
 }
 
@@ -523,14 +523,14 @@ impl Before for Slow {
 #[test]
 pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
     with_one_worker(|at| async move {
-        let (world, slow) = (World::default(), Arc::new(Slow::default()));
+        let (remote, slow) = (FakeRemote::default(), Arc::new(Slow::default()));
         let at = at.short_leases();
         let run = at.client().start(announcing()).await.unwrap();
-        let _worker = at.clone().behind(&slow).worker(&world, |builder| builder.saga::<announcing>()).await;
+        let _worker = at.clone().behind(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
         assert_eq!(
             run.outcome_or_review().await.unwrap(),
             saga_core::OutcomeOrReview::Outcome(RunOutcome::Completed(7))
         );
-        assert_eq!((slow.0.load(Ordering::SeqCst), world.count("announce")), (2, 1));
+        assert_eq!((slow.0.load(Ordering::SeqCst), remote.count("announce")), (2, 1));
     });
 }

@@ -241,9 +241,9 @@ pub(crate) const FAULTS: &[Fault] = &[
 #[test]
 pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("publish", Act::LoseRequest);
-        let workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("publish", Act::LoseRequest);
+        let workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(published(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
@@ -257,13 +257,13 @@ pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
         };
         let ClientError::Refused(Refused::AlreadyRequested { by, .. }) = error else { panic!("{error}") };
         assert_eq!(by, first);
-        world.always("publish", Act::Slow(Duration::from_millis(500)));
-        let _workers = at.workers(&world, all).await;
-        until_sent(&world, "publish", 4).await;
+        remote.always("publish", Act::Slow(Duration::from_millis(500)));
+        let _workers = at.workers(&remote, all).await;
+        until_sent(&remote, "publish", 4).await;
         let error = decide("clara").await.unwrap_err();
         assert!(matches!(error, ClientError::Refused(Refused::ReviewNotOpen { .. })), "{error}");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!(world.count("publish"), 4, "one new attempt");
+        assert_eq!(remote.count("publish"), 4, "one new attempt");
         let settled = until("the record of the decision", async || {
             client.store().reviews(false, Page::first(9)).await.unwrap().into_iter().find_map(|review| review.settled)
         })
@@ -304,8 +304,8 @@ impl Before for Copies {
 pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknowledged() {
     on_sqlite(1, |at, file| async move {
         let copies = Arc::new(Copies { file, taken: Mutex::default() });
-        let world = World::default();
-        let _worker = at.clone().behind(&copies).worker(&world, all).await;
+        let remote = FakeRemote::default();
+        let _worker = at.clone().behind(&copies).worker(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let copies = copies.taken.lock().unwrap().clone();
@@ -325,9 +325,9 @@ pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknow
 #[test]
 pub(crate) fn who_settles_reviews_while_they_page_meets_each() {
     with_one_worker(|at| async move {
-        let world = World::default();
-        world.always("publish", Act::LoseRequest);
-        let _worker = at.worker(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("publish", Act::LoseRequest);
+        let _worker = at.worker(&remote, all).await;
         let client = at.client();
         for _ in 0..30 {
             client.start(published(what())).await.unwrap();

@@ -55,11 +55,11 @@ pub struct Go;
 
 /// Sets a value of the run; undone only where it is still as this left it.
 #[step(compensable(undo = restore, retry(times = 1)), idempotent, timeout = "20s")]
-pub async fn set(cx: &StepCx<World>, from: &str, to: &str) -> Result<u64, WorldError> {
+pub async fn set(cx: &StepCx<FakeRemote>, from: &str, to: &str) -> Result<u64, RemoteError> {
     cx.env().change(&cx.run().to_string(), (!from.is_empty()).then_some(from), to)?;
     Ok(0)
 }
-pub async fn restore(cx: &StepCx<World>, from: &str, to: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn restore(cx: &StepCx<FakeRemote>, from: &str, to: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().change(&cx.run().to_string(), Some(to), from)
 }
 
@@ -72,7 +72,7 @@ pub async fn setting(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(close(cx, &what).await?.into_inner())
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<setting>()
 }
 
@@ -80,18 +80,18 @@ fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
 #[test]
 pub(crate) fn undos_follow_the_journal_and_no_clock() {
     by_manual_clock(|at| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         for back in [Duration::ZERO, Duration::from_secs(5)] {
             let run = client.start(setting(what())).await.unwrap();
             until_state(&client, run.run(), "waiting").await;
             at.manual().set(saga_core::Timestamp(START.0 - i64::try_from(back.as_micros()).unwrap()));
             run.send(Go).await.unwrap();
-            let refused = RunOutcome::Refused(StepError::Failed(WorldError::Refused));
+            let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Refused));
             assert_eq!(run.outcome().await.unwrap(), refused);
-            assert_eq!(world.value(&run.run().to_string()).as_deref(), Some(""), "all of it was put back");
+            assert_eq!(remote.value(&run.run().to_string()).as_deref(), Some(""), "all of it was put back");
         }
     });
 }
@@ -101,25 +101,25 @@ pub(crate) fn undos_follow_the_journal_and_no_clock() {
 pub(crate) fn undos_come_one_after_the_other_also_when_their_worker_is_killed() {
     with_three_workers(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        world.script("unship", &[Act::Slow(Duration::from_millis(400))]);
-        world.script("unpay", &[Act::Hang]);
-        let mut workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        remote.script("unship", &[Act::Slow(Duration::from_millis(400))]);
+        remote.script("unpay", &[Act::Hang]);
+        let mut workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
-        until_sent(&world, "unpay", 1).await;
+        until_sent(&remote, "unpay", 1).await;
         let has = row(&client, run.run()).await.worker.unwrap();
         let index = workers.iter().position(|worker| *worker.engine().worker() == has).unwrap();
         workers.remove(index).kill();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        let undos: Vec<_> = world.requests().into_iter().filter(|sent| sent.step.starts_with("un")).collect();
+        let undos: Vec<_> = remote.requests().into_iter().filter(|sent| sent.step.starts_with("un")).collect();
         let names: Vec<_> = undos.iter().map(|undo| undo.step).collect();
         assert_eq!(names, ["unship", "unpay", "unpay", "unbook"]);
         for pair in undos.windows(2) {
             assert!(pair[0].ended.is_none_or(|ended| ended <= pair[1].began), "{pair:?}");
         }
-        assert!(world.effects().is_empty());
+        assert!(remote.effects().is_empty());
     });
 }
 
@@ -129,15 +129,15 @@ pub(crate) fn a_failure_at_each_step_undoes_what_came_before_it() {
     everywhere(|at| async move {
         let steps = ["book", "pay", "ship", "close"];
         for (index, fails) in steps.into_iter().enumerate() {
-            let world = World::default();
-            world.always(fails, Act::Refuse);
-            let workers = at.workers(&world, all).await;
+            let remote = FakeRemote::default();
+            remote.always(fails, Act::Refuse);
+            let workers = at.workers(&remote, all).await;
             let run = at.client().start(four(what())).await.unwrap();
             assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
             let mut expected: Vec<String> = steps[..=index].iter().map(|step| (*step).to_owned()).collect();
             expected.extend(steps[..index].iter().rev().map(|step| format!("un{step}")));
-            assert_eq!(world.sent(), expected);
-            assert!(world.effects().is_empty());
+            assert_eq!(remote.sent(), expected);
+            assert!(remote.effects().is_empty());
             crate::harness::stop_all(workers).await;
         }
     });
@@ -157,16 +157,16 @@ impl Before for Replica {
 #[test]
 pub(crate) fn what_is_undone_is_not_taken_from_a_head_that_lags() {
     everywhere(|at: Cell| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
         let lagging = at.clone().behind(&Arc::new(Replica::default()));
         // Somebody looks before anything was done: from then on the replica shows nothing else.
         lagging.store().run(run.run()).await.unwrap();
-        let _workers = lagging.workers(&world, all).await;
+        let _workers = lagging.workers(&remote, all).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!(world.sent()[4..], ["unship", "unpay", "unbook"]);
+        assert_eq!(remote.sent()[4..], ["unship", "unpay", "unbook"]);
         assert_eq!(
             lagging.client().run::<four>(run.run()).await.unwrap().status().await.unwrap().state.name(),
             "running"

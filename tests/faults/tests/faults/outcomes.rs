@@ -65,13 +65,13 @@ pub(crate) const FAULTS: &[Fault] = &[
 #[test]
 pub(crate) fn an_answer_that_says_nothing_ends_in_the_undo() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("pay", Act::LoseRequest);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("pay", Act::LoseRequest);
+        let _workers = at.workers(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Lost));
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(world.sent(), ["book", "pay", "pay", "pay", "unpay", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "pay", "pay", "pay", "unpay", "unbook"]);
     });
 }
 
@@ -79,14 +79,14 @@ pub(crate) fn an_answer_that_says_nothing_ends_in_the_undo() {
 #[test]
 pub(crate) fn an_answer_that_says_nothing_about_a_pivot_ends_with_a_person() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("publish", Act::LoseRequest);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("publish", Act::LoseRequest);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(published(what())).await.unwrap().run();
         let review = asked(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "desk"));
-        assert_eq!(world.sent(), ["book", "publish", "publish", "publish"]);
+        assert_eq!(remote.sent(), ["book", "publish", "publish", "publish"]);
         let row = row(&client, run).await;
         assert_eq!(row.state.name(), "review");
         assert!(row.why.unwrap().starts_with("desk must decide"));
@@ -97,14 +97,14 @@ pub(crate) fn an_answer_that_says_nothing_about_a_pivot_ends_with_a_person() {
 #[test]
 pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.counts_every_send("charge");
-        world.always("charge", Act::LoseReply);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.counts_every_send("charge");
+        remote.always("charge", Act::LoseReply);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(charged(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!((world.count("charge"), world.made("charge")), (1, 1));
+        assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
         let charge = crate::harness::inspect(&client, run.run()).await;
         let charge = charge.step(saga_core::CallNumber(1)).unwrap();
         assert_eq!(charge.output().unwrap().text(), "7", "the reference that was found");
@@ -115,17 +115,17 @@ pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
 #[test]
 pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_after_one_attempt() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.counts_every_send("send");
-        world.always("send", Act::LoseReply);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.counts_every_send("send");
+        remote.always("send", Act::LoseReply);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(posted(what())).await.unwrap().run();
         let review = asked(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "clerks"));
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         tokio::time::sleep(Duration::from_millis(300)).await;
-        assert_eq!((world.count("send"), world.made("send")), (1, 1));
+        assert_eq!((remote.count("send"), remote.made("send")), (1, 1));
     });
 }
 
@@ -133,15 +133,15 @@ pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_afte
 #[test]
 pub(crate) fn not_found_is_not_believed_before_the_settle_window_is_over() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.counts_every_send("charge");
-        world.shows_after("charge", Duration::from_millis(700));
-        world.always("charge", Act::LoseReply);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.counts_every_send("charge");
+        remote.shows_after("charge", Duration::from_millis(700));
+        remote.always("charge", Act::LoseReply);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(charged(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert_eq!((world.count("charge"), world.made("charge")), (1, 1));
+        assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
         assert!(entries(&client, run.run(), "looked").await > 0, "it was looked for before it showed");
     });
 }
@@ -153,10 +153,10 @@ pub(crate) fn not_found_is_not_believed_before_the_settle_window_is_over() {
     retry(times = 2, base = "20ms"),
     timeout = "20s"
 )]
-pub async fn print(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn print(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("print", cx.key(), 1).await
 }
-pub async fn find_print(cx: &StepCx<World>) -> Result<Found<u64>, WorldError> {
+pub async fn find_print(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
     cx.env().look("print", cx.effect_key()).await
 }
 
@@ -166,7 +166,7 @@ pub async fn printed(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(print(cx).await?.into_inner())
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<printed>()
 }
 
@@ -182,11 +182,11 @@ pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
             (Look::Busy, Act::LoseReply, "review", 1),
             (Look::CannotTell, Act::LoseReply, "review", 1),
         ] {
-            let world = World::default();
-            world.counts_every_send("print");
-            world.script("print", &[first]);
-            world.looks("print", &[look]);
-            let workers = at.workers(&world, sagas).await;
+            let remote = FakeRemote::default();
+            remote.counts_every_send("print");
+            remote.script("print", &[first]);
+            remote.looks("print", &[look]);
+            let workers = at.workers(&remote, sagas).await;
             let client = at.client();
             let run = client.start(printed(what())).await.unwrap().run();
             if end == "review" {
@@ -194,7 +194,7 @@ pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
             } else {
                 assert_eq!(ended(&client, run).await, end, "{look:?}");
             }
-            assert_eq!((world.count("print"), world.made("print")), (sends, 1), "{look:?}");
+            assert_eq!((remote.count("print"), remote.made("print")), (sends, 1), "{look:?}");
             let checks =
                 crate::harness::inspect(&client, run).await.step(saga_core::CallNumber(1)).unwrap().check.started;
             assert_eq!(checks > 1, matches!(look, Look::Pending | Look::Busy | Look::NotApplied), "{look:?}: {checks}");
@@ -244,8 +244,8 @@ pub async fn odd(cx: &mut Saga, speaks: bool) -> Result<u64, Odd> {
 #[test]
 pub(crate) fn an_error_that_cannot_be_kept_does_not_keep_the_effects() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, |builder| builder.saga::<odd>()).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, |builder| builder.saga::<odd>()).await;
         let client = at.client();
         let run = client.start(odd(true)).await.unwrap();
         let words = run.outcome().await.unwrap_err().to_string();
@@ -255,6 +255,6 @@ pub(crate) fn an_error_that_cannot_be_kept_does_not_keep_the_effects() {
         );
         let run = client.start(odd(false)).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(Odd::Unspeakable)));
-        assert_eq!((world.count("book"), world.count("unbook")), (2, 2));
+        assert_eq!((remote.count("book"), remote.count("unbook")), (2, 2));
     });
 }

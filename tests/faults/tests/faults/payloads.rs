@@ -77,11 +77,11 @@ pub(crate) const FAULTS: &[Fault] = &[
 type Texts = BTreeMap<String, String>;
 
 #[step(compensable(undo = unecho), idempotent, retry(times = 1), timeout = "20s")]
-pub async fn echo(cx: &StepCx<World>, texts: &Texts) -> Result<Texts, WorldError> {
+pub async fn echo(cx: &StepCx<FakeRemote>, texts: &Texts) -> Result<Texts, RemoteError> {
     cx.env().note("echo");
-    if texts.contains_key("fail") { Err(WorldError::Said(texts["fail"].clone())) } else { Ok(texts.clone()) }
+    if texts.contains_key("fail") { Err(RemoteError::Said(texts["fail"].clone())) } else { Ok(texts.clone()) }
 }
-pub async fn unecho(cx: &StepCx<World>, _texts: &Texts, _made: Option<&Texts>) -> Result<(), WorldError> {
+pub async fn unecho(cx: &StepCx<FakeRemote>, _texts: &Texts, _made: Option<&Texts>) -> Result<(), RemoteError> {
     cx.env().note("unecho");
     Ok(())
 }
@@ -96,8 +96,8 @@ pub async fn echoing(cx: &mut Saga, texts: Texts) -> Result<Texts, Failed> {
 #[test]
 pub(crate) fn a_nul_is_a_character_like_any_other() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let texts: Texts = [("k\0ey", "v\0alue"), ("\u{FFFF}", "\\u0000"), ("", "\u{1F980}")]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
@@ -106,10 +106,10 @@ pub(crate) fn a_nul_is_a_character_like_any_other() {
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(texts));
         let bad: Texts = [("fail".to_owned(), "bad\0byte".to_owned())].into();
         let run = client.start(echoing(bad)).await.unwrap();
-        let said = WorldError::Said("bad\0byte".to_owned());
+        let said = RemoteError::Said("bad\0byte".to_owned());
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(said)));
         assert_eq!(row(&client, run.run()).await.error.as_deref(), Some("bad\0byte"));
-        assert_eq!(world.notes(), ["echo", "echo"]);
+        assert_eq!(remote.notes(), ["echo", "echo"]);
     });
 }
 
@@ -117,15 +117,15 @@ pub(crate) fn a_nul_is_a_character_like_any_other() {
 #[test]
 pub(crate) fn a_long_text_is_cut_between_characters_with_a_mark() {
     with_one_worker(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         for (length, crabs) in (2_036..2_052).map(|length| (length, 1)).chain((0..4).map(|length| (length, 600))) {
             let text = "a".repeat(length) + &"\u{1F980}".repeat(crabs);
             let run = client.start(echoing([("fail".to_owned(), text.clone())].into())).await.unwrap();
             assert_eq!(
                 run.outcome().await.unwrap(),
-                RunOutcome::Refused(StepError::Failed(WorldError::Said(text.clone())))
+                RunOutcome::Refused(StepError::Failed(RemoteError::Said(text.clone())))
             );
             let shown = row(&client, run.run()).await.error.unwrap();
             assert!(shown.len() <= 2_048 && (shown == text || shown.ends_with(" [cut]")), "{length}: {shown}");
@@ -162,11 +162,11 @@ fn numbers() -> Numbers {
 pub struct Go;
 
 #[step(compensable(undo = uncount), idempotent, retry(times = 1), timeout = "20s")]
-pub async fn count(cx: &StepCx<World>, numbers: &Numbers) -> Result<Numbers, WorldError> {
+pub async fn count(cx: &StepCx<FakeRemote>, numbers: &Numbers) -> Result<Numbers, RemoteError> {
     cx.env().note("count");
     Ok(numbers.clone())
 }
-pub async fn uncount(cx: &StepCx<World>, numbers: &Numbers, made: Option<&Numbers>) -> Result<(), WorldError> {
+pub async fn uncount(cx: &StepCx<FakeRemote>, numbers: &Numbers, made: Option<&Numbers>) -> Result<(), RemoteError> {
     let exact = *numbers == self::numbers() && made == Some(&self::numbers());
     cx.env().note(format!("undone: {exact}"));
     Ok(())
@@ -185,17 +185,17 @@ pub async fn counting(cx: &mut Saga, numbers: Numbers) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn numbers_keep_every_bit_over_a_restart() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("close", Act::Refuse);
-        let workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("close", Act::Refuse);
+        let workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(counting(numbers())).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
         stop_all(workers).await;
         run.send(Go).await.unwrap();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!(world.notes(), ["count", "count", "undone: true", "undone: true"]);
+        assert_eq!(remote.notes(), ["count", "count", "undone: true", "undone: true"]);
     });
 }
 
@@ -221,7 +221,7 @@ fn words() -> String {
     retry(times = 1),
     timeout = "20s"
 )]
-pub async fn shout(cx: &StepCx<World>, how: &str) -> Result<u64, Wordy> {
+pub async fn shout(cx: &StepCx<FakeRemote>, how: &str) -> Result<u64, Wordy> {
     cx.env().note("shout");
     match how {
         "forward" => Err(Wordy::Refused(words())),
@@ -229,11 +229,11 @@ pub async fn shout(cx: &StepCx<World>, how: &str) -> Result<u64, Wordy> {
         _ => Ok(7),
     }
 }
-pub async fn unshout(cx: &StepCx<World>, _how: &str, _made: &u64) -> Result<(), Wordy> {
+pub async fn unshout(cx: &StepCx<FakeRemote>, _how: &str, _made: &u64) -> Result<(), Wordy> {
     cx.env().note("unshout");
     Err(Wordy::Refused(words()))
 }
-pub async fn find_shout(cx: &StepCx<World>, _how: &str) -> Result<Found<u64>, Wordy> {
+pub async fn find_shout(cx: &StepCx<FakeRemote>, _how: &str) -> Result<Found<u64>, Wordy> {
     cx.env().note("find");
     Err(Wordy::Refused(words()))
 }
@@ -257,8 +257,8 @@ pub async fn shouting(cx: &mut Saga, how: String) -> Result<u64, Over> {
 #[test]
 pub(crate) fn a_failure_is_stored_however_long_its_words_are() {
     with_one_worker(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let cut = |text: &str| text.len() <= 2_048 && text.ends_with("\u{e9} [cut]");
         let run = client.start(shouting("forward".to_owned())).await.unwrap();
@@ -280,11 +280,11 @@ pub(crate) fn a_failure_is_stored_however_long_its_words_are() {
 }
 
 #[step(compensable(undo = unemit), idempotent, retry(times = 2, base = "1ms"), timeout = "20s")]
-pub async fn emit(cx: &StepCx<World>, length: usize) -> Result<String, WorldError> {
+pub async fn emit(cx: &StepCx<FakeRemote>, length: usize) -> Result<String, RemoteError> {
     cx.env().note("emit");
     Ok("x".repeat(length))
 }
-pub async fn unemit(cx: &StepCx<World>, _length: usize, _made: Option<&String>) -> Result<(), WorldError> {
+pub async fn unemit(cx: &StepCx<FakeRemote>, _length: usize, _made: Option<&String>) -> Result<(), RemoteError> {
     cx.env().note("unemit");
     Ok(())
 }
@@ -308,7 +308,7 @@ fn around(start: &str) -> usize {
 pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelled() {
     everywhere(|at| async move {
         // Ten mebibytes are written and read back without a pause: beside other tests that takes longer than a short lease.
-        let (at, world) = (at.long_leases(), World::default());
+        let (at, remote) = (at.long_leases(), FakeRemote::default());
         let client = at.client();
         let most = LARGEST_PAYLOAD - around(r#"{"length":1,"filling":""}"#);
         for length in [most + 1, 10 * most] {
@@ -321,7 +321,7 @@ pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelle
             "nothing is stored"
         );
         let largest = client.start(emitting(1, "y".repeat(most))).await.unwrap();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         until_state(&client, largest.run(), "waiting").await;
         assert_eq!(largest.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
         assert_eq!(ended(&client, largest.run()).await, "cancelled");
@@ -331,18 +331,18 @@ pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelle
         fits.send(Go).await.unwrap();
         assert_eq!(fits.outcome().await.unwrap(), RunOutcome::Completed(most));
         for length in [most + 1, 10 * most] {
-            let before = world.notes().len();
+            let before = remote.notes().len();
             let run = client.start(emitting(length, String::new())).await.unwrap();
             let outcome = run.outcome().await.unwrap();
             let RunOutcome::Refused(StepError::Unanswered(why)) = outcome else { panic!("{outcome:?}") };
             assert!(why.message.contains("the limit is 1048576"), "{why}");
-            assert_eq!(world.notes()[before..], ["emit", "emit", "unemit"], "it may be there, so it is undone");
+            assert_eq!(remote.notes()[before..], ["emit", "emit", "unemit"], "it may be there, so it is undone");
             let last = inspect(&client, run.run()).await.step(saga_core::CallNumber(0)).unwrap().forward.last.clone();
             assert_eq!(last.unwrap().0.code.as_deref(), Some("unrecordable_output"));
         }
     });
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<echoing>().saga::<counting>().saga::<shouting>().saga::<emitting>()
 }

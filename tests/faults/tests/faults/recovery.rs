@@ -74,7 +74,7 @@ pub async fn pausing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(pay(cx, &what).await?.into_inner())
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<pausing>().saga::<four>().saga::<diamond>()
 }
 
@@ -99,8 +99,8 @@ pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is
     by_manual_clock(|at| async move {
         let spoils = Arc::new(Spoils::default());
         let spoiled = at.clone().behind(&spoils);
-        let world = World::default();
-        let workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let runs = start_all(&client, 30, |_| pausing(what())).await;
         for run in &runs {
@@ -111,19 +111,19 @@ pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is
         for run in &runs {
             client.run::<pausing>(*run).await.unwrap().send(Go).await.unwrap();
         }
-        let _workers = spoiled.workers(&world, sagas).await;
+        let _workers = spoiled.workers(&remote, sagas).await;
         for run in runs.iter().filter(|run| **run != runs[2]) {
             assert_eq!(ended(&client, *run).await, "completed");
         }
         let review = crate::harness::asked(&client, runs[2]).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "desk"));
         assert_eq!(client.store().quarantined(Page::first(9)).await.unwrap().len(), 1);
-        assert_eq!(world.count("pay"), 29);
+        assert_eq!(remote.count("pay"), 29);
         *spoils.0.lock().unwrap() = None;
         at.manual().advance(Duration::from_secs(31));
         assert_eq!(ended(&client, runs[2]).await, "completed");
         assert!(client.reviews(Page::first(9)).await.unwrap().is_empty());
-        assert_eq!((world.count("book"), world.count("pay")), (30, 30));
+        assert_eq!((remote.count("book"), remote.count("pay")), (30, 30));
     });
 }
 
@@ -159,17 +159,17 @@ pub(crate) fn a_join_that_was_never_reached_is_no_obstacle_to_recovery() {
     everywhere(|at| async move {
         let at = at.short_leases();
         let held_up = Arc::new(BeforeTheEnd::default());
-        let world = World::default();
-        world.always("pay", Act::Refuse);
-        let first = at.clone().behind(&held_up).worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("pay", Act::Refuse);
+        let first = at.clone().behind(&held_up).worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(diamond(what())).await.unwrap();
         until("the end held up", async || held_up.0.load(Ordering::SeqCst).then_some(())).await;
         first.kill();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!((world.count("book"), world.count("unbook"), world.count("ship")), (1, 2, 0));
-        assert!(world.effects().is_empty());
+        assert_eq!((remote.count("book"), remote.count("unbook"), remote.count("ship")), (1, 2, 0));
+        assert!(remote.effects().is_empty());
     });
 }
 
@@ -178,8 +178,8 @@ pub(crate) fn a_join_that_was_never_reached_is_no_obstacle_to_recovery() {
 pub(crate) fn runs_that_are_started_while_workers_look_for_work_are_executed_once() {
     everywhere(|mut at| async move {
         at.settings.poll = Duration::from_millis(1);
-        let world = World::default();
-        let workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        let workers = at.workers(&remote, all).await;
         let client = at.client();
         let starts: Vec<_> = (0..100)
             .map(|_| {
@@ -190,7 +190,7 @@ pub(crate) fn runs_that_are_started_while_workers_look_for_work_are_executed_onc
         for started in starts {
             assert_eq!(ended(&client, started.await.unwrap()).await, "completed");
         }
-        assert_eq!((world.count("book"), world.count("publish")), (100, 100));
+        assert_eq!((remote.count("book"), remote.count("publish")), (100, 100));
     });
 }
 
@@ -199,14 +199,14 @@ pub(crate) fn runs_that_are_started_while_workers_look_for_work_are_executed_onc
 pub(crate) fn a_worker_that_drains_claims_nothing_and_its_successor_of_the_same_name_goes_on() {
     with_one_worker(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.script("book", &[Act::Hang]);
-        let old = at.worker(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Hang]);
+        let old = at.worker(&remote, sagas).await;
         let client = at.client();
         let stuck = client.start(four(what())).await.unwrap();
-        until_sent(&world, "book", 1).await;
+        until_sent(&remote, "book", 1).await;
         old.begin_stop(Duration::from_secs(30));
-        let new = at.worker(&world, sagas).await;
+        let new = at.worker(&remote, sagas).await;
         assert_ne!(old.engine().worker(), new.engine().worker());
         let runs = start_all(&client, 10, |_| pausing(what())).await;
         for run in runs {
@@ -221,7 +221,7 @@ pub(crate) fn a_worker_that_drains_claims_nothing_and_its_successor_of_the_same_
         assert_eq!(stuck.outcome().await.unwrap(), RunOutcome::Completed(7));
         // A lease and a poll take a second; the rest is for a machine that has other things to do.
         assert!(killed.elapsed() < Duration::from_secs(6), "{:?}", killed.elapsed());
-        assert_eq!((world.made("book"), world.count("book")), (11, 12));
+        assert_eq!((remote.made("book"), remote.count("book")), (11, 12));
     });
 }
 
@@ -239,18 +239,18 @@ pub(crate) fn of_all_that_was_lost_together_only_the_culprit_is_asked_about() {
     with_one_worker(|at| async move {
         let mut at = at.short_leases();
         at.settings.concurrency = 32;
-        let world = World::default();
-        world.always("explode", Act::Hang);
-        world.always("book", Act::Slow(Duration::from_millis(400)));
+        let remote = FakeRemote::default();
+        remote.always("explode", Act::Hang);
+        remote.always("book", Act::Slow(Duration::from_millis(400)));
         let client = at.client();
         let culprit = client.start(exploding()).await.unwrap().run();
         let innocent = start_all(&client, 8, |_| four(what())).await;
-        let known = |builder: EngineBuilder<World>| builder.saga::<exploding>().saga::<four>();
+        let known = |builder: EngineBuilder<FakeRemote>| builder.saga::<exploding>().saga::<four>();
         let question = loop {
-            let (worker, before) = (at.worker(&world, known).await, world.count("explode"));
+            let (worker, before) = (at.worker(&remote, known).await, remote.count("explode"));
             let question = until("another crash, or a question", async || {
                 let open = client.reviews(Page::first(100)).await.unwrap();
-                (world.count("explode") > before || !open.is_empty()).then_some(open)
+                (remote.count("explode") > before || !open.is_empty()).then_some(open)
             });
             let question = question.await;
             if !question.is_empty() {

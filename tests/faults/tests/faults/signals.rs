@@ -85,7 +85,7 @@ pub async fn reading(cx: &mut Saga, wanted: u32) -> Result<Vec<u32>, Failed> {
     Ok(seen)
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<reading>()
 }
 
@@ -94,17 +94,17 @@ fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
 pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_kill() {
     everywhere(|at| async move {
         let at = at.short_leases();
-        let world = World::default();
-        world.script("book", &[Act::Hang]);
+        let remote = FakeRemote::default();
+        remote.script("book", &[Act::Hang]);
         let client = at.client();
         let run = client.start(reading(3)).await.unwrap();
         for number in 1..=3 {
             run.send(Note(number)).await.unwrap();
         }
-        let first = at.worker(&world, sagas).await;
-        until_sent(&world, "book", 1).await;
+        let first = at.worker(&remote, sagas).await;
+        until_sent(&remote, "book", 1).await;
         first.kill();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1, 2, 3]));
         assert_eq!(row(&client, run.run()).await.unconsumed_signals, 0);
     });
@@ -114,13 +114,13 @@ pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_ki
 #[test]
 pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_told() {
     everywhere(|at| async move {
-        let world = World::default();
+        let remote = FakeRemote::default();
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
         for number in 1..=3 {
             run.send(Note(number)).await.unwrap();
         }
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1]));
         let status = run.status().await.unwrap();
         assert_eq!(status.unconsumed_signals, 2);
@@ -134,8 +134,8 @@ pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_to
 #[test]
 pub(crate) fn a_signal_that_cannot_be_read_stops_nothing() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
@@ -177,8 +177,8 @@ mod elsewhere {
 #[test]
 pub(crate) fn a_sender_with_another_type_hears_what_the_workers_read() {
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
         let other = client.run::<elsewhere::reading>(run.run()).await.unwrap();
@@ -196,10 +196,10 @@ pub(crate) fn a_sender_with_another_type_hears_what_the_workers_read() {
 #[test]
 pub(crate) fn a_signal_after_the_time_of_its_wait_is_too_late_whoever_looks_first() {
     by_manual_clock(|at| async move {
-        let world = World::default();
+        let remote = FakeRemote::default();
         let client = at.client();
         let (early, late) = (client.start(reading(1)).await.unwrap(), client.start(reading(1)).await.unwrap());
-        let workers = at.workers(&world, sagas).await;
+        let workers = at.workers(&remote, sagas).await;
         for run in [&early, &late] {
             until_state(&client, run.run(), "waiting").await;
         }
@@ -207,7 +207,7 @@ pub(crate) fn a_signal_after_the_time_of_its_wait_is_too_late_whoever_looks_firs
         early.send(Note(1)).await.unwrap();
         at.manual().advance(seconds(601));
         late.send(Note(2)).await.unwrap();
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert_eq!(early.outcome().await.unwrap(), RunOutcome::Completed(vec![1]), "it came in time");
         assert_eq!(late.outcome().await.unwrap(), RunOutcome::Completed(vec![]), "it did not");
     });
@@ -255,11 +255,11 @@ impl Before for HeldUp {
 #[test]
 pub(crate) fn a_stray_signal_does_not_make_a_run_late() {
     with_one_worker(|at| async move {
-        let (world, held_up) = (World::default(), Arc::new(HeldUp::default()));
-        let _worker = at.clone().behind(&held_up).worker(&world, |builder| builder.saga::<brief>()).await;
+        let (remote, held_up) = (FakeRemote::default(), Arc::new(HeldUp::default()));
+        let _worker = at.clone().behind(&held_up).worker(&remote, |builder| builder.saga::<brief>()).await;
         let run = at.client().start(brief()).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert!(held_up.0.load(Ordering::SeqCst) && world.count("uncharge") == 0);
+        assert!(held_up.0.load(Ordering::SeqCst) && remote.count("uncharge") == 0);
     });
 }
 
@@ -284,13 +284,13 @@ pub async fn voting(cx: &mut Saga, first: String, second: String) -> Result<(boo
 #[test]
 pub(crate) fn each_branch_gets_the_signal_that_it_chose() {
     everywhere(|at| async move {
-        let world = World::default();
+        let remote = FakeRemote::default();
         let client = at.client();
         let run = client.start(voting("anna".to_owned(), "boris".to_owned())).await.unwrap();
         let vote = |voter: &str, yes| Vote { voter: voter.to_owned(), yes };
         run.send(vote("boris", false)).await.unwrap();
         run.send(vote("carla", false)).await.unwrap();
-        let _workers = at.workers(&world, |builder| builder.saga::<voting>()).await;
+        let _workers = at.workers(&remote, |builder| builder.saga::<voting>()).await;
         until_state(&client, run.run(), "waiting").await;
         run.send(vote("anna", true)).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed((true, false)));

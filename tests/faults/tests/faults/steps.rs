@@ -1,18 +1,18 @@
-//! The steps and the sagas that most faults are played with: each class of step once, told by the world how to behave.
+//! The steps and the sagas that most faults are played with: each class of step once, told by the remote how to behave.
 
 use saga_core::{Found, Saga, StepCx, StepError, saga, step};
-pub(crate) use saga_faults::{Act, Look, World, WorldError};
+pub(crate) use saga_faults::{Act, FakeRemote, Look, RemoteError};
 
-pub(crate) type Failed = StepError<WorldError>;
+pub(crate) type Failed = StepError<RemoteError>;
 
-/// A step and its undo that only send their names to the world. The properties are those of `#[step]`.
+/// A step and its undo that only send their names to the remote. The properties are those of `#[step]`.
 macro_rules! step_with_undo {
     ($step:ident($($input:ident: $type:ty),*), compensable(undo = $undo:ident $($more:tt)*), $($properties:tt)*) => {
         #[saga_core::step(compensable(undo = $undo $($more)*), $($properties)*)]
-        pub async fn $step(cx: &saga_core::StepCx<World>, $($input: $type),*) -> Result<u64, WorldError> {
+        pub async fn $step(cx: &saga_core::StepCx<FakeRemote>, $($input: $type),*) -> Result<u64, RemoteError> {
             cx.env().act(stringify!($step), cx.key(), 1).await
         }
-        pub async fn $undo(cx: &saga_core::UndoCx<World>, $($input: $type,)* _made: Option<&u64>) -> Result<(), WorldError> {
+        pub async fn $undo(cx: &saga_core::UndoCx<FakeRemote>, $($input: $type,)* _made: Option<&u64>) -> Result<(), RemoteError> {
             cx.env().act(stringify!($undo), cx.undo_key(), -1).await.map(drop)
         }
     };
@@ -21,10 +21,10 @@ pub(crate) use step_with_undo;
 
 #[allow(deprecated, reason = "an undo may take the context of a step, as in older programs")]
 #[step(compensable(undo = unbook, retry(times = 3, base = "20ms")), idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
-pub async fn book(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
+pub async fn book(cx: &StepCx<FakeRemote>, _what: &str) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await
 }
-pub async fn unbook(cx: &StepCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unbook(cx: &StepCx<FakeRemote>, _what: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
     assert!(!cx.is_cancelled(), "no cancel reaches an undo");
     cx.env().act("unbook", cx.key(), -1).await.map(drop)
 }
@@ -51,7 +51,7 @@ step_with_undo! {
     verifiable(check = find_charge, settle = "1500ms", retry(times = 4, base = "100ms", cap = "300ms")),
     not_idempotent, retry(times = 5, base = "20ms"), timeout = "300ms"
 }
-pub async fn find_charge(cx: &StepCx<World>, _what: &str) -> Result<Found<u64>, WorldError> {
+pub async fn find_charge(cx: &StepCx<FakeRemote>, _what: &str) -> Result<Found<u64>, RemoteError> {
     cx.env().look("charge", cx.effect_key()).await
 }
 
@@ -63,7 +63,7 @@ step_with_undo! {
 
 /// The pivot.
 #[step(irreversible, idempotent(key), retry(times = 3, base = "20ms"), timeout = "20s")]
-pub async fn publish(cx: &StepCx<World>, _what: &str) -> Result<u64, WorldError> {
+pub async fn publish(cx: &StepCx<FakeRemote>, _what: &str) -> Result<u64, RemoteError> {
     cx.env().act("publish", cx.key(), 1).await
 }
 
@@ -100,7 +100,7 @@ pub async fn published(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 }
 
 /// All of them.
-pub(crate) fn all(builder: saga_core::EngineBuilder<World>) -> saga_core::EngineBuilder<World> {
+pub(crate) fn all(builder: saga_core::EngineBuilder<FakeRemote>) -> saga_core::EngineBuilder<FakeRemote> {
     builder.saga::<four>().saga::<charged>().saga::<posted>().saga::<published>()
 }
 

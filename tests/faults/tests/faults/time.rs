@@ -105,24 +105,24 @@ pub async fn bursting(cx: &mut Saga, _number: u32) -> Result<u64, Failed> {
 pub(crate) fn what_came_due_in_one_moment_is_worked_off_within_the_limit() {
     by_manual_clock(|mut at| async move {
         at.settings.concurrency = 20;
-        let world = World::default();
-        world.always("burst", Act::Busy);
-        let workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.always("burst", Act::Busy);
+        let workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let runs = start_all(&client, 200, |_| bursting(0)).await;
-        until_sent(&world, "burst", 200).await;
+        until_sent(&remote, "burst", 200).await;
         stop_all(workers).await;
-        assert_eq!(world.count("burst"), 200);
-        world.always("burst", Act::Slow(Duration::from_millis(10)));
+        assert_eq!(remote.count("burst"), 200);
+        remote.always("burst", Act::Slow(Duration::from_millis(10)));
         at.manual().advance(Duration::from_secs(3_600));
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         let (began, control) = (Instant::now(), client.start(bursting(1)).await.unwrap());
         assert_eq!(control.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
         for run in runs {
             assert_eq!(ended(&client, run).await, "completed");
         }
-        let sent = world.requests().split_off(200);
+        let sent = remote.requests().split_off(200);
         let at_once =
             |moment: Instant| sent.iter().filter(|one| one.began <= moment && one.ended.unwrap() > moment).count();
         let most = sent.iter().map(|one| at_once(one.began)).max().unwrap();
@@ -140,10 +140,10 @@ pub async fn waiting_a_minute(cx: &mut Saga, _what: String) -> Result<u64, Faile
 }
 
 #[step(compensable(undo = undelay), idempotent(key), retry(times = 2, base = "60s", cap = "60s", jitter = false), timeout = "20s")]
-pub async fn delayed(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn delayed(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("delayed", cx.key(), 1).await
 }
-pub async fn undelay(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn undelay(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("undelayed", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -163,17 +163,17 @@ pub async fn due_in_a_minute(cx: &mut Saga, what: String) -> Result<u64, Failed>
 #[test]
 pub(crate) fn no_restart_begins_a_wait_a_delay_or_a_deadline_anew() {
     by_manual_clock(|at| async move {
-        let world = World::default();
-        world.script("delayed", &[Act::Busy]);
+        let remote = FakeRemote::default();
+        remote.script("delayed", &[Act::Busy]);
         let client = at.client();
         let waits = client.start(waiting_a_minute(what())).await.unwrap().run();
         let tries = client.start(trying_again_in_a_minute(what())).await.unwrap().run();
         let deadline = client.start(due_in_a_minute(what())).await.unwrap().run();
         for passed in [0, 20, 40] {
-            let workers = at.workers(&world, sagas).await;
+            let workers = at.workers(&remote, sagas).await;
             until_state(&client, waits, "waiting").await;
             until_state(&client, deadline, "waiting").await;
-            until_sent(&world, "delayed", 1).await;
+            until_sent(&remote, "delayed", 1).await;
             tokio::time::sleep(Duration::from_millis(150)).await;
             for run in [waits, tries, deadline] {
                 assert!(!row(&client, run).await.state.is_terminal(), "{passed} s");
@@ -182,11 +182,11 @@ pub(crate) fn no_restart_begins_a_wait_a_delay_or_a_deadline_anew() {
             at.manual().advance(Duration::from_secs(20));
         }
         at.manual().advance(Duration::from_secs(1));
-        let _workers = at.workers(&world, sagas).await;
+        let _workers = at.workers(&remote, sagas).await;
         assert_eq!(ended(&client, waits).await, "completed");
         assert_eq!(ended(&client, tries).await, "completed");
         assert_eq!(ended(&client, deadline).await, "cancelled");
-        assert_eq!((world.count("delayed"), world.standing("book")), (2, 0));
+        assert_eq!((remote.count("delayed"), remote.standing("book")), (2, 0));
     });
 }
 
@@ -209,8 +209,8 @@ pub(crate) fn a_span_beyond_all_bounds_is_shortened_and_stops_nobody() {
         assert!(parse(text).unwrap_err().to_string().contains("36500d"), "{text}");
     }
     everywhere(|at| async move {
-        let world = World::default();
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let mut far = Vec::new();
         for span in [u64::MAX, 1 << 40, 36_501 * 86_400] {
@@ -236,7 +236,7 @@ pub(crate) fn a_span_beyond_all_bounds_is_shortened_and_stops_nobody() {
     assert_eq!(saga_core::store::rules::instant(Due::After(Duration::MAX), Timestamp(0)), Some(Timestamp::LATEST));
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     let builder = builder.saga::<bursting>().saga::<waiting_a_minute>().saga::<trying_again_in_a_minute>();
     builder.saga::<due_in_a_minute>().saga::<sleeping>().saga::<listening>()
 }
@@ -249,11 +249,11 @@ pub enum ShopError {
 }
 
 #[step(compensable(undo = give_back), idempotent(key), retry(times = 2, base = "10ms"), timeout = "20s")]
-pub async fn shop(cx: &StepCx<World>) -> Result<u64, ShopError> {
+pub async fn shop(cx: &StepCx<FakeRemote>) -> Result<u64, ShopError> {
     let wait = Duration::from_millis(250);
     cx.env().act("shop", cx.key(), 1).await.map_err(|_| ShopError::Closed { wait })
 }
-pub async fn give_back(cx: &UndoCx<World>, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn give_back(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("give_back", cx.undo_key(), -1).await.map(drop)
 }
 
@@ -266,12 +266,12 @@ pub async fn shopping(cx: &mut Saga) -> Result<u64, StepError<ShopError>> {
 #[test]
 pub(crate) fn who_is_told_when_to_come_back_does_so_and_uses_up_no_attempt() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.script("shop", &[Act::Busy; 5]);
-        let _workers = at.workers(&world, |builder| builder.saga::<shopping>()).await;
+        let remote = FakeRemote::default();
+        remote.script("shop", &[Act::Busy; 5]);
+        let _workers = at.workers(&remote, |builder| builder.saga::<shopping>()).await;
         let run = at.client().start(shopping()).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        let sent: Vec<Instant> = world.requests().iter().map(|sent| sent.began).collect();
+        let sent: Vec<Instant> = remote.requests().iter().map(|sent| sent.began).collect();
         assert_eq!(sent.len(), 6);
         assert!(sent.windows(2).all(|two| two[1] - two[0] >= Duration::from_millis(250)), "{sent:?}");
     });
@@ -292,12 +292,12 @@ pub async fn knocking(cx: &mut Saga) -> Result<u64, Failed> {
 pub(crate) fn runs_that_rest_again_and_again_keep_nobody_out() {
     with_one_worker(|mut at| async move {
         at.settings.concurrency = 4;
-        let world = World::default();
-        world.always("knock", Act::Busy);
-        let _workers = at.workers(&world, |builder| builder.saga::<knocking>().saga::<four>()).await;
+        let remote = FakeRemote::default();
+        remote.always("knock", Act::Busy);
+        let _workers = at.workers(&remote, |builder| builder.saga::<knocking>().saga::<four>()).await;
         let client = at.client();
         start_all(&client, 4, |_| knocking()).await;
-        until_sent(&world, "knock", 8).await;
+        until_sent(&remote, "knock", 8).await;
         for run in start_all(&client, 3, |_| four(what())).await {
             assert_eq!(ended(&client, run).await, "completed");
         }

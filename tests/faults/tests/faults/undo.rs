@@ -48,14 +48,14 @@ pub(crate) const FAULTS: &[Fault] = &[
 #[test]
 pub(crate) fn an_undo_that_fails_or_panics_for_ever_ends_with_a_person_and_harms_nobody() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("ship", Act::Refuse);
-        let workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("ship", Act::Refuse);
+        let workers = at.workers(&remote, all).await;
         let client = at.client();
         let others = start_all(&client, 20, |_| published(what())).await;
         let mut stuck = Vec::new();
         for fails in [Act::Busy, Act::Panic] {
-            world.always("unpay", fails);
+            remote.always("unpay", fails);
             let run = client.start(four(what())).await.unwrap().run();
             let review = asked(&client, run).await;
             assert_eq!((review.reason, review.step.as_deref()), (Reason::UndoFailed, Some("pay")));
@@ -65,14 +65,14 @@ pub(crate) fn an_undo_that_fails_or_panics_for_ever_ends_with_a_person_and_harms
             assert_eq!(state.step(CallNumber(1)).unwrap().undo.failed, 3, "as its policy says");
             stuck.push(run);
         }
-        assert_eq!((world.count("unpay"), world.count("unbook")), (6, 0), "what comes before it is left alone");
+        assert_eq!((remote.count("unpay"), remote.count("unbook")), (6, 0), "what comes before it is left alone");
         for run in others {
             assert_eq!(ended(&client, run).await, "completed");
         }
         stop_all(workers).await;
-        let _workers = at.workers(&world, all).await;
+        let _workers = at.workers(&remote, all).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
-        assert_eq!(world.count("unpay"), 6, "a restart tries nothing anew");
+        assert_eq!(remote.count("unpay"), 6, "a restart tries nothing anew");
         for run in stuck {
             assert_eq!(row(&client, run).await.state.name(), "review");
         }
@@ -83,10 +83,10 @@ pub(crate) fn an_undo_that_fails_or_panics_for_ever_ends_with_a_person_and_harms
 #[test]
 pub(crate) fn only_an_undo_that_answered_counts_as_done() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("pay", Act::Refuse);
-        world.script("unbook", &[Act::Panic]);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("pay", Act::Refuse);
+        remote.script("unbook", &[Act::Panic]);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap().run();
         assert_eq!(ended(&client, run).await, "refused");
@@ -95,7 +95,7 @@ pub(crate) fn only_an_undo_that_answered_counts_as_done() {
         let unwind = ["unwind_started", "attempt_started", "attempt_failed", "attempt_started", "undone", "ended"];
         assert_eq!(kinds[from..], unwind);
 
-        world.always("unbook", Act::Panic);
+        remote.always("unbook", Act::Panic);
         let run = client.start(four(what())).await.unwrap().run();
         assert_eq!(asked(&client, run).await.reason, Reason::UndoFailed);
         assert_eq!(entries(&client, run, "undone").await, 0);
@@ -108,10 +108,10 @@ pub(crate) fn only_an_undo_that_answered_counts_as_done() {
 #[test]
 pub(crate) fn an_undo_that_conflicts_is_brought_before_a_person_and_not_repeated() {
     by_fast_clock(200, |at| async move {
-        let world = World::default();
-        world.always("ship", Act::Refuse);
-        world.always("unpay", Act::Conflict);
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("ship", Act::Refuse);
+        remote.always("unpay", Act::Conflict);
+        let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
         let review = asked(&client, run.run()).await;
@@ -119,11 +119,11 @@ pub(crate) fn an_undo_that_conflicts_is_brought_before_a_person_and_not_repeated
         assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
         let length = row(&client, run.run()).await.length;
         tokio::time::sleep(Duration::from_secs(3)).await;
-        assert_eq!((world.count("unpay"), row(&client, run.run()).await.length), (1, length));
+        assert_eq!((remote.count("unpay"), row(&client, run.run()).await.length), (1, length));
         client.decide(run.run(), review.review, Decision::MarkUndone, "anna", "paid back by hand").await.unwrap();
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Refused));
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Refused));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!((world.count("unpay"), world.count("unbook")), (1, 1));
+        assert_eq!((remote.count("unpay"), remote.count("unbook")), (1, 1));
     });
 }
 
@@ -138,7 +138,7 @@ pub async fn locked(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(close(cx, &what).await?.into_inner())
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<locked>()
 }
 
@@ -149,30 +149,30 @@ pub(crate) fn an_undo_is_tried_as_its_policy_says_however_many_workers_and_clien
     by_fast_clock(30, |at| async move {
         for (answer, calls, reason) in [(Act::Unauthorized, 1, Reason::UndoRefused), (Act::Busy, 6, Reason::UndoFailed)]
         {
-            let world = World::default();
-            world.always("close", Act::Refuse);
-            world.always("unlock", answer);
-            let workers = at.workers(&world, sagas).await;
+            let remote = FakeRemote::default();
+            remote.always("close", Act::Refuse);
+            remote.always("unlock", answer);
+            let workers = at.workers(&remote, sagas).await;
             let client = at.client();
             let run = client.start(locked(what())).await.unwrap();
             let waits = tokio::spawn({
                 let run = run.clone();
                 async move { run.outcome().await }
             });
-            until_sent(&world, "unlock", calls).await;
+            until_sent(&remote, "unlock", calls).await;
             let review = asked(&client, run.run()).await;
             assert_eq!(review.reason, reason);
             if answer == Act::Unauthorized {
                 assert_eq!(review.last.code.as_deref(), Some("auth"));
             } else {
                 let began = |index: usize| {
-                    world.requests().iter().filter(|sent| sent.step == "unlock").nth(index).unwrap().began
+                    remote.requests().iter().filter(|sent| sent.step == "unlock").nth(index).unwrap().began
                 };
                 // The first delay is short enough to be slept through by whoever has the run, at its own pace.
                 assert!(began(1) - began(0) >= Duration::from_millis(900), "a second passed");
             }
             tokio::time::sleep(Duration::from_secs(1)).await;
-            assert_eq!(world.count("unlock"), calls, "half a minute later");
+            assert_eq!(remote.count("unlock"), calls, "half a minute later");
             waits.abort();
             stop_all(workers).await;
         }

@@ -35,7 +35,7 @@ step_with_undo! {
     verifiable(check = find_wire, settle = "2s", retry(times = 20, base = "100ms", cap = "200ms")),
     idempotent(key), retry(times = 1), timeout = "20s"
 }
-pub async fn find_wire(cx: &StepCx<World>) -> Result<Found<u64>, WorldError> {
+pub async fn find_wire(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteError> {
     cx.env().look("wire", cx.effect_key()).await
 }
 
@@ -49,16 +49,16 @@ pub async fn wired(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn what_lands_after_its_caller_gave_up_is_found_and_undone() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.script("wire", &[Act::Late(Duration::from_millis(700))]);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("wire", &[Act::Late(Duration::from_millis(700))]);
+        let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(wired(what())).await.unwrap();
-        until_sent(&world, "wire", 1).await;
+        until_sent(&remote, "wire", 1).await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert_eq!(world.sent(), ["book", "wire", "unwire", "unbook"]);
-        assert_eq!(world.made("wire"), 1);
-        assert!(world.effects().is_empty(), "{:?}", world.effects());
+        assert_eq!(remote.sent(), ["book", "wire", "unwire", "unbook"]);
+        assert_eq!(remote.made("wire"), 1);
+        assert!(remote.effects().is_empty(), "{:?}", remote.effects());
     });
 }
 
@@ -66,43 +66,43 @@ pub(crate) fn what_lands_after_its_caller_gave_up_is_found_and_undone() {
 #[test]
 pub(crate) fn what_never_lands_needs_no_undo() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.script("wire", &[Act::LoseRequest]);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("wire", &[Act::LoseRequest]);
+        let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(wired(what())).await.unwrap();
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Lost));
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(world.sent(), ["book", "wire", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "wire", "unbook"]);
     });
 }
 
 /// apache/servicecomb-pack#346: nothing can be looked up. `book` promises that its undo is safe when there is nothing, and
-/// the world keeps that promise by refusing what comes after it. For services that cannot, a participant barrier will.
+/// the remote keeps that promise by refusing what comes after it. For services that cannot, a participant barrier will.
 #[test]
 pub(crate) fn an_undo_that_comes_first_bars_what_comes_later() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.always("book", Act::Late(Duration::from_millis(1_000)));
-        let _workers = at.workers(&world, all).await;
+        let remote = FakeRemote::default();
+        remote.always("book", Act::Late(Duration::from_millis(1_000)));
+        let _workers = at.workers(&remote, all).await;
         let run = at.client().start(published(what())).await.unwrap();
-        let refused = RunOutcome::Refused(StepError::Failed(WorldError::Lost));
+        let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(world.count("unbook"), 1);
+        assert_eq!(remote.count("unbook"), 1);
         tokio::time::sleep(Duration::from_millis(1_200)).await;
-        assert_eq!(world.made("book"), 0, "it came after its undo");
+        assert_eq!(remote.made("book"), 0, "it came after its undo");
     });
 }
 
 /// Makes five things and is not atomic: at the fourth it fails.
 #[step(compensable(undo = unallot), idempotent(key), retry(times = 1), timeout = "20s")]
-pub async fn allot(cx: &StepCx<World>) -> Result<u64, WorldError> {
+pub async fn allot(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     for item in 1..=5 {
         let key = format!("{}#{item}", cx.key());
-        cx.env().act("item", &key, 1).await.map_err(|_| WorldError::Lost)?;
+        cx.env().act("item", &key, 1).await.map_err(|_| RemoteError::Lost)?;
     }
     Ok(5)
 }
-pub async fn unallot(cx: &StepCx<World>, made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unallot(cx: &StepCx<FakeRemote>, made: Option<&u64>) -> Result<(), RemoteError> {
     assert!(made.is_none(), "nothing was confirmed");
     for item in 1..=5 {
         cx.env().act("unitem", &format!("{}#{item}:undo", cx.effect_key()), -1).await?;
@@ -121,17 +121,17 @@ pub async fn allotted(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 #[test]
 pub(crate) fn a_step_that_fails_half_way_is_undone_as_far_as_it_came() {
     everywhere(|at| async move {
-        let world = World::default();
-        world.script("item", &[Act::Apply, Act::Apply, Act::Apply, Act::Refuse]);
-        let _workers = at.workers(&world, sagas).await;
+        let remote = FakeRemote::default();
+        remote.script("item", &[Act::Apply, Act::Apply, Act::Apply, Act::Refuse]);
+        let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(allotted(what())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        assert_eq!((world.made("item"), world.standing("item"), world.count("unitem")), (3, 0, 5));
-        assert_eq!(world.sent().last().map(String::as_str), Some("unbook"));
-        assert!(world.effects().is_empty());
+        assert_eq!((remote.made("item"), remote.standing("item"), remote.count("unitem")), (3, 0, 5));
+        assert_eq!(remote.sent().last().map(String::as_str), Some("unbook"));
+        assert!(remote.effects().is_empty());
     });
 }
 
-fn sagas(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<wired>().saga::<allotted>()
 }

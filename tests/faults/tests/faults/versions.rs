@@ -67,19 +67,19 @@ mod second {
     }
 }
 
-fn old(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn old(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<first::trip>()
 }
 
-fn changed(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn changed(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<renamed::trip>()
 }
 
-fn new(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn new(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<second::trip>()
 }
 
-fn both(builder: EngineBuilder<World>) -> EngineBuilder<World> {
+fn both(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<first::trip>().saga::<second::trip>()
 }
 
@@ -88,8 +88,8 @@ fn both(builder: EngineBuilder<World>) -> EngineBuilder<World> {
 pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody_has_it() {
     everywhere(|mut at| async move {
         at.settings.missing_after = Duration::from_millis(300);
-        let world = World::default();
-        let workers = at.workers(&world, old).await;
+        let remote = FakeRemote::default();
+        let workers = at.workers(&remote, old).await;
         let client = at.client();
         let mut runs = Vec::new();
         for _ in 0..3 {
@@ -99,7 +99,7 @@ pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody
             until_state(&client, run.run(), "waiting").await;
         }
         stop_all(workers).await;
-        let workers = at.workers(&world, new).await;
+        let workers = at.workers(&remote, new).await;
         for run in &runs {
             run.send(Go).await.unwrap();
             let review = asked(&client, run.run()).await;
@@ -110,11 +110,11 @@ pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody
         let health = client.store().health().await.unwrap();
         assert_eq!((health.without_worker, health.quarantined), (3, 3));
         stop_all(workers).await;
-        let _workers = at.workers(&world, both).await;
+        let _workers = at.workers(&remote, both).await;
         for run in &runs {
             assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7), "with the signal that was kept");
         }
-        assert_eq!((world.count("book"), world.count("ship"), world.count("close")), (3, 3, 0));
+        assert_eq!((remote.count("book"), remote.count("ship"), remote.count("close")), (3, 3, 0));
         let health = client.store().health().await.unwrap();
         assert_eq!((health.without_worker, health.quarantined, health.open_reviews), (0, 0, 0));
     });
@@ -125,25 +125,25 @@ pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody
 pub(crate) fn a_renamed_step_is_refused_under_its_version_and_parks_runs_under_a_new_one() {
     everywhere(|mut at| async move {
         at.settings.missing_after = Duration::from_millis(300);
-        let world = World::default();
-        let workers = at.workers(&world, old).await;
+        let remote = FakeRemote::default();
+        let workers = at.workers(&remote, old).await;
         let client = at.client();
         let run = client.start(first::trip(what())).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
         stop_all(workers).await;
-        let refused = at.try_worker(&world, changed).await.err().unwrap();
+        let refused = at.try_worker(&remote, changed).await.err().unwrap();
         assert!(
             matches!(&refused, BuildError::ChangedDefinition { saga, version: 1, open: 1 } if saga == "trip"),
             "{refused}"
         );
-        let workers = at.workers(&world, new).await;
+        let workers = at.workers(&remote, new).await;
         assert_eq!(run.cancel("anna", "the trip is off").await.unwrap(), CancelAnswer::Accepted);
         asked(&client, run.run()).await;
-        assert_eq!(world.sent(), ["book", "pay"], "nobody guesses");
+        assert_eq!(remote.sent(), ["book", "pay"], "nobody guesses");
         stop_all(workers).await;
-        let _workers = at.workers(&world, both).await;
+        let _workers = at.workers(&remote, both).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
-        assert_eq!(world.sent(), ["book", "pay", "unpay", "unbook"]);
+        assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
         until("the question closed", async || (client.store().health().await.unwrap().open_reviews == 0).then_some(()))
             .await;
     });

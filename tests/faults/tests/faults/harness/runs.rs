@@ -3,16 +3,17 @@
 use saga_core::journal::Run;
 use saga_core::store::{Page, ReviewRow, RunRow};
 use saga_core::{Client, RunId};
-use saga_faults::{World, wait_for};
+use saga_faults::{FakeRemote, wait_for};
 
 /// Waits until something is there.
 pub(crate) async fn until<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> T {
     wait_for!(look().await, seconds = 40, "{what}")
 }
 
-/// Waits until the world was sent something so often.
-pub(crate) async fn until_sent(world: &World, step: &str, times: usize) {
-    until(&format!("{step} sent {times} times: {world:?}"), async || (world.count(step) >= times).then_some(())).await;
+/// Waits until the remote was sent something so often.
+pub(crate) async fn until_sent(remote: &FakeRemote, step: &str, times: usize) {
+    until(&format!("{step} sent {times} times: {remote:?}"), async || (remote.count(step) >= times).then_some(()))
+        .await;
 }
 
 /// The head of a run.

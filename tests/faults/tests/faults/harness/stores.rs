@@ -5,7 +5,7 @@ use super::worker::Worker;
 use saga_cluster::Cluster;
 use saga_core::store::{ManualClock, MemoryStore, Store};
 use saga_core::{Client, Engine, EngineBuilder, Settings};
-use saga_faults::World;
+use saga_faults::FakeRemote;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteOptions;
 use std::fmt;
@@ -155,29 +155,29 @@ impl Cell {
     /// A worker.
     pub(crate) async fn worker(
         &self,
-        world: &World,
-        sagas: fn(EngineBuilder<World>) -> EngineBuilder<World>,
+        remote: &FakeRemote,
+        sagas: fn(EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote>,
     ) -> Worker {
-        self.try_worker(world, sagas).await.unwrap()
+        self.try_worker(remote, sagas).await.unwrap()
     }
 
     pub(crate) async fn try_worker(
         &self,
-        world: &World,
-        sagas: fn(EngineBuilder<World>) -> EngineBuilder<World>,
+        remote: &FakeRemote,
+        sagas: fn(EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote>,
     ) -> Result<Worker, saga_core::BuildError> {
-        Worker::start(sagas(Engine::builder(self.store(), world.clone())).settings(self.settings.clone())).await
+        Worker::start(sagas(Engine::builder(self.store(), remote.clone())).settings(self.settings.clone())).await
     }
 
     /// As many workers as the cell has.
     pub(crate) async fn workers(
         &self,
-        world: &World,
-        sagas: fn(EngineBuilder<World>) -> EngineBuilder<World>,
+        remote: &FakeRemote,
+        sagas: fn(EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote>,
     ) -> Vec<Worker> {
         let mut workers = Vec::new();
         for _ in 0..self.workers {
-            workers.push(self.worker(world, sagas).await);
+            workers.push(self.worker(remote, sagas).await);
         }
         workers
     }

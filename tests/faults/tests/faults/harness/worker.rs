@@ -1,18 +1,18 @@
 //! A worker that a test can stop or kill. Knows no store.
 
 use saga_core::{Engine, EngineBuilder};
-use saga_faults::World;
+use saga_faults::FakeRemote;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// A worker in a runtime of its own. Dropped, it is killed.
 pub(crate) struct Worker {
     runtime: Option<tokio::runtime::Runtime>,
-    engine: Option<Arc<Engine<World>>>,
+    engine: Option<Arc<Engine<FakeRemote>>>,
 }
 
 impl Worker {
-    pub(super) async fn start(builder: EngineBuilder<World>) -> Result<Worker, saga_core::BuildError> {
+    pub(super) async fn start(builder: EngineBuilder<FakeRemote>) -> Result<Worker, saga_core::BuildError> {
         // One thread: a step that blocks it also keeps the lease from being renewed.
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let mut worker = Worker { engine: None, runtime: Some(runtime) };
@@ -21,7 +21,7 @@ impl Worker {
         Ok(worker)
     }
 
-    pub(crate) fn engine(&self) -> &Arc<Engine<World>> {
+    pub(crate) fn engine(&self) -> &Arc<Engine<FakeRemote>> {
         self.engine.as_ref().unwrap()
     }
 

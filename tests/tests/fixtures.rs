@@ -1,4 +1,4 @@
-//! The steps and sagas of the engine tests, in the world that the faults are played in too.
+//! The steps and sagas of the engine tests, in the remote that the faults are played in too.
 
 use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::time::{millis, seconds};
@@ -7,24 +7,24 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use saga_faults::{Act, World, WorldError};
+pub use saga_faults::{Act, FakeRemote, RemoteError};
 
 #[step(compensable(undo = unreserve, retry(times = 2, base = "1ms")), idempotent(key), retry(times = 3, base = "1ms"), timeout = "200ms")]
-pub async fn reserve(cx: &StepCx<World>, what: &str) -> Result<u64, WorldError> {
+pub async fn reserve(cx: &StepCx<FakeRemote>, what: &str) -> Result<u64, RemoteError> {
     let _ = what;
     cx.env().act("reserve", cx.key(), 1).await
 }
-pub async fn unreserve(cx: &UndoCx<World>, _what: &str, _made: Option<&u64>) -> Result<(), WorldError> {
+pub async fn unreserve(cx: &UndoCx<FakeRemote>, _what: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
     assert!(cx.undo_key().ends_with(":undo"));
     cx.env().act("unreserve", cx.undo_key(), -1).await.map(drop)
 }
 
 #[step(irreversible, verifiable(check = find_published, settle = "1ms"), not_idempotent, retry(times = 2, base = "1ms"), timeout = "200ms")]
-pub async fn publish(cx: &StepCx<World>, slot: Done<reserve>) -> Result<u64, WorldError> {
+pub async fn publish(cx: &StepCx<FakeRemote>, slot: Done<reserve>) -> Result<u64, RemoteError> {
     assert_eq!(*slot, 7);
     cx.env().act("publish", cx.key(), 1).await
 }
-pub async fn find_published(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, WorldError> {
+pub async fn find_published(cx: &StepCx<FakeRemote>, _slot: Done<reserve>) -> Result<Found<u64>, RemoteError> {
     Ok(if cx.env().effects().contains(&"publish".to_owned()) { Found::Applied(7) } else { Found::NotApplied })
 }
 
@@ -41,7 +41,7 @@ pub enum Refusal {
     #[error("too late")]
     Expired,
     #[error(transparent)]
-    World(#[from] StepError<WorldError>),
+    Remote(#[from] StepError<RemoteError>),
 }
 
 #[saga(version = 1, owner = "editors", deadline = "1h")]
@@ -58,7 +58,7 @@ pub async fn approval(cx: &mut Saga, what: String) -> Result<u64, Refusal> {
 
 /// A run that only waits.
 #[saga(version = 1, owner = "editors")]
-pub async fn patient(cx: &mut Saga, number: u32) -> Result<u32, StepError<WorldError>> {
+pub async fn patient(cx: &mut Saga, number: u32) -> Result<u32, StepError<RemoteError>> {
     sleep(cx, saga_core::time::days(1)).await;
     Ok(number)
 }
@@ -76,12 +76,12 @@ pub fn virtual_store() -> Arc<MemoryStore> {
     Arc::new(MemoryStore::with_clock(VirtualClock::start()))
 }
 
-pub async fn engine(world: &World) -> Engine<World> {
-    engine_on(virtual_store(), world).await
+pub async fn engine(remote: &FakeRemote) -> Engine<FakeRemote> {
+    engine_on(virtual_store(), remote).await
 }
 
-pub async fn engine_on(store: Arc<dyn Store>, world: &World) -> Engine<World> {
-    Engine::builder(store, world.clone())
+pub async fn engine_on(store: Arc<dyn Store>, remote: &FakeRemote) -> Engine<FakeRemote> {
+    Engine::builder(store, remote.clone())
         .saga::<patient>()
         .saga::<approval>()
         .settings(settings())

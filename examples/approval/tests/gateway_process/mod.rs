@@ -12,20 +12,20 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
-pub(crate) struct World {
+pub(crate) struct GatewayProcess {
     pub(crate) directory: TempDir,
     pub(crate) address: String,
     process: Child,
 }
 
-impl World {
-    pub(crate) fn start(arguments: &[&str]) -> World {
-        World::start_in(tempfile::tempdir().unwrap(), arguments)
+impl GatewayProcess {
+    pub(crate) fn start(arguments: &[&str]) -> GatewayProcess {
+        GatewayProcess::start_in(tempfile::tempdir().unwrap(), arguments)
     }
 
-    pub(crate) fn start_in(directory: TempDir, arguments: &[&str]) -> World {
+    pub(crate) fn start_in(directory: TempDir, arguments: &[&str]) -> GatewayProcess {
         let (process, address) = spawn(&directory, arguments);
-        World { directory, address, process }
+        GatewayProcess { directory, address, process }
     }
 
     pub(crate) fn gateway(&self) -> Gateway {
@@ -81,7 +81,7 @@ impl World {
     }
 }
 
-impl Drop for World {
+impl Drop for GatewayProcess {
     fn drop(&mut self) {
         // Already ended in tests that kill it.
         let _ = self.process.kill();

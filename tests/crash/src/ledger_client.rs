@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How the world fails.
+/// How the ledger fails.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum WorldError {
+pub enum LedgerError {
     /// The ledger could not be reached.
     #[failure(unknown)]
     #[error("the ledger: {0}")]
@@ -24,9 +24,9 @@ pub enum WorldError {
     Superseded,
 }
 
-/// The world as a step sees it. Cheap to clone.
+/// The ledger as a step sees it. Cheap to clone.
 #[derive(Debug, Clone)]
-pub struct World {
+pub struct LedgerClient {
     ledger: Arc<Mutex<Ledger>>,
     deaths: Deaths,
     /// The time that a step takes before its effect (`name`), after it (`after:name`), or its undo before it (`undo:name`);
@@ -36,10 +36,15 @@ pub struct World {
     undo_down: Arc<Vec<String>>,
 }
 
-impl World {
-    /// A world with this ledger.
-    pub fn new(ledger: Ledger, deaths: Deaths, slow: Vec<(String, Duration)>, undo_down: Vec<String>) -> World {
-        World { ledger: Arc::new(Mutex::new(ledger)), deaths, slow: Arc::new(slow), undo_down: Arc::new(undo_down) }
+impl LedgerClient {
+    /// A client with this ledger.
+    pub fn new(ledger: Ledger, deaths: Deaths, slow: Vec<(String, Duration)>, undo_down: Vec<String>) -> LedgerClient {
+        LedgerClient {
+            ledger: Arc::new(Mutex::new(ledger)),
+            deaths,
+            slow: Arc::new(slow),
+            undo_down: Arc::new(undo_down),
+        }
     }
 
     /// Does it, under this key.
@@ -48,11 +53,11 @@ impl World {
     /// When it is barred or superseded, or the ledger fails.
     pub async fn send(
         &self,
-        cx: &StepCx<World>,
+        cx: &StepCx<LedgerClient>,
         step: &'static str,
         key: &str,
         remote: Remote,
-    ) -> Result<u64, WorldError> {
+    ) -> Result<u64, LedgerError> {
         let request = request(cx, step, key);
         self.take_time("", step).await;
         let answer = self
@@ -63,8 +68,8 @@ impl World {
         self.take_time("after:", step).await;
         match answer {
             Answer::Effect(number) => Ok(number),
-            Answer::Barred => Err(WorldError::Barred),
-            Answer::None | Answer::Superseded => Err(WorldError::Superseded),
+            Answer::Barred => Err(LedgerError::Barred),
+            Answer::None | Answer::Superseded => Err(LedgerError::Superseded),
         }
     }
 
@@ -74,21 +79,21 @@ impl World {
     /// When it is superseded, or the ledger fails.
     pub async fn undo(
         &self,
-        cx: &StepCx<World>,
+        cx: &StepCx<LedgerClient>,
         step: &'static str,
         key: &str,
         named: Named,
-    ) -> Result<(), WorldError> {
+    ) -> Result<(), LedgerError> {
         let request = request(cx, step, key);
         self.take_time("undo:", step).await;
         if self.undo_down.iter().any(|down| down == step) {
-            return Err(WorldError::Ledger("it cannot be reached".to_owned()));
+            return Err(LedgerError::Ledger("it cannot be reached".to_owned()));
         }
         match self
             .ask((Place::BeforeUndo, Place::AfterUndo), request, move |ledger, request| ledger.undo(request, named))
             .await?
         {
-            Answer::Superseded => Err(WorldError::Superseded),
+            Answer::Superseded => Err(LedgerError::Superseded),
             _ => Ok(()),
         }
     }
@@ -97,12 +102,12 @@ impl World {
     ///
     /// # Errors
     /// When it is superseded, or the ledger fails.
-    pub async fn look(&self, cx: &StepCx<World>, step: &'static str) -> Result<Found<u64>, WorldError> {
+    pub async fn look(&self, cx: &StepCx<LedgerClient>, step: &'static str) -> Result<Found<u64>, LedgerError> {
         let request = request(cx, step, cx.effect_key());
         match self.ask((Place::BeforeCheck, Place::AfterCheck), request, |ledger, request| ledger.look(request)).await?
         {
             Answer::Effect(number) => Ok(Found::Applied(number)),
-            Answer::Superseded => Err(WorldError::Superseded),
+            Answer::Superseded => Err(LedgerError::Superseded),
             _ => Ok(Found::NotApplied),
         }
     }
@@ -112,7 +117,7 @@ impl World {
         (before, after): (Place, Place),
         request: Request,
         act: impl FnOnce(&mut Ledger, &Request) -> rusqlite::Result<Answer> + Send + 'static,
-    ) -> Result<Answer, WorldError> {
+    ) -> Result<Answer, LedgerError> {
         let (ledger, deaths) = (self.ledger.clone(), self.deaths.clone());
         let asked = tokio::task::spawn_blocking(move || {
             deaths.at(before, request.step);
@@ -120,8 +125,8 @@ impl World {
             deaths.at(after, request.step);
             answer
         });
-        let answer = asked.await.map_err(|error| WorldError::Ledger(error.to_string()))?;
-        answer.map_err(|error| WorldError::Ledger(error.to_string()))
+        let answer = asked.await.map_err(|error| LedgerError::Ledger(error.to_string()))?;
+        answer.map_err(|error| LedgerError::Ledger(error.to_string()))
     }
 
     async fn take_time(&self, when: &str, step: &str) {
@@ -132,6 +137,6 @@ impl World {
     }
 }
 
-fn request(cx: &StepCx<World>, step: &'static str, key: &str) -> Request {
+fn request(cx: &StepCx<LedgerClient>, step: &'static str, key: &str) -> Request {
     Request { run: cx.run().to_string(), step, key: key.to_owned(), epoch: cx.fence().epoch }
 }

@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 
 /// A remote. Clones are the same one.
 #[derive(Clone, Default)]
-pub struct World(Arc<Mutex<Inside>>);
+pub struct FakeRemote(Arc<Mutex<Inside>>);
 
-impl std::fmt::Debug for World {
+impl std::fmt::Debug for FakeRemote {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("World").field("sent", &self.sent()).finish_non_exhaustive()
+        f.debug_struct("FakeRemote").field("sent", &self.sent()).finish_non_exhaustive()
     }
 }
 
@@ -97,7 +97,7 @@ pub enum Look {
 
 /// How a request fails.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum WorldError {
+pub enum RemoteError {
     /// Not applied.
     #[failure(transient)]
     #[error("busy")]
@@ -127,12 +127,12 @@ pub enum WorldError {
 /// The output of every effect that no test gives another one.
 const MADE: u64 = 7;
 
-impl World {
+impl FakeRemote {
     fn inside(&self) -> MutexGuard<'_, Inside> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How the next requests of a step are treated; then as [`World::always`] says.
+    /// How the next requests of a step are treated; then as [`FakeRemote::always`] says.
     pub fn script(&self, step: &'static str, acts: &[Act]) {
         self.inside().script.insert(step, acts.iter().rev().copied().collect());
     }
@@ -164,7 +164,7 @@ impl World {
     ///
     /// # Panics
     /// As it is told.
-    pub async fn act(&self, step: &'static str, key: &str, effect: i32) -> Result<u64, WorldError> {
+    pub async fn act(&self, step: &'static str, key: &str, effect: i32) -> Result<u64, RemoteError> {
         let (act, number) = self.arrives(step, key);
         match act {
             Act::Apply | Act::LoseReply | Act::Hang | Act::Panic => self.apply(step, key, effect),
@@ -173,10 +173,10 @@ impl World {
                 self.apply(step, key, effect);
             }
             Act::Late(span) => {
-                let (world, key) = (self.clone(), key.to_owned());
+                let (remote, key) = (self.clone(), key.to_owned());
                 tokio::spawn(async move {
                     tokio::time::sleep(span).await;
-                    world.apply(step, &key, effect);
+                    remote.apply(step, &key, effect);
                 });
             }
             Act::Busy | Act::Refuse | Act::Conflict | Act::Unauthorized | Act::LoseRequest => {}
@@ -186,11 +186,11 @@ impl World {
         }
         match act {
             Act::Apply | Act::Slow(_) => Ok(MADE),
-            Act::Busy => Err(WorldError::Busy),
-            Act::Refuse => Err(WorldError::Refused),
-            Act::Conflict => Err(WorldError::Conflict),
-            Act::Unauthorized => Err(WorldError::Unauthorized),
-            Act::LoseReply | Act::LoseRequest | Act::Late(_) => Err(WorldError::Lost),
+            Act::Busy => Err(RemoteError::Busy),
+            Act::Refuse => Err(RemoteError::Refused),
+            Act::Conflict => Err(RemoteError::Conflict),
+            Act::Unauthorized => Err(RemoteError::Unauthorized),
+            Act::LoseReply | Act::LoseRequest | Act::Late(_) => Err(RemoteError::Lost),
             Act::Hang => std::future::pending().await,
             #[allow(clippy::panic, reason = "a step that panics is what is asked for")]
             Act::Panic => panic!("the step's own fault"),
@@ -228,7 +228,7 @@ impl World {
     ///
     /// # Errors
     /// As it is told.
-    pub async fn look(&self, step: &'static str, key: &str) -> Result<Found<u64>, WorldError> {
+    pub async fn look(&self, step: &'static str, key: &str) -> Result<Found<u64>, RemoteError> {
         let mut inside = self.inside();
         let lag = inside.shows_after.get(step).copied().unwrap_or_default();
         let looks = inside.looks.entry(step).or_default();
@@ -239,7 +239,7 @@ impl World {
             Look::Truth | Look::NotApplied => Ok(Found::NotApplied),
             Look::Pending => Ok(Found::Pending),
             Look::CannotTell => Ok(Found::CannotTell),
-            Look::Busy => Err(WorldError::Busy),
+            Look::Busy => Err(RemoteError::Busy),
         }
     }
 
@@ -290,10 +290,10 @@ impl World {
     ///
     /// # Errors
     /// `Conflict` if it is not.
-    pub fn change(&self, name: &str, from: Option<&str>, to: &str) -> Result<(), WorldError> {
+    pub fn change(&self, name: &str, from: Option<&str>, to: &str) -> Result<(), RemoteError> {
         let mut inside = self.inside();
         if inside.values.get(name).map(String::as_str) != from {
-            return Err(WorldError::Conflict);
+            return Err(RemoteError::Conflict);
         }
         inside.values.insert(name.to_owned(), to.to_owned());
         Ok(())
