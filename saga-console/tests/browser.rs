@@ -2,8 +2,8 @@
 //! when the run moves on. With `SAGA_CONSOLE_PICTURES` set to a folder, the pictures of the book are taken into it.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod place;
 mod scene;
+mod shop;
 
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::RunId;

@@ -1,20 +1,20 @@
 //! The console that asks for a token itself: who comes in, how long, and what the cookie promises.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod place;
+mod shop;
 
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use place::{Got, place, send};
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::operator::Role;
+use shop::{Got, send, shop};
 
-fn app(place: &place::Place, is_open: bool) -> (Router, String) {
+fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {
     let (token, digest) = fresh_token();
     let anna =
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
-    (Served::new(place.desk.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
+    (Served::new(shop.desk.clone(), People::new(vec![anna]).unwrap()).router(is_open), token)
 }
 
 async fn page(app: &Router, path: &str, cookie: &str) -> Got {
@@ -32,8 +32,8 @@ fn cookie(got: &Got) -> String {
 
 #[tokio::test]
 async fn a_token_opens_what_was_asked_for_and_a_logout_closes_it() {
-    let place = place().await;
-    let (app, token) = app(&place, true);
+    let shop = shop().await;
+    let (app, token) = app(&shop, true);
     let to = page(&app, "/runs?state=all", "").await.to().to_owned();
     assert_eq!(to, "/login?to=%2Fruns%3Fstate%3Dall");
     assert!(page(&app, &to, "").await.text.contains("value=\"/runs?state=all\""));
@@ -50,9 +50,9 @@ async fn a_token_opens_what_was_asked_for_and_a_logout_closes_it() {
         (StatusCode::OK, &"0".parse().unwrap()),
         "asked once more"
     );
-    let run = place.engine.start(place::reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
     post(&app, &format!("/runs/{run}/note"), &session, "why=hello").await.to();
-    assert_eq!(place.record().await[0].deed.actor.id, "anna");
+    assert_eq!(shop.record().await[0].deed.actor.id, "anna");
     post(&app, "/logout", &session, "").await.to();
     assert!(page(&app, "/rights", &session).await.to().starts_with("/login"), "the old cookie opens nothing");
     assert_eq!(post(&app, &format!("/runs/{run}/note"), &session, "why=x").await.status, StatusCode::UNAUTHORIZED);
@@ -60,8 +60,8 @@ async fn a_token_opens_what_was_asked_for_and_a_logout_closes_it() {
 
 #[tokio::test]
 async fn whoever_guesses_is_held_up_and_nobody_is_sent_to_another_site() {
-    let place = place().await;
-    let (app, token) = app(&place, false);
+    let shop = shop().await;
+    let (app, token) = app(&shop, false);
     for elsewhere in ["%2F%2Fevil.example", "https%3A%2F%2Fevil.example", "%2F%5Cevil.example"] {
         let log_in = post(&app, "/login", "", &format!("token={token}&to={elsewhere}")).await;
         assert_eq!(log_in.to(), "/");
@@ -78,8 +78,8 @@ async fn whoever_guesses_is_held_up_and_nobody_is_sent_to_another_site() {
 
 #[tokio::test]
 async fn wrong_tokens_hold_up_nobody_who_has_the_right_one() {
-    let place = place().await;
-    let (app, token) = app(&place, false);
+    let shop = shop().await;
+    let (app, token) = app(&shop, false);
     for guess in 0..30 {
         post(&app, "/login", "", &format!("token={guess:064}")).await;
     }
@@ -89,8 +89,8 @@ async fn wrong_tokens_hold_up_nobody_who_has_the_right_one() {
 
 #[tokio::test]
 async fn behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_own() {
-    let place = place().await;
-    let (app, token) = app(&place, false);
+    let shop = shop().await;
+    let (app, token) = app(&shop, false);
     let mut cookies = Vec::new();
     for host in ["ops.example", "localhost:8787", "localhost:8788"] {
         let request = Request::post("/login").header("sec-fetch-site", "same-origin").header("host", host);
@@ -113,16 +113,16 @@ async fn behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_o
 
 #[tokio::test]
 async fn the_record_names_the_visitor_and_not_the_proxy() {
-    let place = place().await;
+    let shop = shop().await;
     let (token, digest) = fresh_token();
     let anna =
         Person { token: digest, id: "anna".to_owned(), name: "Anna".to_owned(), role: Role::Operator, payloads: true };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let served = Served::new(place.desk.clone(), People::new(vec![anna]).unwrap());
+    let served = Served::new(shop.desk.clone(), People::new(vec![anna]).unwrap());
     let served = served.behind(["127.0.0.1".parse().unwrap()]);
     tokio::spawn(served.serve(listener, std::future::pending()));
-    let run = place.engine.start(place::reminder("a".to_owned())).await.unwrap().run();
+    let run = shop.engine.start(shop::reminder("a".to_owned())).await.unwrap().run();
     let send = async |path: &str, cookie: &str, form: &str| {
         use tokio::io::{AsyncReadExt, AsyncWriteExt};
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
@@ -140,5 +140,5 @@ async fn the_record_names_the_visitor_and_not_the_proxy() {
     let (_, cookie) = log_in.split_once("set-cookie: ").unwrap();
     assert!(cookie.lines().next().unwrap().contains("; Secure"), "{log_in}");
     send(&format!("/runs/{run}/note"), cookie.split(';').next().unwrap(), "why=hello").await;
-    assert_eq!(place.record().await[0].deed.origin, "console, 192.0.2.7");
+    assert_eq!(shop.record().await[0].deed.origin, "console, 192.0.2.7");
 }

@@ -1,34 +1,34 @@
 //! What finds a run: whatever somebody has in hand, also after the run has ended.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod place;
+mod shop;
 
 use axum::http::StatusCode;
-use place::{get, path, place, post, reminder};
 use saga_core::decide::State;
+use shop::{get, path, post, reminder, shop};
 
 #[tokio::test]
 async fn a_run_that_ended_is_found_by_all_that_names_it() {
-    let place = place().await;
-    let question = place.asked("table-5").await;
+    let shop = shop().await;
+    let question = shop.asked("table-5").await;
     let form = [("action", "compensate"), ("why", "the guest left"), ("confirm", "undo")];
-    post(&place.app, "anna operator", &path(&question, "/decide"), &form).await.to();
-    let run = place.engine.run::<place::dinner>(question.run).await.unwrap();
+    post(&shop.app, "anna operator", &path(&question, "/decide"), &form).await.to();
+    let run = shop.engine.run::<shop::dinner>(question.run).await.unwrap();
     let _ = run.outcome().await.unwrap();
     assert!(run.status().await.unwrap().state.is_terminal());
-    place.engine.start(reminder("a".to_owned())).key("another").await.unwrap();
+    shop.engine.start(reminder("a".to_owned())).key("another").await.unwrap();
 
-    let step = place.operator("anna", saga_core::operator::Role::Operator).run(question.run, false).await.unwrap();
+    let step = shop.operator("anna", saga_core::operator::Role::Operator).run(question.run, false).await.unwrap();
     let step = step.steps[1].key.clone();
     let reference = question.last.reference.clone().unwrap();
     // Where the field at the top of every page leads.
-    let top = get(&place.app, "anna operator", "/").await.text;
+    let top = get(&shop.app, "anna operator", "/").await.text;
     let (_, form) = top.split_once("role=\"search\" action=\"").unwrap();
     let to = form.split('"').next().unwrap();
     let mut lost = Vec::new();
     for text in [question.run.to_string(), "table-5".to_owned(), "able-".to_owned(), step.clone(), reference] {
         let query = form_urlencoded::Serializer::new(String::new()).append_pair("text", &text).finish();
-        let found = get(&place.app, "anna operator", &format!("{to}?{query}")).await.text;
+        let found = get(&shop.app, "anna operator", &format!("{to}?{query}")).await.text;
         let link = format!("href=\"/runs/{}\"", question.run);
         if !found.contains(&link) || found.contains("another") {
             lost.push(text);
@@ -38,14 +38,14 @@ async fn a_run_that_ended_is_found_by_all_that_names_it() {
 
     // A link by key leads to the run, and one to nothing says so on a page.
     for name in ["table-5", &*step] {
-        let page = get(&place.app, "anna operator", &format!("/runs/{name}")).await;
+        let page = get(&shop.app, "anna operator", &format!("/runs/{name}")).await;
         assert_eq!(page.status, StatusCode::OK, "{name}: {}", page.text);
         assert!(page.text.contains(&question.run.to_string()));
     }
     for page in
         ["/runs/nobody", "/runs/nobody/questions/1", "/runs/table-5/questions/x", "/batches/x", "/sagas/dinner/x"]
     {
-        let gone = get(&place.app, "anna operator", page).await;
+        let gone = get(&shop.app, "anna operator", page).await;
         assert_eq!(gone.status, StatusCode::NOT_FOUND, "{page}: {}", gone.text);
         assert!(
             gone.text.contains("<h1>Not found</h1>") && gone.text.contains("role=\"search\""),

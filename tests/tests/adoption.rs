@@ -8,7 +8,7 @@ use saga_core::{Engine, RunOutcome};
 use saga_faults::person;
 use std::sync::Arc;
 
-async fn place() -> (FakeRemote, Arc<MemoryStore>, Engine<FakeRemote>, Operator) {
+async fn engine_and_admin() -> (FakeRemote, Arc<MemoryStore>, Engine<FakeRemote>, Operator) {
     let (remote, store) = (FakeRemote::default(), Arc::new(MemoryStore::new()));
     let engine = engine_on(store.clone(), &remote).await;
     let who = person("ada", Role::Admin);
@@ -17,7 +17,7 @@ async fn place() -> (FakeRemote, Arc<MemoryStore>, Engine<FakeRemote>, Operator)
 
 #[tokio::test]
 async fn what_is_known_to_have_taken_place_is_not_done_again() {
-    let (remote, store, engine, ada) = place().await;
+    let (remote, store, engine, ada) = engine_and_admin().await;
     // ANCHOR: applied
     let adoption = || {
         engine.adopt(approval("a".to_owned())).key("old-17").applied::<reserve>(&7, "hold-17", "row 17 of the table")
@@ -42,7 +42,7 @@ async fn what_is_known_to_have_taken_place_is_not_done_again() {
 #[tokio::test]
 async fn what_was_sent_and_not_answered_is_looked_up_and_not_sent_on_a_guess() {
     for there in [true, false] {
-        let (remote, _, engine, ada) = place().await;
+        let (remote, _, engine, ada) = engine_and_admin().await;
         if there {
             remote.act("publish", "old-pub-17", 1).await.unwrap();
         }
@@ -65,7 +65,7 @@ async fn what_was_sent_and_not_answered_is_looked_up_and_not_sent_on_a_guess() {
 
 #[tokio::test]
 async fn an_adopted_effect_is_undone_like_any_other() {
-    let (remote, _, engine, ada) = place().await;
+    let (remote, _, engine, ada) = engine_and_admin().await;
     let adoption = engine.adopt(approval("a".to_owned())).applied::<reserve>(&7, "hold-17", "row 17 of the table");
     let run = adoption.by(&ada, "switched off").await.unwrap().unwrap();
     assert!(ada.cancel(run, "nobody wants it").await.unwrap().is_accepted());
@@ -76,7 +76,7 @@ async fn an_adopted_effect_is_undone_like_any_other() {
 
 #[tokio::test]
 async fn evidence_that_does_not_fit_the_saga_is_refused() {
-    let (remote, store, engine, _) = place().await;
+    let (remote, store, engine, _) = engine_and_admin().await;
     let early = engine.adopt(approval("a".to_owned())).applied::<publish>(&7, "k", "?").dry_run().await.unwrap_err();
     assert!(early.to_string().contains("calls `reserve` where the evidence is about `publish`"), "{early}");
     assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
@@ -84,7 +84,7 @@ async fn evidence_that_does_not_fit_the_saga_is_refused() {
 
 #[tokio::test]
 async fn only_an_admin_may_adopt() {
-    let (remote, store, engine, _) = place().await;
+    let (remote, store, engine, _) = engine_and_admin().await;
     for role in [Role::Viewer, Role::Operator, Role::Approver] {
         let bert = OperatorClient::new(store.clone()).operator(person("bert", role));
         let adoption = engine.adopt(approval("a".to_owned())).applied::<reserve>(&7, "hold-17", "row 17 of the table");

@@ -3,7 +3,7 @@
 use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, engine_on, patient, settings};
 use saga_core::store::{MemoryStore, Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
-use saga_faults::before::{Before, Behind, cut_off};
+use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
 use saga_faults::wait_until;
 use std::sync::Arc;
 use std::sync::Mutex;
@@ -22,7 +22,7 @@ struct Watched {
     refuses: Mutex<Option<&'static str>>,
 }
 
-impl Before for Watched {
+impl Interceptor for Watched {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -57,7 +57,7 @@ impl Before for Watched {
 /// A store in memory that is watched.
 fn watched() -> (Arc<dyn Store>, Arc<Watched>) {
     let watched = Arc::new(Watched::default());
-    (Arc::new(Behind::new(Arc::new(MemoryStore::default()), watched.clone())), watched)
+    (Arc::new(InterceptedStore::new(Arc::new(MemoryStore::default()), watched.clone())), watched)
 }
 
 #[step(read_only, idempotent)]

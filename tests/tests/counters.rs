@@ -5,7 +5,7 @@ use metrics_util::debugging::{DebugValue, DebuggingRecorder};
 use saga_core::store::{Refused, Store, StoreFuture, Write, Written};
 use saga_core::time::seconds;
 use saga_core::{Client, Engine, Notice, Notifier, NotifyError, RunOutcome};
-use saga_faults::before::{Before, Behind};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -43,7 +43,7 @@ impl Metrics {
 #[derive(Default)]
 struct CommitSizes(Mutex<Vec<f64>>);
 
-impl Before for CommitSizes {
+impl Interceptor for CommitSizes {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -59,7 +59,7 @@ async fn runs_attempts_and_commits_are_counted_once() {
     let (remote, sizes) = (FakeRemote::default(), Arc::new(CommitSizes::default()));
     remote.script("reserve", &[Act::Busy, Act::Slow(seconds(1) / 8)]);
     let metrics = Metrics::of(async {
-        let engine = engine_on(Arc::new(Behind::new(virtual_store(), sizes.clone())), &remote).await;
+        let engine = engine_on(Arc::new(InterceptedStore::new(virtual_store(), sizes.clone())), &remote).await;
         let run = engine.start(approval("a".to_owned())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
     })

@@ -4,7 +4,7 @@ use saga_core::decide::State;
 use saga_core::store::{MemoryStore, Store, StoreFuture, StoredEntry};
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, Settings, Signal, saga, signal};
-use saga_faults::before::{Before, Behind, cut_off};
+use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -30,7 +30,7 @@ struct Seen {
     entries: AtomicUsize,
 }
 
-impl Before for Seen {
+impl Interceptor for Seen {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let refuses = name == "claim" && self.claims_nothing.load(Ordering::SeqCst);
         Box::pin(std::future::ready(if refuses { cut_off() } else { Ok(()) }))
@@ -46,7 +46,7 @@ async fn worker(store: &MemoryStore, keep: usize) -> (Arc<Seen>, Engine) {
     let mut settings = Settings::default();
     (settings.poll, settings.keep_in_memory) = (Duration::from_millis(10), keep);
     let store: Arc<dyn Store> = Arc::new(store.clone());
-    let engine = Engine::builder(Arc::new(Behind::new(store, seen.clone())), ()).saga::<listening>();
+    let engine = Engine::builder(Arc::new(InterceptedStore::new(store, seen.clone())), ()).saga::<listening>();
     (seen, engine.settings(settings).start().await.unwrap())
 }
 

@@ -30,7 +30,7 @@ pub async fn order(cx: &mut Saga, card: String, cents: u64) -> Result<u64, StepE
     Ok(pay(cx, &card, cents).await?.into_inner())
 }
 
-struct Place {
+struct TestShop {
     remote: FakeRemote,
     store: Arc<MemoryStore>,
     engine: Engine<FakeRemote>,
@@ -38,16 +38,16 @@ struct Place {
 }
 
 /// An engine, and the desk of its store. Payments lose their replies as `acts` say.
-async fn place(acts: &[Act]) -> Place {
+async fn shop(acts: &[Act]) -> TestShop {
     let (remote, store) = (FakeRemote::default(), Arc::new(MemoryStore::new()));
     remote.script("pay", acts);
     let engine = Engine::builder(store.clone(), remote.clone()).saga::<order>().saga::<patient>();
     let engine = engine.settings(settings()).start().await.unwrap();
     let desk = OperatorClient::new(store.clone());
-    Place { remote, store, engine, desk }
+    TestShop { remote, store, engine, desk }
 }
 
-impl Place {
+impl TestShop {
     fn as_role(&self, name: &str, role: Role) -> Operator {
         self.desk.operator(person(name, role))
     }
@@ -88,9 +88,9 @@ impl Place {
 
 #[tokio::test]
 async fn a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let eve = place.as_role("eve", Role::Viewer);
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let eve = shop.as_role("eve", Role::Viewer);
     let (run, review) = (question.run, question.review);
     let refused = |answer: Answer| matches!(answer, Answer::Refused { why } if why.contains("as viewer you may not"));
     assert!(refused(eve.cancel(run, "x").await.unwrap()));
@@ -105,10 +105,10 @@ async fn a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down() {
     assert!(refused(eve.start_again(run, "{}", None, "x").await.unwrap().unwrap_err()));
     assert!(refused(eve.freeze(vec![(run, None)], &BatchAction::Cancel, "x").await.unwrap().unwrap_err()));
     assert!(refused(eve.audit(AuditFilter::default(), 0, 9).await.unwrap().unwrap_err()));
-    let record = place.record().await;
+    let record = shop.record().await;
     assert_eq!(record.len(), 12);
     assert!(record.iter().all(|line| line.starts_with("eve ") && line.ends_with(" refused")), "{record:?}");
-    assert_eq!(place.question(run).await.length, question.length, "nothing happened to the run");
+    assert_eq!(shop.question(run).await.length, question.length, "nothing happened to the run");
 
     let page = eve.run(run, false).await.unwrap();
     assert!(page.steps.iter().flat_map(|step| &step.view.inputs).all(|(_, text)| text.starts_with('[')));
@@ -120,10 +120,10 @@ async fn a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down() {
 
 #[tokio::test]
 async fn of_two_operators_the_second_is_told_who_was_first_and_both_are_on_record() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
     assert_eq!((question.reason, question.owner.as_str()), (Reason::UnknownOutcome, "payments"));
-    let (anna, bert) = (place.as_role("anna", Role::Operator), place.as_role("bert", Role::Operator));
+    let (anna, bert) = (shop.as_role("anna", Role::Operator), shop.as_role("bert", Role::Operator));
     let decide = |who: Operator| {
         let question = question.clone();
         async move { who.decide(question.run, question.review, Decision::Retry, "", Some(question.length)).await.unwrap() }
@@ -131,32 +131,32 @@ async fn of_two_operators_the_second_is_told_who_was_first_and_both_are_on_recor
     let (first, second) = tokio::join!(decide(anna.clone()), decide(bert.clone()));
     assert!(matches!(first, Answer::Done { .. }), "{first:?}");
     assert!(matches!(&second, Answer::Already { by, .. } if by == "anna"), "{second:?}");
-    assert_eq!(place.carried_out(&question).await, CarriedOut::Yes { action: Action::Retry });
-    assert_eq!(place.outcome(question.run).await, RunOutcome::Completed(7));
+    assert_eq!(shop.carried_out(&question).await, CarriedOut::Yes { action: Action::Retry });
+    assert_eq!(shop.outcome(question.run).await, RunOutcome::Completed(7));
     let third = decide(bert).await;
     assert!(matches!(&third, Answer::Already { by, what, .. } if by == "anna" && what == "retry"), "{third:?}");
-    assert_eq!(place.remote.sent().iter().filter(|step| *step == "pay").count(), 2);
-    assert_eq!(place.record().await, ["anna retry", "bert retry refused", "bert retry refused"]);
+    assert_eq!(shop.remote.sent().iter().filter(|step| *step == "pay").count(), 2);
+    assert_eq!(shop.record().await, ["anna retry", "bert retry refused", "bert retry refused"]);
 }
 
 #[tokio::test]
 async fn what_cannot_be_taken_back_needs_two_people_where_the_step_asks_for_them() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
     let (run, review, seen) = (question.run, question.review, Some(question.length));
     assert!(question.offers.iter().all(|offer| offer.two_people == offer.sensitive));
-    let anna = place.as_role("anna", Role::Approver);
+    let anna = shop.as_role("anna", Role::Approver);
     let silent = anna.decide(run, review, Decision::Compensate, " ", seen).await.unwrap();
     assert!(matches!(&silent, Answer::Refused { why } if why.contains("say why")), "{silent}");
     let proposed = anna.decide(run, review, Decision::Compensate, "the guest left", seen).await.unwrap();
     assert!(matches!(proposed, Answer::Proposed { .. }), "{proposed}");
-    let first = place.question(run).await.proposed.unwrap().at;
+    let first = shop.question(run).await.proposed.unwrap().at;
     let own = anna.approve(run, review, first, "", seen).await.unwrap();
     assert!(matches!(&own, Answer::Refused { why } if why.contains("second person")), "{own}");
-    let bert = place.as_role("bert", Role::Operator).approve(run, review, first, "", seen).await.unwrap();
+    let bert = shop.as_role("bert", Role::Operator).approve(run, review, first, "", seen).await.unwrap();
     assert!(matches!(&bert, Answer::Refused { why } if why.contains("takes the role approver")), "{bert}");
-    assert_eq!(place.remote.sent(), ["reserve", "pay"], "nothing was undone yet");
-    let waiting = place.question(run).await.proposed.unwrap();
+    assert_eq!(shop.remote.sent(), ["reserve", "pay"], "nothing was undone yet");
+    let waiting = shop.question(run).await.proposed.unwrap();
     assert_eq!(
         (waiting.action, waiting.by.as_str(), waiting.why.as_str()),
         (Action::Compensate, "anna", "the guest left")
@@ -165,16 +165,16 @@ async fn what_cannot_be_taken_back_needs_two_people_where_the_step_asks_for_them
     // While Carl reads it, something else takes its place.
     assert!(anna.withdraw(run, review, "").await.unwrap().is_accepted());
     anna.decide(run, review, Decision::Abandon, "nobody cares", seen).await.unwrap();
-    let carl = place.as_role("carl", Role::Approver);
+    let carl = shop.as_role("carl", Role::Approver);
     let unseen = carl.approve(run, review, first, "I saw it", seen).await.unwrap();
     assert!(matches!(&unseen, Answer::Refused { why } if why.contains("something else since you looked")), "{unseen}");
     assert!(carl.withdraw(run, review, "we do").await.unwrap().is_accepted());
     anna.decide(run, review, Decision::Compensate, "the guest left", seen).await.unwrap();
-    let second = place.question(run).await.proposed.unwrap().at;
+    let second = shop.question(run).await.proposed.unwrap().at;
     let carl = carl.approve(run, review, second, "I saw it", seen).await.unwrap();
     assert!(matches!(carl, Answer::Done { .. }), "{carl}");
-    assert!(matches!(place.outcome(run).await, RunOutcome::Refused(_)));
-    assert_eq!(place.remote.sent(), ["reserve", "pay", "refund", "unreserve"]);
+    assert!(matches!(shop.outcome(run).await, RunOutcome::Refused(_)));
+    assert_eq!(shop.remote.sent(), ["reserve", "pay", "refund", "unreserve"]);
     let page = anna.run(run, false).await.unwrap();
     let settled = page.moments.iter().find(|moment| moment.kind == "review_settled").unwrap();
     assert!(
@@ -186,9 +186,9 @@ async fn what_cannot_be_taken_back_needs_two_people_where_the_step_asks_for_them
 
 #[tokio::test]
 async fn an_output_that_the_step_could_not_have_given_is_refused_before_anybody_agrees() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let (anna, carl) = (place.as_role("anna", Role::Operator), place.as_role("carl", Role::Approver));
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let (anna, carl) = (shop.as_role("anna", Role::Operator), shop.as_role("carl", Role::Approver));
     let output = |text: &str| Decision::MarkApplied { output: saga_core::Payload::from_bytes(text.as_bytes()) };
     let seen = Some(question.length);
     let decide = async |text: &str| {
@@ -199,7 +199,7 @@ async fn an_output_that_the_step_could_not_have_given_is_refused_before_anybody_
     {
         let refused = decide(text).await.to_string();
         assert!(refused.contains(words) && !refused.contains("seven"), "{refused}");
-        assert_eq!(place.question(question.run).await.proposed, None, "nobody can agree to it");
+        assert_eq!(shop.question(question.run).await.proposed, None, "nobody can agree to it");
     }
     let expected = anna.expected_output(question.run, question.review).await.unwrap().unwrap();
     assert!(decide(&expected.example).await.is_accepted(), "{expected:?}");
@@ -207,18 +207,18 @@ async fn an_output_that_the_step_could_not_have_given_is_refused_before_anybody_
     assert!(again.contains("you have proposed mark_applied already"), "{again}");
     assert!(anna.withdraw(question.run, question.review, "").await.unwrap().is_accepted());
     assert!(decide("18446744073709551615").await.is_accepted());
-    let proposed = place.question(question.run).await.proposed.unwrap();
+    let proposed = shop.question(question.run).await.proposed.unwrap();
     assert_eq!(proposed.output.as_deref(), Some("18446744073709551615"), "who agrees sees to what");
     assert!(carl.approve(question.run, question.review, proposed.at, "", seen).await.unwrap().is_accepted());
-    assert!(matches!(place.carried_out(&question).await, CarriedOut::Yes { .. }));
-    assert_eq!(place.outcome(question.run).await, RunOutcome::Completed(u64::MAX));
+    assert!(matches!(shop.carried_out(&question).await, CarriedOut::Yes { .. }));
+    assert_eq!(shop.outcome(question.run).await, RunOutcome::Completed(u64::MAX));
 }
 
 #[tokio::test]
 async fn the_page_of_a_run_says_what_each_step_promised_and_did_and_masks_what_is_secret() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let anna = shop.as_role("anna", Role::Operator);
     let page = anna.run(question.run, false).await.unwrap();
     assert_eq!(page.status.state.name(), "review");
     assert_eq!(page.inputs.as_deref(), Some("[redacted]"), "a saga hands on what its steps mask");
@@ -239,17 +239,17 @@ async fn the_page_of_a_run_says_what_each_step_promised_and_did_and_masks_what_i
 
 #[tokio::test]
 async fn each_attempt_is_told_with_the_worker_that_made_it() {
-    let mut place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let first = place.engine.worker().0.clone();
-    let engine = Engine::builder(place.store.clone(), place.remote.clone()).saga::<order>().saga::<patient>();
+    let mut shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let first = shop.engine.worker().0.clone();
+    let engine = Engine::builder(shop.store.clone(), shop.remote.clone()).saga::<order>().saga::<patient>();
     let next = engine.settings(settings()).start().await.unwrap();
     let second = next.worker().0.clone();
-    std::mem::replace(&mut place.engine, next).stop(Duration::from_secs(5)).await;
-    let anna = place.as_role("anna", Role::Operator);
+    std::mem::replace(&mut shop.engine, next).stop(Duration::from_secs(5)).await;
+    let anna = shop.as_role("anna", Role::Operator);
     let seen = Some(question.length);
     assert!(anna.decide(question.run, question.review, Decision::Retry, "", seen).await.unwrap().is_accepted());
-    assert_eq!(place.outcome(question.run).await, RunOutcome::Completed(7));
+    assert_eq!(shop.outcome(question.run).await, RunOutcome::Completed(7));
     let page = anna.run(question.run, false).await.unwrap();
     let made =
         |step: &saga_core::operator::StepPage| step.tries.iter().map(|made| made.worker.clone().unwrap()).collect();
@@ -262,30 +262,30 @@ async fn each_attempt_is_told_with_the_worker_that_made_it() {
 
 #[tokio::test]
 async fn who_decides_on_an_old_page_is_told_that_the_run_has_moved_on() {
-    let place = place(&[Act::LoseReply]).await;
-    let old = place.asked("a").await;
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[Act::LoseReply]).await;
+    let old = shop.asked("a").await;
+    let anna = shop.as_role("anna", Role::Operator);
     let escalated = Decision::Escalate { owner: "bank".to_owned() };
     assert!(anna.decide(old.run, old.review, escalated, "", Some(old.length)).await.unwrap().is_accepted());
-    assert!(matches!(place.carried_out(&old).await, CarriedOut::Yes { action: Action::Escalate }));
-    let bert = place.as_role("bert", Role::Operator);
+    assert!(matches!(shop.carried_out(&old).await, CarriedOut::Yes { action: Action::Escalate }));
+    let bert = shop.as_role("bert", Role::Operator);
     let late = bert.decide(old.run, old.review, Decision::Retry, "", Some(old.length)).await.unwrap();
     assert!(matches!(&late, Answer::Refused { why } if why.contains("moved on") && why.contains("bank")), "{late}");
-    let now = place.question(old.run).await;
+    let now = shop.question(old.run).await;
     assert_eq!((now.owner.as_str(), now.level, old.level), ("bank", 1, 0));
 }
 
 #[tokio::test]
 async fn a_paused_saga_begins_nothing_and_says_so_until_it_is_resumed() {
-    let place = place(&[]).await;
-    let admin = place.as_role("ada", Role::Admin);
+    let shop = shop(&[]).await;
+    let admin = shop.as_role("ada", Role::Admin);
     assert!(admin.pause("ordr", 1, "typo").await.unwrap().to_string().contains("no worker ever had ordr v1"));
     assert!(admin.pause("order", 1, "the bank is down").await.unwrap().is_accepted());
     assert!(matches!(admin.pause("order", 1, "x").await.unwrap(), Answer::Already { by, .. } if by == "ada"));
     tokio::time::sleep(settings().renew * 3).await;
-    let run = place.engine.start(order("4111".to_owned(), 1)).await.unwrap();
+    let run = shop.engine.start(order("4111".to_owned(), 1)).await.unwrap();
     tokio::time::sleep(settings().renew * 2).await;
-    assert!(place.remote.sent().is_empty());
+    assert!(shop.remote.sent().is_empty());
     let status = run.status().await.unwrap().to_string();
     assert!(status.contains("order v1 was paused by ada") && status.contains("the bank is down"), "{status}");
     assert!(admin.resume("order", 1, "").await.unwrap().is_accepted());
@@ -295,17 +295,17 @@ async fn a_paused_saga_begins_nothing_and_says_so_until_it_is_resumed() {
 
 #[tokio::test]
 async fn a_batch_is_about_what_was_frozen_and_does_each_run_once_also_when_it_is_worked_off_again() {
-    let place = place(&[]).await;
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[]).await;
+    let anna = shop.as_role("anna", Role::Operator);
     for number in 0..10 {
-        place.engine.start(patient(number)).key(format!("old-{number}")).await.unwrap();
+        shop.engine.start(patient(number)).key(format!("old-{number}")).await.unwrap();
     }
     let all = RunFilter { states: open_states(), saga: Some("patient".to_owned()), ..RunFilter::default() };
     let items = anna.matching(all.clone(), &BatchAction::Cancel).await.unwrap();
     assert_eq!(items.len(), 10);
     let batch = anna.freeze(items, &BatchAction::Cancel, "a mistake").await.unwrap().unwrap();
     for number in 0..5 {
-        place.engine.start(patient(number)).key(format!("new-{number}")).await.unwrap();
+        shop.engine.start(patient(number)).key(format!("new-{number}")).await.unwrap();
     }
     // Whoever works it off is gone after four.
     let four = tokio::time::timeout(Duration::from_millis(350), async {
@@ -314,14 +314,14 @@ async fn a_batch_is_about_what_was_frozen_and_does_each_run_once_also_when_it_is
     assert!(four.await.is_err());
     let half = anna.batch(batch).await.unwrap().unwrap();
     assert!((1..10).contains(&half.done), "{half:?}");
-    let eve = place.as_role("eve", Role::Viewer).work_off(batch, Duration::ZERO, |_| panic!("she may not")).await;
+    let eve = shop.as_role("eve", Role::Viewer).work_off(batch, Duration::ZERO, |_| panic!("she may not")).await;
     assert!(eve.unwrap_err().to_string().contains("as viewer you may not"));
     assert_eq!(anna.batch(batch).await.unwrap().unwrap(), half, "nothing was refused in its runs' names");
     let mut last = 0;
     let done = anna.work_off(batch, Duration::ZERO, |progress| last = progress.done).await.unwrap();
     assert_eq!((done.done, done.refused, done.left(), last), (10, 0, 0, 10));
     anna.work_off(batch, Duration::ZERO, |_| panic!("all is done")).await.unwrap();
-    let record = place.record().await;
+    let record = shop.record().await;
     assert_eq!(record.len(), 12, "one for the batch, one for each run, and one for her who may not");
     for row in anna.runs(all, Page::first(100)).await.unwrap() {
         assert!(!row.cancel_requested || row.key.starts_with("old-"));
@@ -330,10 +330,10 @@ async fn a_batch_is_about_what_was_frozen_and_does_each_run_once_also_when_it_is
 
 #[tokio::test]
 async fn a_batch_that_decides_is_about_the_runs_that_ask_for_it() {
-    let place = place(&[Act::LoseReply, Act::LoseReply]).await;
-    let (first, second) = (place.asked("a").await, place.asked("b").await);
-    place.engine.start(patient(1)).await.unwrap();
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[Act::LoseReply, Act::LoseReply]).await;
+    let (first, second) = (shop.asked("a").await, shop.asked("b").await);
+    shop.engine.start(patient(1)).await.unwrap();
+    let anna = shop.as_role("anna", Role::Operator);
     let asking = || async { anna.matching(RunFilter::default(), &BatchAction::Retry).await.unwrap() };
     assert_eq!(asking().await, [(first.run, Some(first.review)), (second.run, Some(second.review))]);
     let narrow = |saga: &str, key: &str| RunFilter {
@@ -349,20 +349,20 @@ async fn a_batch_that_decides_is_about_the_runs_that_ask_for_it() {
     assert_eq!(anna.work_off(batch, Duration::ZERO, |_| {}).await.unwrap().done, 2);
     assert!(asking().await.is_empty(), "what is decided is not asked any more");
     for question in [first, second] {
-        assert_eq!(place.outcome(question.run).await, RunOutcome::Completed(7));
+        assert_eq!(shop.outcome(question.run).await, RunOutcome::Completed(7));
     }
 }
 
 #[tokio::test]
 async fn a_changed_input_is_a_new_run_and_one_of_the_wrong_type_is_refused() {
-    let place = place(&[Act::Refuse]).await;
-    let run = place.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let shop = shop(&[Act::Refuse]).await;
+    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
     assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-    let anna = place.as_role("anna", Role::Operator);
+    let anna = shop.as_role("anna", Role::Operator);
     let again = anna.start_again(run.run(), r#"{"card":"4222","cents":6}"#, Some("a-2"), "a typo in the card").await;
     let again = again.unwrap().unwrap();
-    assert_eq!(place.outcome(again).await, RunOutcome::Completed(7));
-    assert_eq!(place.engine.run::<order>(again).await.unwrap().key(), "a-2");
+    assert_eq!(shop.outcome(again).await, RunOutcome::Completed(7));
+    assert_eq!(shop.engine.run::<order>(again).await.unwrap().key(), "a-2");
     let page = anna.run(run.run(), false).await.unwrap();
     assert!(page.deeds[0].deed.detail.contains(&again.to_string()), "the old run names the new one");
     let no_object = anna.start_again(run.run(), "[1]", None, "x").await.unwrap().unwrap_err();
@@ -385,17 +385,17 @@ async fn a_changed_input_is_a_new_run_and_one_of_the_wrong_type_is_refused() {
 
 #[tokio::test]
 async fn what_ended_long_ago_is_purged_and_what_was_done_about_it_is_not() {
-    let place = place(&[]).await;
-    let ada = place.as_role("ada", Role::Admin);
-    let run = place.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let shop = shop(&[]).await;
+    let ada = shop.as_role("ada", Role::Admin);
+    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
     let _ = run.outcome().await.unwrap();
-    let open = place.engine.start(patient(1)).await.unwrap();
+    let open = shop.engine.start(patient(1)).await.unwrap();
     assert!(ada.note(run.run(), None, "a good guest").await.unwrap().is_accepted());
     assert_eq!(ada.purge(Duration::from_secs(60), "monthly").await.unwrap().unwrap(), []);
     tokio::time::sleep(Duration::from_millis(2)).await;
     assert_eq!(ada.purge(Duration::from_millis(1), "monthly").await.unwrap().unwrap(), [run.run()]);
     assert!(run.status().await.is_err() && open.status().await.is_ok());
-    assert_eq!(place.record().await, ["ada note", "ada purge", "ada purge"]);
+    assert_eq!(shop.record().await, ["ada note", "ada purge", "ada purge"]);
 }
 
 #[test]
@@ -412,9 +412,9 @@ fn the_book_says_who_may_do_what() {
 
 #[tokio::test]
 async fn a_batch_of_decisions_is_about_questions_and_never_cancels() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let anna = shop.as_role("anna", Role::Operator);
     let refused = anna.freeze(vec![(question.run, None)], &BatchAction::Retry, "x").await.unwrap().unwrap_err();
     assert!(refused.to_string().contains("the number of the question"), "{refused}");
     let (run, review) = (question.run, Some(question.review));
@@ -422,27 +422,27 @@ async fn a_batch_of_decisions_is_about_questions_and_never_cancels() {
     let (first, second) =
         tokio::join!(anna.work_off(batch, Duration::ZERO, |_| {}), anna.work_off(batch, Duration::ZERO, |_| {}));
     assert_eq!((first.unwrap().done, second.unwrap().done), (1, 1));
-    assert_eq!(place.outcome(run).await, RunOutcome::Completed(7));
-    assert_eq!(place.record().await.iter().filter(|line| *line == "anna retry").count(), 1);
+    assert_eq!(shop.outcome(run).await, RunOutcome::Completed(7));
+    assert_eq!(shop.record().await.iter().filter(|line| *line == "anna retry").count(), 1);
 }
 
 #[tokio::test]
 async fn nothing_is_sent_again_once_a_cancel_was_accepted() {
-    let place = place(&[Act::LoseReply]).await;
-    let question = place.asked("a").await;
-    let anna = place.as_role("anna", Role::Operator);
+    let shop = shop(&[Act::LoseReply]).await;
+    let question = shop.asked("a").await;
+    let anna = shop.as_role("anna", Role::Operator);
     assert!(anna.cancel(question.run, "closed").await.unwrap().is_accepted());
-    wait_until!(place.question(question.run).await.length != question.length);
+    wait_until!(shop.question(question.run).await.length != question.length);
     let retried = anna.decide(question.run, question.review, Decision::Retry, "", None).await.unwrap();
     assert!(matches!(&retried, Answer::Refused { why } if why.contains("a cancel was accepted")), "{retried}");
 }
 
 #[tokio::test]
 async fn of_two_who_start_a_run_again_at_once_one_does() {
-    let place = place(&[Act::Refuse]).await;
-    let run = place.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
+    let shop = shop(&[Act::Refuse]).await;
+    let run = shop.engine.start(order("4111".to_owned(), 5)).key("a").await.unwrap();
     let _ = run.outcome().await.unwrap();
-    let (anna, bert) = (place.as_role("anna", Role::Operator), place.as_role("bert", Role::Operator));
+    let (anna, bert) = (shop.as_role("anna", Role::Operator), shop.as_role("bert", Role::Operator));
     let input = r#"{"card":"4222","cents":6}"#;
     let (first, second) = tokio::join!(
         anna.start_again_once(run.run(), input, Some("a-2"), "a typo", 0),
@@ -459,13 +459,13 @@ async fn of_two_who_start_a_run_again_at_once_one_does() {
 
 #[tokio::test]
 async fn a_search_says_how_far_back_it_looked() {
-    let place = place(&[]).await;
-    let run = place.engine.start(order("4111".to_owned(), 5)).key("an old one").await.unwrap();
+    let shop = shop(&[]).await;
+    let run = shop.engine.start(order("4111".to_owned(), 5)).key("an old one").await.unwrap();
     let _ = run.outcome().await.unwrap();
-    let anna = place.as_role("anna", Role::Operator);
+    let anna = shop.as_role("anna", Role::Operator);
     let by_text = anna.search("old").await.unwrap();
     assert_eq!((by_text.runs.len(), by_text.since), (1, None));
-    let definition = place.store.run(run.run()).await.unwrap().unwrap().definition;
+    let definition = shop.store.run(run.run()).await.unwrap().unwrap().definition;
     let ended = |_| {
         let run = RunId::fresh();
         Write::Create(NewRun {
@@ -489,7 +489,7 @@ async fn a_search_says_how_far_back_it_looked() {
             then: LeaseAction::Release(Due::Never),
         })
     };
-    place.store.commit((0..20_001).map(ended).collect()).await.unwrap();
+    shop.store.commit((0..20_001).map(ended).collect()).await.unwrap();
     let by_text = anna.search("old").await.unwrap();
     assert!(by_text.runs.is_empty() && by_text.since.is_some(), "{by_text:?}");
     let by_key = anna.search("an old one").await.unwrap();

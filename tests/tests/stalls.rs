@@ -2,7 +2,7 @@
 
 use saga_core::store::{MemoryStore, Store, StoreFuture};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
-use saga_faults::before::{Before, Behind};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use saga_faults::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
@@ -81,7 +81,7 @@ struct Silent {
     claims: Mutex<u32>,
 }
 
-impl Before for Silent {
+impl Interceptor for Silent {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let count = match name {
             "renew" => &self.renewals,
@@ -97,7 +97,7 @@ impl Before for Silent {
 #[tokio::test]
 async fn a_store_that_does_not_answer_for_as_long_as_a_lease_is_asked_again() {
     let silent = Arc::new(Silent::default());
-    let store = Arc::new(Behind::new(Arc::new(MemoryStore::new()), silent.clone()));
+    let store = Arc::new(InterceptedStore::new(Arc::new(MemoryStore::new()), silent.clone()));
     let desk = Desk { name: "only", began: Arc::default(), acted: Arc::default() };
     let _engine = engine(&store, desk).await;
     // Nobody works on it who has not claimed it.

@@ -5,7 +5,7 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::store::{Store, StoreError, StoreFuture};
 use saga_core::time::millis;
 use saga_core::{Engine, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
-use saga_faults::before::{Before, Behind};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -23,7 +23,7 @@ async fn shipping(cx: &mut Saga) -> Result<u64, StepError<RemoteError>> {
 #[derive(Default)]
 struct Outage(AtomicBool);
 
-impl Before for Outage {
+impl Interceptor for Outage {
     fn request<'a>(&'a self, _name: &'static str) -> StoreFuture<'a, ()> {
         let is_down = self.0.load(Ordering::SeqCst);
         Box::pin(async move { if is_down { Err(StoreError::Unavailable("an outage".into())) } else { Ok(()) } })
@@ -39,7 +39,7 @@ async fn a_run_is_taken_over_within_a_lease_and_a_poll() {
         |store: Arc<dyn Store>| Engine::builder(store, remote.clone()).saga::<shipping>().settings(settings()).start();
     remote.script("ship", &[Act::Hang]);
     let metrics = Metrics::of(async {
-        let first = start(Arc::new(Behind::new(store.clone(), outage.clone()))).await.unwrap();
+        let first = start(Arc::new(InterceptedStore::new(store.clone(), outage.clone()))).await.unwrap();
         let run = first.start(shipping()).await.unwrap().run();
         outage.0.store(true, Ordering::SeqCst);
         let second = start(store).await.unwrap();

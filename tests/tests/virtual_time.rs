@@ -3,7 +3,7 @@
 use saga_core::store::{MemoryStore, Store, StoreFuture, SystemClock, VirtualClock};
 use saga_core::time::days;
 use saga_core::{Engine, PlainFailure, RunOutcome, Saga, saga, sleep};
-use saga_faults::before::{Before, Behind};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -29,7 +29,7 @@ async fn a_day_passes_at_once_by_a_virtual_clock() {
 #[derive(Default)]
 struct Claims(AtomicU32);
 
-impl Before for Claims {
+impl Interceptor for Claims {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         self.0.fetch_add(u32::from(name == "claim"), Ordering::SeqCst);
         Box::pin(std::future::ready(Ok(())))
@@ -40,7 +40,7 @@ impl Before for Claims {
 async fn a_worker_does_not_spin_where_the_stores_clock_does_not_follow() {
     let claims = Arc::new(Claims::default());
     let store: Arc<dyn Store> = Arc::new(MemoryStore::with_clock(SystemClock));
-    let store = Arc::new(Behind::new(store, claims.clone()));
+    let store = Arc::new(InterceptedStore::new(store, claims.clone()));
     let engine = Engine::builder(store, ()).saga::<napping>().start().await.unwrap();
     engine.start(napping()).await.unwrap();
     let began = std::time::Instant::now();

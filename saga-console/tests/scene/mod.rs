@@ -2,7 +2,7 @@
 //! the store is set, so that ages are those of days.
 #![allow(unreachable_pub, missing_docs, reason = "it is one of several files of a test")]
 
-use super::place::{self, Act, FakeRemote, Guests, dinner, payout, reminder};
+use super::shop::{self, Act, FakeRemote, Guests, dinner, payout, reminder};
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
 use saga_core::store::audit::{Actor, ActorKind};
@@ -51,7 +51,7 @@ impl Play {
             assert!(before.stop(Duration::from_secs(5)).await);
         }
         self.clock.0.store(minutes, Ordering::Relaxed);
-        place::engine(&self.store, &self.remote).await
+        shop::engine(&self.store, &self.remote).await
     }
 
     fn operator(&self, name: &str, role: Role) -> Operator {

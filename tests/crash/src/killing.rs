@@ -2,7 +2,7 @@
 
 use crate::deaths::{Deaths, Place};
 use saga_core::store::{NewEntry, Refused, Store, StoreFuture, Write, Written};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 
 /// Stands before a store whose process may die before or after a commit that contains an entry of a given kind.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ fn names(entry: &NewEntry) -> Vec<String> {
     }
 }
 
-impl Before for Killing {
+impl Interceptor for Killing {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,

@@ -8,7 +8,7 @@ use saga_crash::killing::Killing;
 use saga_crash::ledger::Ledger;
 use saga_crash::ledger_client::LedgerClient;
 use saga_crash::sagas::{Plan, begin, register};
-use saga_faults::before::Behind;
+use saga_faults::intercept::InterceptedStore;
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use std::error::Error;
@@ -77,7 +77,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     } else {
         Arc::new(SqliteStore::open(&options.store)?)
     };
-    let store = Arc::new(Behind::new(inner, Arc::new(Killing(options.deaths.clone()))));
+    let store = Arc::new(InterceptedStore::new(inner, Arc::new(Killing(options.deaths.clone()))));
     if let Some(class) = options.begin {
         begin(&Client::new(store), &class, Plan { item: "item".to_owned(), refuse: false }).await?;
         return Ok(());

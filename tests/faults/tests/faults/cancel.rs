@@ -1,6 +1,6 @@
 //! Kinds 1 and 2: compensation lost on cancel, and work that completes after the unwind began.
 
-use crate::harness::{Cell, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
+use crate::harness::{TestStore, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::decide::Command;
@@ -9,7 +9,7 @@ use saga_core::time::seconds;
 use saga_core::{
     CancelAnswer, EngineBuilder, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
 };
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -251,7 +251,7 @@ pub async fn persistent(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(persist(cx).await?.into_inner())
 }
 
-async fn cancelled_before_a_retry(at: Cell) {
+async fn cancelled_before_a_retry(at: TestStore) {
     let remote = FakeRemote::default();
     remote.script("persist", &[Act::Busy]);
     remote.script("unbook", &[Act::Slow(Duration::from_millis(1_500))]);
@@ -281,7 +281,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 #[derive(Default)]
 struct CancelFirst(AtomicBool);
 
-impl Before for CancelFirst {
+impl Interceptor for CancelFirst {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -317,7 +317,7 @@ pub(crate) fn a_cancel_that_was_accepted_is_how_the_run_ends() {
     with_one_worker(|at| async move {
         let (remote, first) = (FakeRemote::default(), Arc::new(CancelFirst::default()));
         remote.always("pay", Act::Refuse);
-        let _worker = at.clone().behind(&first).worker(&remote, |builder| builder.saga::<four>()).await;
+        let _worker = at.clone().intercepted_by(&first).worker(&remote, |builder| builder.saga::<four>()).await;
         let run = at.client().start(four(what())).await.unwrap();
         let why = "cancelled by anna: too dear".to_owned();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled(why));

@@ -1,5 +1,5 @@
 //! Sagas that run as children of others: what a parent and its children come to together, on every store, with one worker and with
-//! three. These are no faults of the list; they stand here because they are played in the same cells.
+//! three. These are no faults of the list; they stand here because they are played in the same stores.
 
 use crate::harness::{
     asked, ended, everywhere, inspect, row, until, until_sent, until_state, with_one_worker, with_three_workers,

@@ -6,7 +6,7 @@ use crate::steps::*;
 use saga_core::RunId;
 use saga_core::journal::Reason;
 use saga_core::store::{Page, Refused, Store, StoreFuture, Write, Written};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -196,7 +196,7 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
 #[derive(Default)]
 struct Refuses(Mutex<Option<RunId>>);
 
-impl Before for Refuses {
+impl Interceptor for Refuses {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -228,7 +228,7 @@ pub(crate) fn a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_
         let client = at.client();
         let run = client.start(four(what())).await.unwrap().run();
         *refuses.0.lock().unwrap() = Some(run);
-        let _workers = at.clone().behind(&refuses).workers(&remote, all).await;
+        let _workers = at.clone().intercepted_by(&refuses).workers(&remote, all).await;
         let review = asked(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "desk"));
         assert!(review.last.message.contains("a constraint of its own"), "{}", review.last.message);

@@ -7,7 +7,7 @@ use saga_core::decide::JOURNAL_LIMIT;
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::store::{Page, Refused, RunFilter, Store, StoreFuture, Write, Written};
 use saga_core::{CallNumber, CancelAnswer, Client, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -65,7 +65,7 @@ pub async fn racing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(pay(cx, &what).await?.into_inner())
 }
 
-/// dbos-inc/dbos-transact-golang PR #77. A hundred runs in each cell, cancelled at any moment around their end.
+/// dbos-inc/dbos-transact-golang PR #77. A hundred runs in each store, cancelled at any moment around their end.
 #[test]
 pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
     everywhere(|at| async move {
@@ -111,7 +111,7 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
 /// Cancels a run when the commit that would complete it is already on its way to the store.
 struct CancelsBeforeTheEnd(Client, OnceLock<CancelAnswer>);
 
-impl Before for CancelsBeforeTheEnd {
+impl Interceptor for CancelsBeforeTheEnd {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -137,7 +137,7 @@ pub(crate) fn a_cancel_just_before_the_last_commit_wins() {
     everywhere(|at| async move {
         let (remote, client) = (FakeRemote::default(), at.client());
         let cancels = Arc::new(CancelsBeforeTheEnd(client.clone(), OnceLock::new()));
-        let _workers = at.clone().behind(&cancels).workers(&remote, sagas).await;
+        let _workers = at.clone().intercepted_by(&cancels).workers(&remote, sagas).await;
         let outcome = client.start(racing(what())).await.unwrap().outcome().await.unwrap();
         assert_eq!(cancels.1.get(), Some(&CancelAnswer::Accepted));
         assert!(matches!(outcome, RunOutcome::Cancelled(_)), "{outcome:?}");

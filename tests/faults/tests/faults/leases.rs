@@ -9,7 +9,7 @@ use crate::steps::*;
 use saga_core::decide::RunSummary;
 use saga_core::store::{Append, Due, LeaseAction, Refused, StoreError, StoreFuture, Write};
 use saga_core::{EngineBuilder, RunOutcome, Saga, StepCx, Timestamp, UndoCx, saga, step};
-use saga_faults::before::{Before, cut_off};
+use saga_faults::intercept::{Interceptor, cut_off};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -315,7 +315,7 @@ struct Line {
     renewed: AtomicU32,
 }
 
-impl Before for Line {
+impl Interceptor for Line {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         Box::pin(async move {
             let renews = name == "renew";
@@ -341,7 +341,7 @@ pub(crate) fn renewals_never_overlap_and_a_slow_store_loses_no_lease() {
         let line = Arc::new(Line { takes: Duration::from_millis(200), ..Line::default() });
         let remote = FakeRemote::default();
         remote.always("book", Act::Slow(Duration::from_millis(2_700)));
-        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
+        let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let client = at.client();
         let runs = start_all(&client, 4, |_| four(what())).await;
         for run in runs {
@@ -361,7 +361,7 @@ pub(crate) fn a_worker_without_its_store_begins_nothing_and_nothing_runs_twice_w
         let line = Arc::new(Line::default());
         let remote = FakeRemote::default();
         remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
-        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
+        let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
         until_sent(&remote, "book", 1).await;
@@ -386,7 +386,7 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
         let line = Arc::new(Line::default());
         let remote = FakeRemote::default();
         remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
-        let _workers = at.clone().behind(&line).workers(&remote, sagas).await;
+        let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let run = at.client().start(four(what())).await.unwrap();
         until_sent(&remote, "book", 1).await;
         line.is_down.store(true, Ordering::SeqCst);
@@ -426,7 +426,7 @@ struct NoRenewal {
     refused: AtomicU32,
 }
 
-impl Before for NoRenewal {
+impl Interceptor for NoRenewal {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let refuses = name == "renew" && self.is_on.load(Ordering::SeqCst);
         self.refused.fetch_add(u32::from(refuses), Ordering::SeqCst);
@@ -443,7 +443,7 @@ pub(crate) fn a_worker_that_cannot_renew_takes_no_run() {
         renewal.is_on.store(true, Ordering::SeqCst);
         let remote = FakeRemote::default();
         remote.always("send", Act::Slow(Duration::from_millis(1_200)));
-        let worker = at.clone().behind(&renewal).worker(&remote, |builder| builder.saga::<posted>()).await;
+        let worker = at.clone().intercepted_by(&renewal).worker(&remote, |builder| builder.saga::<posted>()).await;
         // A claim may be on its way before the first renewal fails.
         until("renewals", async || (renewal.refused.load(Ordering::SeqCst) > 15).then_some(())).await;
         let client = at.client();
@@ -494,7 +494,7 @@ pub async fn announcing(cx: &mut Saga) -> Result<u64, Failed> {
 #[derive(Default)]
 struct Slow(AtomicU32);
 
-impl Before for Slow {
+impl Interceptor for Slow {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let is_held = name == "renew" && self.0.load(Ordering::SeqCst) == 1;
         Box::pin(std::future::ready(if is_held { cut_off() } else { Ok(()) }))
@@ -526,7 +526,7 @@ pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
         let (remote, slow) = (FakeRemote::default(), Arc::new(Slow::default()));
         let at = at.short_leases();
         let run = at.client().start(announcing()).await.unwrap();
-        let _worker = at.clone().behind(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
+        let _worker = at.clone().intercepted_by(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
         assert_eq!(
             run.outcome_or_review().await.unwrap(),
             saga_core::OutcomeOrReview::Outcome(RunOutcome::Completed(7))

@@ -6,7 +6,7 @@ use crate::steps::*;
 use saga_core::journal::Decision;
 use saga_core::store::{Page, Refused, Store, StoreFuture, Write, Written};
 use saga_core::{ClientError, RunOutcome};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -278,7 +278,7 @@ struct Copies {
     taken: Mutex<Vec<PathBuf>>,
 }
 
-impl Before for Copies {
+impl Interceptor for Copies {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -305,7 +305,7 @@ pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknow
     on_sqlite(1, |at, file| async move {
         let copies = Arc::new(Copies { file, taken: Mutex::default() });
         let remote = FakeRemote::default();
-        let _worker = at.clone().behind(&copies).worker(&remote, all).await;
+        let _worker = at.clone().intercepted_by(&copies).worker(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let copies = copies.taken.lock().unwrap().clone();

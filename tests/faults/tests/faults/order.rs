@@ -1,12 +1,12 @@
 //! Kinds 8 and 9: the order of undos, and what an undo is given to work with.
 
-use crate::harness::{Cell, START, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
+use crate::harness::{START, TestStore, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::store::RunRow;
 use saga_core::time::seconds;
 use saga_core::{EngineBuilder, RunId, RunOutcome, Saga, Signal, StepCx, StepError, saga, signal, step};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -147,7 +147,7 @@ pub(crate) fn a_failure_at_each_step_undoes_what_came_before_it() {
 #[derive(Default)]
 struct Replica(Mutex<HashMap<RunId, RunRow>>);
 
-impl Before for Replica {
+impl Interceptor for Replica {
     fn head(&self, row: Option<RunRow>) -> Option<RunRow> {
         row.map(|row| self.0.lock().unwrap().entry(row.run).or_insert(row).clone())
     }
@@ -156,12 +156,12 @@ impl Before for Replica {
 /// discovery-ukraine/saga-lara-flow#60.
 #[test]
 pub(crate) fn what_is_undone_is_not_taken_from_a_head_that_lags() {
-    everywhere(|at: Cell| async move {
+    everywhere(|at: TestStore| async move {
         let remote = FakeRemote::default();
         remote.always("close", Act::Refuse);
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
-        let lagging = at.clone().behind(&Arc::new(Replica::default()));
+        let lagging = at.clone().intercepted_by(&Arc::new(Replica::default()));
         // Somebody looks before anything was done: from then on the replica shows nothing else.
         lagging.store().run(run.run()).await.unwrap();
         let _workers = lagging.workers(&remote, all).await;

@@ -9,7 +9,7 @@ use saga_core::journal::Reason;
 use saga_core::store::{Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
 use saga_core::time::seconds;
 use saga_core::{EngineBuilder, RunId, RunOutcome, Saga, Signal, join, saga, signal};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -82,7 +82,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 #[derive(Default)]
 struct Spoils(Mutex<Option<RunId>>);
 
-impl Before for Spoils {
+impl Interceptor for Spoils {
     fn journal(&self, run: RunId, _: u32, mut entries: Vec<StoredEntry>) -> Vec<StoredEntry> {
         if *self.0.lock().unwrap() == Some(run)
             && let Some(last) = entries.last_mut()
@@ -98,7 +98,7 @@ impl Before for Spoils {
 pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is_repaired() {
     by_manual_clock(|at| async move {
         let spoils = Arc::new(Spoils::default());
-        let spoiled = at.clone().behind(&spoils);
+        let spoiled = at.clone().intercepted_by(&spoils);
         let remote = FakeRemote::default();
         let workers = at.workers(&remote, sagas).await;
         let client = at.client();
@@ -131,7 +131,7 @@ pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is
 #[derive(Default)]
 struct BeforeTheEnd(AtomicBool);
 
-impl Before for BeforeTheEnd {
+impl Interceptor for BeforeTheEnd {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -161,7 +161,7 @@ pub(crate) fn a_join_that_was_never_reached_is_no_obstacle_to_recovery() {
         let held_up = Arc::new(BeforeTheEnd::default());
         let remote = FakeRemote::default();
         remote.always("pay", Act::Refuse);
-        let first = at.clone().behind(&held_up).worker(&remote, sagas).await;
+        let first = at.clone().intercepted_by(&held_up).worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(diamond(what())).await.unwrap();
         until("the end held up", async || held_up.0.load(Ordering::SeqCst).then_some(())).await;

@@ -7,7 +7,7 @@ use saga_core::decide::{Command, State};
 use saga_core::store::{InboxKind, InboxPost, Refused, Store, StoreFuture, Write, Written};
 use saga_core::time::seconds;
 use saga_core::{ClientError, EngineBuilder, Payload, RunOutcome, Saga, Signal, join, saga, signal};
-use saga_faults::before::Before;
+use saga_faults::intercept::Interceptor;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -222,7 +222,7 @@ pub async fn brief(cx: &mut Saga) -> Result<u64, Failed> {
 #[derive(Default)]
 struct HeldUp(AtomicBool);
 
-impl Before for HeldUp {
+impl Interceptor for HeldUp {
     fn commit<'a>(
         &'a self,
         store: &'a dyn Store,
@@ -256,7 +256,7 @@ impl Before for HeldUp {
 pub(crate) fn a_stray_signal_does_not_make_a_run_late() {
     with_one_worker(|at| async move {
         let (remote, held_up) = (FakeRemote::default(), Arc::new(HeldUp::default()));
-        let _worker = at.clone().behind(&held_up).worker(&remote, |builder| builder.saga::<brief>()).await;
+        let _worker = at.clone().intercepted_by(&held_up).worker(&remote, |builder| builder.saga::<brief>()).await;
         let run = at.client().start(brief()).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert!(held_up.0.load(Ordering::SeqCst) && remote.count("uncharge") == 0);

@@ -100,7 +100,7 @@ fn every_test_here_is_named_by_a_fault_and_says_where_it_was_met() {
 }
 
 /// Where a test is to be found: here by its name, elsewhere by its file too.
-fn place(test: &Test) -> String {
+fn location(test: &Test) -> String {
     let Test { name, file, here } = test;
     if here.is_none() {
         return format!("`{name}` in `{file}`");
@@ -119,7 +119,7 @@ fn chapter() -> String {
         .to_owned();
     text.push_str("| | fault | right | test |\n| --- | --- | --- | --- |\n");
     for fault in faults() {
-        let mut held: Vec<String> = tests(fault).map(place).collect();
+        let mut held: Vec<String> = tests(fault).map(location).collect();
         held.extend(fault.waits.map(|waits| format!("*waits for* {waits}")));
         let Fault { number, source, seen, right, .. } = fault;
         writeln!(text, "| {number} | {seen} ({source}) | {right} | {} |", held.join("<br>")).unwrap();

@@ -1,65 +1,65 @@
 //! Plays a test on several stores at the same time, within a time limit.
 
 use super::clock::{START, TestClock};
-use super::stores::{Cell, cells};
+use super::stores::{TestStore, test_stores};
 use saga_core::store::ManualClock;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// No cell may take longer: whatever should have happened by then has not.
+/// No store may take longer: whatever should have happened by then has not.
 const LONGEST: Duration = Duration::from_secs(60);
 
 /// Plays on every store, with one worker and with three, at the same time.
-pub(crate) fn everywhere<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
-    play(cells(&[1, 3], || TestClock::Real), body);
+pub(crate) fn everywhere<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+    play(test_stores(&[1, 3], || TestClock::Real), body);
 }
 
 /// Plays on every store with one worker: where nothing is shared between workers.
-pub(crate) fn with_one_worker<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
-    play(cells(&[1], || TestClock::Real), body);
+pub(crate) fn with_one_worker<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+    play(test_stores(&[1], || TestClock::Real), body);
 }
 
 /// Plays on every store with three workers: where the fault is that they share.
-pub(crate) fn with_three_workers<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
-    play(cells(&[3], || TestClock::Real), body);
+pub(crate) fn with_three_workers<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+    play(test_stores(&[3], || TestClock::Real), body);
 }
 
 /// Plays on SQLite alone, for faults that need the file of a store.
-pub(crate) fn on_sqlite<F: Future<Output = ()>>(workers: usize, body: impl Fn(Cell, PathBuf) -> F + Sync) {
-    let mut cells = cells(&[workers], || TestClock::Real);
-    cells.retain(|cell| cell.file.is_some());
-    assert!(!cells.is_empty(), "no store has a file");
-    play(cells, |cell| body(cell.clone(), cell.file.unwrap()));
+pub(crate) fn on_sqlite<F: Future<Output = ()>>(workers: usize, body: impl Fn(TestStore, PathBuf) -> F + Sync) {
+    let mut stores = test_stores(&[workers], || TestClock::Real);
+    stores.retain(|store| store.file.is_some());
+    assert!(!stores.is_empty(), "no store has a file");
+    play(stores, |store| body(store.clone(), store.file.unwrap()));
 }
 
 /// As [`everywhere`], by a clock that the test moves.
-pub(crate) fn by_manual_clock<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
-    play(cells(&[1, 3], || TestClock::Manual(ManualClock::at(START))), body);
+pub(crate) fn by_manual_clock<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+    play(test_stores(&[1, 3], || TestClock::Manual(ManualClock::at(START))), body);
 }
 
 /// As [`everywhere`], by a clock that the test lets jump.
-pub(crate) fn by_jumping_clock<F: Future<Output = ()>>(body: impl Fn(Cell) -> F + Sync) {
-    play(cells(&[1, 3], || TestClock::Jumping(Arc::default())), body);
+pub(crate) fn by_jumping_clock<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+    play(test_stores(&[1, 3], || TestClock::Jumping(Arc::default())), body);
 }
 
 /// As [`everywhere`], by a clock that runs so many times faster than the machine's.
-pub(crate) fn by_fast_clock<F: Future<Output = ()>>(times: u32, body: impl Fn(Cell) -> F + Sync) {
-    let mut cells = cells(&[1, 3], || TestClock::Fast(times, Instant::now()));
-    for cell in &mut cells {
-        cell.settings.lease *= times;
+pub(crate) fn by_fast_clock<F: Future<Output = ()>>(times: u32, body: impl Fn(TestStore) -> F + Sync) {
+    let mut stores = test_stores(&[1, 3], || TestClock::Fast(times, Instant::now()));
+    for store in &mut stores {
+        store.settings.lease *= times;
     }
-    play(cells, body);
+    play(stores, body);
 }
 
-/// A thread for each cell: what is slow in one holds up no other.
-fn play<F: Future<Output = ()>>(cells: Vec<Cell>, body: impl Fn(Cell) -> F + Sync) {
+/// A thread for each store: what is slow in one holds up no other.
+fn play<F: Future<Output = ()>>(stores: Vec<TestStore>, body: impl Fn(TestStore) -> F + Sync) {
     let failed: Vec<String> = std::thread::scope(|scope| {
-        let playing: Vec<_> = cells
+        let playing: Vec<_> = stores
             .into_iter()
-            .map(|cell| {
-                let (name, body) = (cell.name.clone(), &body);
-                (name, scope.spawn(move || within_bounds(body(cell))))
+            .map(|store| {
+                let (name, body) = (store.name.clone(), &body);
+                (name, scope.spawn(move || within_bounds(body(store))))
             })
             .collect();
         let wrong = |(name, played): (String, std::thread::ScopedJoinHandle<'_, bool>)| match played.join() {

@@ -37,7 +37,7 @@ fn sqlite(file: PathBuf, clock: TestClock) -> Opens {
     Arc::new(move || Arc::new(SqliteOptions::file(&file).clock(clock.clone()).open().unwrap()))
 }
 
-/// One server for all cells of a test, a schema for each. It ends with the process.
+/// One server for all stores of a test, a schema for each. It ends with the process.
 fn postgres(_: PathBuf, clock: TestClock) -> Opens {
     static SERVER: LazyLock<Cluster> = LazyLock::new(|| Cluster::with(&["max_connections=300"]).unwrap());
     // Stores outlive the workers that are killed: what they do lives elsewhere.
@@ -58,7 +58,7 @@ fn postgres(_: PathBuf, clock: TestClock) -> Opens {
 
 /// One store, and so many workers.
 #[derive(Clone)]
-pub(crate) struct Cell {
+pub(crate) struct TestStore {
     pub(super) name: String,
     pub(crate) workers: usize,
     pub(crate) settings: Settings,
@@ -70,20 +70,20 @@ pub(crate) struct Cell {
     _folder: Arc<tempfile::TempDir>,
 }
 
-impl fmt::Debug for Cell {
+impl fmt::Debug for TestStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)
     }
 }
 
 /// Each store, once for each number of workers.
-pub(super) fn cells(workers: &[usize], clock: impl Fn() -> TestClock) -> Vec<Cell> {
-    let mut cells = Vec::new();
+pub(super) fn test_stores(workers: &[usize], clock: impl Fn() -> TestClock) -> Vec<TestStore> {
+    let mut stores = Vec::new();
     for (store, open) in STORES {
         for &workers in workers {
             let (folder, clock) = (tempfile::tempdir().unwrap(), clock());
             let file = folder.path().join("sagas.db");
-            cells.push(Cell {
+            stores.push(TestStore {
                 name: format!("on {store} with {workers} workers"),
                 workers,
                 settings: settings(),
@@ -94,7 +94,7 @@ pub(super) fn cells(workers: &[usize], clock: impl Fn() -> TestClock) -> Vec<Cel
             });
         }
     }
-    cells
+    stores
 }
 
 /// Short polls; a lease that a busy machine does not lose by itself.
@@ -106,7 +106,7 @@ fn settings() -> Settings {
     settings
 }
 
-impl Cell {
+impl TestStore {
     /// The store, as another process would see it.
     pub(crate) fn store(&self) -> Arc<dyn Store> {
         (self.opens)()
@@ -133,22 +133,23 @@ impl Cell {
     }
 
     /// A lease that ends soon after a worker is killed.
-    pub(crate) fn short_leases(mut self) -> Cell {
+    pub(crate) fn short_leases(mut self) -> TestStore {
         self.settings.lease = Duration::from_millis(900);
         self.settings.renew = Duration::from_millis(100);
         self
     }
 
     /// A lease that outlasts whatever keeps the only thread busy.
-    pub(crate) fn long_leases(mut self) -> Cell {
+    pub(crate) fn long_leases(mut self) -> TestStore {
         self.settings.lease = Duration::from_secs(60);
         self
     }
 
     /// The same with something before the store.
-    pub(crate) fn behind<B: saga_faults::before::Before>(mut self, before: &Arc<B>) -> Cell {
-        let (opens, before) = (self.opens, before.clone());
-        self.opens = Arc::new(move || Arc::new(saga_faults::before::Behind::new(opens(), before.clone())));
+    pub(crate) fn intercepted_by<B: saga_faults::intercept::Interceptor>(mut self, interceptor: &Arc<B>) -> TestStore {
+        let (opens, interceptor) = (self.opens, interceptor.clone());
+        self.opens =
+            Arc::new(move || Arc::new(saga_faults::intercept::InterceptedStore::new(opens(), interceptor.clone())));
         self
     }
 
@@ -169,7 +170,7 @@ impl Cell {
         Worker::start(sagas(Engine::builder(self.store(), remote.clone())).settings(self.settings.clone())).await
     }
 
-    /// As many workers as the cell has.
+    /// As many workers as the store has.
     pub(crate) async fn workers(
         &self,
         remote: &FakeRemote,

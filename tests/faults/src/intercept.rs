@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// What stands before a store.
-pub trait Before: Send + Sync + 'static {
+pub trait Interceptor: Send + Sync + 'static {
     /// Called before each request, with its name; an error is answered in its place.
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let _ = name;
@@ -41,22 +41,22 @@ pub trait Before: Send + Sync + 'static {
 }
 
 /// A store with something before it.
-pub struct Behind<B> {
+pub struct InterceptedStore<B> {
     store: Arc<dyn Store>,
     /// What stands before it.
-    pub before: Arc<B>,
+    pub interceptor: Arc<B>,
 }
 
-impl<B> std::fmt::Debug for Behind<B> {
+impl<B> std::fmt::Debug for InterceptedStore<B> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Behind").finish_non_exhaustive()
+        f.debug_struct("InterceptedStore").finish_non_exhaustive()
     }
 }
 
-impl<B: Before> Behind<B> {
+impl<B: Interceptor> InterceptedStore<B> {
     /// This store with this before it.
-    pub fn new(store: Arc<dyn Store>, before: Arc<B>) -> Behind<B> {
-        Behind { store, before }
+    pub fn new(store: Arc<dyn Store>, interceptor: Arc<B>) -> InterceptedStore<B> {
+        InterceptedStore { store, interceptor }
     }
 
     fn through<'a, T: Send + 'a>(
@@ -65,18 +65,18 @@ impl<B: Before> Behind<B> {
         ask: impl FnOnce(&'a dyn Store) -> StoreFuture<'a, T> + Send + 'a,
     ) -> StoreFuture<'a, T> {
         Box::pin(async move {
-            self.before.request(name).await?;
+            self.interceptor.request(name).await?;
             ask(&*self.store).await
         })
     }
 }
 
-impl<B: Before> Store for Behind<B> {
+impl<B: Interceptor> Store for InterceptedStore<B> {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
         self.through("now", |store| store.now())
     }
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        self.through("commit", move |store| self.before.commit(store, writes))
+        self.through("commit", move |store| self.interceptor.commit(store, writes))
     }
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         self.through("claim", move |store| store.claim(claim))
@@ -87,26 +87,26 @@ impl<B: Before> Store for Behind<B> {
     fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
         let worker = worker.clone();
         Box::pin(async move {
-            self.before.request("renew").await?;
+            self.interceptor.request("renew").await?;
             self.store.renew(&worker, lease).await
         })
     }
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
         let asked = self.through("journal", move |store| store.journal(run, after, limit));
-        Box::pin(async move { Ok(self.before.journal(run, limit, asked.await?)) })
+        Box::pin(async move { Ok(self.interceptor.journal(run, limit, asked.await?)) })
     }
     fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
         self.through("inbox", move |store| store.inbox(run, after, limit))
     }
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
         let asked = self.through("run", move |store| store.run(run));
-        Box::pin(async move { Ok(self.before.head(asked.await?)) })
+        Box::pin(async move { Ok(self.interceptor.head(asked.await?)) })
     }
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         let (tenant, key) = (tenant.to_owned(), key.to_owned());
         Box::pin(async move {
-            self.before.request("find").await?;
-            Ok(self.before.head(self.store.find(&tenant, &key).await?))
+            self.interceptor.request("find").await?;
+            Ok(self.interceptor.head(self.store.find(&tenant, &key).await?))
         })
     }
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
@@ -124,7 +124,7 @@ impl<B: Before> Store for Behind<B> {
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
         let notice = notice.clone();
         Box::pin(async move {
-            self.before.request("notified").await?;
+            self.interceptor.request("notified").await?;
             self.store.notified(&notice).await
         })
     }
@@ -137,21 +137,21 @@ impl<B: Before> Store for Behind<B> {
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
         let worker = worker.clone();
         Box::pin(async move {
-            self.before.request("enroll").await?;
+            self.interceptor.request("enroll").await?;
             self.store.enroll(&worker, definitions, lease).await
         })
     }
     fn report(&self, worker: &WorkerId, claims: ClaimFigures) -> StoreFuture<'_, ()> {
         let worker = worker.clone();
         Box::pin(async move {
-            self.before.request("report").await?;
+            self.interceptor.request("report").await?;
             self.store.report(&worker, claims).await
         })
     }
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
         let worker = worker.clone();
         Box::pin(async move {
-            self.before.request("leave").await?;
+            self.interceptor.request("leave").await?;
             self.store.leave(&worker).await
         })
     }

@@ -128,7 +128,7 @@ pub async fn reminder(cx: &mut Saga, guest: String) -> Result<String, StepError<
     Ok(guest)
 }
 
-pub struct Place {
+pub struct TestShop {
     pub folder: TempDir,
     pub remote: FakeRemote,
     pub store: Arc<SqliteStore>,
@@ -150,13 +150,13 @@ pub async fn engine(store: &Arc<SqliteStore>, remote: &FakeRemote) -> Engine<Fak
 }
 
 /// The shop, and its console with whoever a request says it is from.
-pub async fn place() -> Place {
+pub async fn shop() -> TestShop {
     let folder = tempfile::tempdir().unwrap();
     let (remote, store) = (FakeRemote::default(), Arc::new(SqliteStore::open(folder.path().join("shop.db")).unwrap()));
     let engine = engine(&store, &remote).await;
     let desk = OperatorClient::new(store.clone());
     let app = Console::new(desk.clone(), named).router();
-    Place { folder, remote, store, engine, desk, app }
+    TestShop { folder, remote, store, engine, desk, app }
 }
 
 /// Who a request says it is from: `anna operator`. A test trusts it.
@@ -212,7 +212,7 @@ pub async fn post(app: &Router, from: &str, path: &str, form: &[(&str, &str)]) -
     send(app, request.body(Body::from(body)).unwrap()).await
 }
 
-impl Place {
+impl TestShop {
     pub fn operator(&self, name: &str, role: Role) -> Operator {
         self.desk.operator(who(name, role))
     }
