@@ -2,12 +2,9 @@
 
 use crate::fixtures::{self, Act, FakeRemote, approval, engine_on, patient, settings, virtual_store};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::store::{
-    Append, Claim, DefinitionRow, Due, LeaseAction, MemoryStore, NewEntry, Page, Refused, ReviewRow, Store, WorkerId,
-    Write,
-};
+use saga_core::store::{Claim, DefinitionRow, MemoryStore, NewEntry, Page, Refused, ReviewRow, Store, WorkerId};
 use saga_core::{CallNumber, Client, ClientError, Engine, RunId, RunOutcome, SagaType};
-use saga_faults::{wait_for, wait_until};
+use saga_faults::{append_entry, wait_for, wait_until};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -85,26 +82,7 @@ async fn broken(store: &Arc<MemoryStore>, remote: &FakeRemote) -> RunId {
     engine_free(store, run).await;
     let fence = claimed(store, Duration::from_secs(1)).await;
     let garbage = NewEntry { kind: "kept", call: None, step: None, body: b"{".to_vec() };
-    let append = Append {
-        run,
-        fence,
-        length: row.length,
-        entries: vec![garbage],
-        head: saga_core::decide::RunSummary {
-            state: row.state,
-            step: None,
-            why: None,
-            error: None,
-            past_pivot: false,
-            until: None,
-        },
-        inbox_seen: None,
-        inbox_taken: Vec::new(),
-        reviews: Vec::new(),
-        relatives: Vec::new(),
-        then: LeaseAction::Release(Due::Now),
-    };
-    store.commit(vec![Write::Append(append)]).await.unwrap().remove(0).unwrap();
+    store.commit(vec![append_entry(row, fence, garbage)]).await.unwrap().remove(0).unwrap();
     run
 }
 

@@ -1,9 +1,9 @@
 //! What the engine costs its store, and what it does when the store fails: counted through a store around the memory store.
 
 use crate::fixtures::{Decision, FakeRemote, RemoteError, approval, engine_on, patient, settings};
-use saga_core::store::{MemoryStore, Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
+use saga_core::store::{MemoryStore, Page, Refused, Store, StoredEntry, Write};
 use saga_core::{Client, Engine, RunId, RunOutcome, Saga, StepCx, StepError, saga, step};
-use saga_faults::intercept::{InterceptedStore, Interceptor, cut_off};
+use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor, cut_off};
 use saga_faults::wait_until;
 use std::sync::Arc;
 use std::sync::Mutex;
@@ -23,11 +23,7 @@ struct Watched {
 }
 
 impl Interceptor for Watched {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         if self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok() {
             return Box::pin(async { cut_off() });
         }

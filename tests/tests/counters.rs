@@ -2,10 +2,10 @@
 
 use crate::fixtures::{Act, Decision, FakeRemote, approval, engine_on, patient, settings, virtual_store};
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
-use saga_core::store::{Refused, Store, StoreFuture, Write, Written};
+use saga_core::store::{Store, Write};
 use saga_core::time::seconds;
 use saga_core::{Client, Engine, Notice, Notifier, NotifyError, RunOutcome};
-use saga_faults::intercept::{InterceptedStore, Interceptor};
+use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -44,11 +44,7 @@ impl Metrics {
 struct CommitSizes(Mutex<Vec<f64>>);
 
 impl Interceptor for CommitSizes {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         self.0.lock().unwrap().push(writes.len() as f64);
         store.commit(writes)
     }

@@ -1,4 +1,4 @@
-//! The steps and sagas of the engine tests, in the remote that the faults are played in too.
+//! The steps and sagas of the engine tests, and an engine that has them.
 
 use saga_core::store::{MemoryStore, Store, VirtualClock};
 use saga_core::time::{millis, seconds};

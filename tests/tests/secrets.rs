@@ -8,7 +8,7 @@ use metrics_util::debugging::DebuggingRecorder;
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Engine, Failure, RunId, Saga, Signal, StepCx, StepError, saga, step};
-use saga_faults::wait_until;
+use saga_faults::{append_entry, wait_until};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -158,31 +158,11 @@ async fn post(store: &MemoryStore, run: RunId, name: &str, body: String) {
 
 /// Puts an entry behind a run's journal, as whoever has the run.
 async fn append(store: &MemoryStore, run: RunId, entry: saga_core::store::NewEntry) {
-    use saga_core::store::{Append, Claim, DefinitionRow, Due, LeaseAction, WorkerId};
+    use saga_core::store::{Claim, DefinitionRow, WorkerId};
     let row = store.run(run).await.unwrap().unwrap();
     post(store, run, "Poke", r#"{"signal":{"name":"Poke","payload":"1"}}"#.to_owned()).await;
     let definitions: Vec<DefinitionRow> = vec![row.definition.clone()];
     let claim = Claim::new(WorkerId::fresh("hand"), Duration::from_secs(9), 1, definitions);
     let fence = store.claim(claim).await.unwrap().remove(0).row.fence;
-    let head = saga_core::decide::RunSummary {
-        state: row.state,
-        step: row.step,
-        why: row.why,
-        error: row.error,
-        past_pivot: false,
-        until: None,
-    };
-    let append = Append {
-        run,
-        fence,
-        length: row.length,
-        entries: vec![entry],
-        head,
-        inbox_seen: None,
-        inbox_taken: Vec::new(),
-        reviews: Vec::new(),
-        relatives: Vec::new(),
-        then: LeaseAction::Release(Due::Now),
-    };
-    store.commit(vec![saga_core::store::Write::Append(append)]).await.unwrap().remove(0).unwrap();
+    store.commit(vec![append_entry(row, fence, entry)]).await.unwrap().remove(0).unwrap();
 }

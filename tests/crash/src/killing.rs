@@ -1,8 +1,8 @@
 //! Death around commits. Everything else is the store's own.
 
 use crate::deaths::{Deaths, Place};
-use saga_core::store::{NewEntry, Refused, Store, StoreFuture, Write, Written};
-use saga_faults::intercept::Interceptor;
+use saga_core::store::{NewEntry, Store, Write};
+use saga_faults::intercept::{CommitFuture, Interceptor};
 
 /// Stands before a store whose process may die before or after a commit that contains an entry of a given kind.
 #[derive(Debug)]
@@ -30,11 +30,7 @@ fn names(entry: &NewEntry) -> Vec<String> {
 }
 
 impl Interceptor for Killing {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             let contents = contents(&writes);
             for what in &contents {

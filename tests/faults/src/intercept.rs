@@ -11,6 +11,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The answers to the writes of a commit.
+pub type CommitFuture<'a> = StoreFuture<'a, Vec<Result<Written, Refused>>>;
+
 /// What stands before a store.
 pub trait Interceptor: Send + Sync + 'static {
     /// Called before each request, with its name; an error is answered in its place.
@@ -20,11 +23,7 @@ pub trait Interceptor: Send + Sync + 'static {
     }
 
     /// A commit.
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         store.commit(writes)
     }
 

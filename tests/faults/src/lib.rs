@@ -1,11 +1,13 @@
-//! What tests of whole runs share: a remote that keeps a ledger and misbehaves as it is told, and a store with something
-//! before it. Knows no saga and no test.
+//! What the tests of all crates share: a fake remote with a ledger, an interceptor for stores, worker processes, and waiting with a
+//! time limit. Knows no saga and no test.
 
 pub mod intercept;
 pub mod kills;
 mod people;
 mod remote;
 mod wait;
+mod writes;
 
 pub use people::person;
 pub use remote::{Act, FakeRemote, Look, RemoteError, Sent};
+pub use writes::append_entry;

@@ -118,9 +118,8 @@ pub async fn creating(cx: &mut Saga, name: String) -> Result<u64, Failed> {
 /// oxidecomputer/omicron#6069. The worker is killed when the thing is made and nothing is recorded.
 #[test]
 pub(crate) fn what_exists_under_the_same_key_was_made_by_the_first_attempt() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.script("create", &[Act::Hang]);
         let first = at.worker(&remote, sagas).await;
         let client = at.client();
@@ -151,9 +150,8 @@ pub async fn buying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// tempoxyz/pympp PR #155. Credentials are the environment's; no key is made of them.
 #[test]
 pub(crate) fn the_key_of_a_step_stays_the_same_and_its_undo_has_its_own() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.script("buy", &[Act::LoseReply, Act::LoseReply, Act::Hang]);
         remote.always("close", Act::Refuse);
         let first = at.worker(&remote, sagas).await;
@@ -208,7 +206,7 @@ fn amounts(last: u32) -> Amounts {
 /// only one of them.
 #[test]
 pub(crate) fn a_known_key_with_another_input_or_version_is_a_conflict_that_names_the_run() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let client = at.client();
         let first = client.start(ordering(amounts(10))).key("K").await.unwrap();
         for _ in 0..5 {
@@ -224,7 +222,6 @@ pub(crate) fn a_known_key_with_another_input_or_version_is_a_conflict_that_names
         let error = client.start(later::ordering(amounts(10))).key("K").await.unwrap_err();
         assert_eq!(taken(error).2, "version");
         assert_eq!(client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().len(), 1);
-        let remote = FakeRemote::default();
         let _worker = at.worker(&remote, sagas).await;
         assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(
@@ -275,8 +272,7 @@ pub async fn wired(cx: &mut Saga, _what: String) -> Result<u64, Failed> {
 /// docs.stripe.com/api/idempotent_requests. The remote counts every request, as if it had forgotten the key.
 #[test]
 pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
-    by_manual_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_manual_clock(|at, remote| async move {
         for step in ["remit", "wire"] {
             remote.counts_every_send(step);
             remote.always(step, Act::Hang);
@@ -304,9 +300,8 @@ pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
 /// stepflow-ai/stepflow#637. The worker is killed after the second failed attempt is recorded.
 #[test]
 pub(crate) fn attempts_are_counted_over_a_kill() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.always("tried", Act::Busy);
         let first = at.worker(&remote, sagas).await;
         let client = at.client();
@@ -338,8 +333,7 @@ pub async fn pacing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// productdevbook/tezgah#167.
 #[test]
 pub(crate) fn attempts_grow_apart_and_end() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("pace", Act::Busy);
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
@@ -371,8 +365,7 @@ pub async fn authorised(cx: &mut Saga) -> Result<(), Failed> {
 /// A trial on this engine.
 #[test]
 pub(crate) fn an_effect_whose_time_for_an_undo_is_over_is_asked_about() {
-    by_manual_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_manual_clock(|at, remote| async move {
         let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<authorised>();
         let client = at.client();
         let (early, late) = (client.start(authorised()).await.unwrap(), client.start(authorised()).await.unwrap());

@@ -4,12 +4,12 @@ use crate::harness::{TestStore, everywhere, inspect, row, until, until_sent, unt
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::decide::Command;
-use saga_core::store::{InboxKind, InboxPost, Refused, Store, StoreFuture, Write, Written};
+use saga_core::store::{InboxKind, InboxPost, Store, Write};
 use saga_core::time::seconds;
 use saga_core::{
     CancelAnswer, EngineBuilder, RunOutcome, Saga, Signal, StepCx, StepError, UndoCx, all, join, saga, signal, step,
 };
-use saga_faults::intercept::Interceptor;
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -86,8 +86,7 @@ pub async fn lingering(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// temporalio/sdk-java#305. `unbook` and `unpay` themselves assert that their token is not cancelled.
 #[test]
 pub(crate) fn a_cancel_ends_forward_work_and_cannot_reach_the_undos() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(lingering(what())).await.unwrap();
@@ -129,8 +128,7 @@ pub async fn gathering(cx: &mut Saga, wanted: u32) -> Result<u32, Failed> {
 /// cgreeno/temporalex#77. The five are gathered one after the other.
 #[test]
 pub(crate) fn what_was_gathered_before_a_cancel_is_given_back_each_with_its_own_reference() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(gathering(5)).await.unwrap();
@@ -163,8 +161,7 @@ pub async fn gathering_beside(cx: &mut Saga, numbers: Vec<u64>) -> Result<Vec<u6
 /// cgreeno/temporalex#77. Of five branches three have gathered theirs, and two still wait.
 #[test]
 pub(crate) fn what_was_gathered_side_by_side_is_given_back_likewise() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(gathering_beside(vec![1, 2, 3, 4, 5])).await.unwrap();
@@ -196,7 +193,7 @@ pub async fn pair(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// arrow-kt/arrow#3323. Whichever of the two is the slow one.
 #[test]
 pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
-    everywhere(|at| async move {
+    everywhere(|at, _| async move {
         for [quick, slow, undo] in [["book", "pay", "unpay"], ["pay", "book", "unbook"]] {
             let remote = FakeRemote::default();
             remote.always(quick, Act::Refuse);
@@ -218,9 +215,8 @@ pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
 /// simplesourcing/simplesagas#20. The quick one is refused, and that is recorded; then the worker is killed with the slow one in flight.
 #[test]
 pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
-    crate::harness::with_three_workers(|at| async move {
+    crate::harness::with_three_workers(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.always("book", Act::Refuse);
         remote.script("pay", &[Act::Hang]);
         let mut workers = at.workers(&remote, sagas).await;
@@ -251,8 +247,7 @@ pub async fn persistent(cx: &mut Saga, what: String) -> Result<u64, Failed> {
     Ok(persist(cx).await?.into_inner())
 }
 
-async fn cancelled_before_a_retry(at: TestStore) {
-    let remote = FakeRemote::default();
+async fn cancelled_before_a_retry(at: TestStore, remote: FakeRemote) {
     remote.script("persist", &[Act::Busy]);
     remote.script("unbook", &[Act::Slow(Duration::from_millis(1_500))]);
     let _workers = at.workers(&remote, sagas).await;
@@ -282,11 +277,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 struct CancelFirst(AtomicBool);
 
 impl Interceptor for CancelFirst {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let unwinds = writes.iter().find_map(|write| match write {
             Write::Append(append) => {
                 append.entries.iter().any(|entry| entry.kind == "unwind_started").then_some(append.run)
@@ -314,7 +305,7 @@ impl Interceptor for CancelFirst {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_cancel_that_was_accepted_is_how_the_run_ends() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, _| async move {
         let (remote, first) = (FakeRemote::default(), Arc::new(CancelFirst::default()));
         remote.always("pay", Act::Refuse);
         let _worker = at.clone().intercepted_by(&first).worker(&remote, |builder| builder.saga::<four>()).await;

@@ -134,8 +134,7 @@ fn undos(remote: &FakeRemote) -> Vec<&'static str> {
 
 #[test]
 fn a_child_runs_for_itself_and_ends_with_its_parent() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("ship", Act::Slow(Duration::from_millis(300)));
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -154,8 +153,7 @@ fn a_child_runs_for_itself_and_ends_with_its_parent() {
 
 #[test]
 fn the_unwind_of_a_parent_undoes_a_child_that_completed() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("close", Act::Refuse);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -171,8 +169,7 @@ fn the_unwind_of_a_parent_undoes_a_child_that_completed() {
 
 #[test]
 fn a_child_that_is_refused_is_undone_and_an_err_to_its_parent() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("pay", Act::Refuse);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -186,8 +183,7 @@ fn a_child_that_is_refused_is_undone_and_an_err_to_its_parent() {
 
 #[test]
 fn a_cancel_of_the_parent_undoes_a_child_that_is_under_way() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(patient_trip(what())).await.unwrap();
@@ -205,8 +201,7 @@ fn a_cancel_of_the_parent_undoes_a_child_that_is_under_way() {
 
 #[test]
 fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_its_parents() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(patient_trip(what())).await.unwrap();
@@ -231,8 +226,7 @@ fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_
 
 #[test]
 fn a_parent_whose_child_is_given_up_asks_a_person() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("send", Act::LoseRequest);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -253,8 +247,7 @@ fn a_parent_whose_child_is_given_up_asks_a_person() {
 
 #[test]
 fn who_waits_for_a_run_learns_that_it_or_its_child_needs_a_person() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("send", Act::LoseRequest);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -280,8 +273,7 @@ fn who_waits_for_a_run_learns_that_it_or_its_child_needs_a_person() {
 
 #[test]
 fn a_parent_that_is_given_up_lets_its_child_end() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("close", Act::Refuse);
         remote.always("unship", Act::Refuse);
         let _workers = at.workers(&remote, families).await;
@@ -299,8 +291,7 @@ fn a_parent_that_is_given_up_lets_its_child_end() {
 
 #[test]
 fn a_child_with_a_pivot_is_the_pivot_of_its_parent() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("publish", Act::Slow(Duration::from_millis(300)));
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -318,8 +309,7 @@ fn a_child_with_a_pivot_is_the_pivot_of_its_parent() {
 
 #[test]
 fn the_children_of_a_child_are_undone_with_it() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("charge", Act::Refuse);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
@@ -338,8 +328,7 @@ fn the_children_of_a_child_are_undone_with_it() {
 
 #[test]
 fn children_go_on_side_by_side_and_a_refused_one_undoes_the_others() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let trips: Vec<String> = (0..5).map(|number| format!("trip {number}")).collect();
@@ -362,9 +351,8 @@ fn children_go_on_side_by_side_and_a_refused_one_undoes_the_others() {
 
 #[test]
 fn a_family_survives_its_workers() {
-    with_three_workers(|at| async move {
+    with_three_workers(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.always("close", Act::Refuse);
         remote.script("book", &[Act::Hang]);
         remote.script("unpay", &[Act::Hang]);
@@ -385,8 +373,7 @@ fn a_family_survives_its_workers() {
 
 #[test]
 fn what_a_child_masks_is_masked_in_its_parent() {
-    with_one_worker(|at| async move {
-        let remote = FakeRemote::default();
+    with_one_worker(|at, remote| async move {
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(discreet("4242".to_owned())).await.unwrap();
@@ -403,7 +390,7 @@ fn what_a_child_masks_is_masked_in_its_parent() {
 
 #[test]
 fn a_parent_is_not_registered_without_its_children() {
-    everywhere(|at| async move {
+    everywhere(|at, _| async move {
         let lonely = |builder: EngineBuilder<FakeRemote>| builder.saga::<trip>();
         let error = at.try_worker(&FakeRemote::default(), lonely).await.err().unwrap();
         assert!(matches!(error, BuildError::ChildMissing { .. }));

@@ -5,8 +5,8 @@ use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::RunId;
 use saga_core::journal::Reason;
-use saga_core::store::{Page, Refused, Store, StoreFuture, Write, Written};
-use saga_faults::intercept::Interceptor;
+use saga_core::store::{Page, Refused, Store, Write};
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -113,10 +113,9 @@ pub(crate) const FAULTS: &[Fault] = &[
 /// Only a store in a file can be locked.
 #[test]
 pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
-    on_sqlite(3, |at, file| async move {
+    on_sqlite(3, |at, remote, file| async move {
         // The file is locked nearly all the time, and a renewal waits its turn like every other write.
         let at = at.long_leases();
-        let remote = FakeRemote::default();
         let _workers = at.workers(&remote, all).await;
         let client = at.client();
         let done = Arc::new(AtomicBool::new(false));
@@ -154,7 +153,7 @@ pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
 /// all: the tables are strict.
 #[test]
 pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
-    on_sqlite(1, |mut at, file| async move {
+    on_sqlite(1, |mut at, remote, file| async move {
         at.settings.missing_after = Duration::from_millis(300);
         let client = at.client();
         let bad = start_all(&client, 3, |_| four(what())).await;
@@ -169,7 +168,6 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
         let text = "UPDATE saga_runs SET due = '2026-03-12 03:11:13' WHERE run = ?1";
         assert!(sql.execute(text, [bad[0].to_string()]).is_err());
         let good = start_all(&client, 30, |_| four(what())).await;
-        let remote = FakeRemote::default();
         let _worker = at.worker(&remote, all).await;
         for run in good {
             assert_eq!(ended(&client, run).await, "completed");
@@ -197,11 +195,7 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
 struct Refuses(Mutex<Option<RunId>>);
 
 impl Interceptor for Refuses {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let refused = *self.0.lock().unwrap();
         Box::pin(async move {
             let mut answers = Vec::new();
@@ -222,9 +216,8 @@ impl Interceptor for Refuses {
 /// firecrawl/firecrawl#4113.
 #[test]
 pub(crate) fn a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_effect() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let refuses = Arc::new(Refuses::default());
-        let remote = FakeRemote::default();
         let client = at.client();
         let run = client.start(four(what())).await.unwrap().run();
         *refuses.0.lock().unwrap() = Some(run);

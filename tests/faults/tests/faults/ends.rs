@@ -5,9 +5,9 @@ use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::JOURNAL_LIMIT;
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::store::{Page, Refused, RunFilter, Store, StoreFuture, Write, Written};
+use saga_core::store::{Page, RunFilter, Store, Write};
 use saga_core::{CallNumber, CancelAnswer, Client, EngineBuilder, RunOutcome, Saga, new_uuid, saga};
-use saga_faults::intercept::Interceptor;
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -68,8 +68,7 @@ pub async fn racing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// dbos-inc/dbos-transact-golang PR #77. A hundred runs in each store, cancelled at any moment around their end.
 #[test]
 pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("pay", Act::Slow(Duration::from_millis(10)));
         let client = at.client();
         let runs = start_all(&client, 100, |_| racing(what())).await;
@@ -112,11 +111,7 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
 struct CancelsBeforeTheEnd(Client, OnceLock<CancelAnswer>);
 
 impl Interceptor for CancelsBeforeTheEnd {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             for write in &writes {
                 if let Write::Append(append) = write
@@ -134,8 +129,8 @@ impl Interceptor for CancelsBeforeTheEnd {
 /// dbos-inc/dbos-transact-golang PR #77. The race itself, which the test above meets only by chance.
 #[test]
 pub(crate) fn a_cancel_just_before_the_last_commit_wins() {
-    everywhere(|at| async move {
-        let (remote, client) = (FakeRemote::default(), at.client());
+    everywhere(|at, remote| async move {
+        let client = at.client();
         let cancels = Arc::new(CancelsBeforeTheEnd(client.clone(), OnceLock::new()));
         let _workers = at.clone().intercepted_by(&cancels).workers(&remote, sagas).await;
         let outcome = client.start(racing(what())).await.unwrap().outcome().await.unwrap();
@@ -161,8 +156,7 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
     let recorder = metrics_util::debugging::DebuggingRecorder::new();
     let counted = recorder.snapshotter();
     recorder.install().unwrap();
-    with_one_worker(|at| async move {
-        let remote = FakeRemote::default();
+    with_one_worker(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(drawing(what())).await.unwrap();
@@ -185,8 +179,7 @@ pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
 /// restatedev/restate#401. Refused without a reason.
 #[test]
 pub(crate) fn a_run_that_is_given_up_lists_the_effects_it_leaves() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("close", Act::Refuse);
         remote.always("unship", Act::Refuse);
         let _workers = at.workers(&remote, sagas).await;

@@ -193,7 +193,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// when the store's clock says so.
 #[test]
 pub(crate) fn no_clock_but_the_stores_decides() {
-    by_manual_clock(|at| async move {
+    by_manual_clock(|at, _| async move {
         let at = at.short_leases();
         for shows in [Timestamp(1_000_000), START.plus(Duration::from_secs(20 * 365 * 86_400))] {
             at.manual().set(shows);
@@ -227,9 +227,8 @@ pub(crate) fn no_clock_but_the_stores_decides() {
 /// remote that counts every request can refuse it by the fence it is handed.
 #[test]
 pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         let frozen = at.worker(&remote, sagas).await;
         let client = at.client();
         let run = client.start(freezing(what())).await.unwrap();
@@ -283,9 +282,8 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
 /// rapina-rs/rapina#793. The storm has real processes and SIGKILL. `takeover.rs` measures the delay exactly, in virtual time.
 #[test]
 pub(crate) fn the_run_of_a_killed_worker_is_claimed_again_when_its_lease_ends() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.script("book", &[Act::Hang]);
         let first = at.worker(&remote, sagas).await;
         let client = at.client();
@@ -336,10 +334,9 @@ impl Interceptor for Line {
 /// hatchet-dev/hatchet PR #1003: every request to the store takes 200 ms, and a step takes three leases.
 #[test]
 pub(crate) fn renewals_never_overlap_and_a_slow_store_loses_no_lease() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let at = at.short_leases();
         let line = Arc::new(Line { takes: Duration::from_millis(200), ..Line::default() });
-        let remote = FakeRemote::default();
         remote.always("book", Act::Slow(Duration::from_millis(2_700)));
         let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let client = at.client();
@@ -356,10 +353,9 @@ pub(crate) fn renewals_never_overlap_and_a_slow_store_loses_no_lease() {
 /// oban-bg/oban#364: the store is gone for two leases, in the middle of a step.
 #[test]
 pub(crate) fn a_worker_without_its_store_begins_nothing_and_nothing_runs_twice_when_it_is_back() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        let remote = FakeRemote::default();
         remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
         let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let client = at.client();
@@ -381,10 +377,9 @@ pub(crate) fn a_worker_without_its_store_begins_nothing_and_nothing_runs_twice_w
 /// it is back the renewal comes first: it finds the lease still in the name of this worker, which has dropped the run.
 #[test]
 pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        let remote = FakeRemote::default();
         remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
         let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let run = at.client().start(four(what())).await.unwrap();
@@ -404,8 +399,7 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
 /// A trial on this engine. What is not idempotent would be asked about.
 #[test]
 pub(crate) fn a_clock_that_jumps_takes_no_run_from_its_worker() {
-    by_jumping_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_jumping_clock(|at, remote| async move {
         remote.script("book", &[Act::Slow(Duration::from_millis(1_500))]);
         remote.script("send", &[Act::Slow(Duration::from_millis(1_500))]);
         let _workers = at.workers(&remote, |builder| builder.saga::<posted>()).await;
@@ -437,11 +431,10 @@ impl Interceptor for NoRenewal {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_worker_that_cannot_renew_takes_no_run() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let at = at.short_leases();
         let renewal = Arc::new(NoRenewal::default());
         renewal.is_on.store(true, Ordering::SeqCst);
-        let remote = FakeRemote::default();
         remote.always("send", Act::Slow(Duration::from_millis(1_200)));
         let worker = at.clone().intercepted_by(&renewal).worker(&remote, |builder| builder.saga::<posted>()).await;
         // A claim may be on its way before the first renewal fails.
@@ -462,11 +455,10 @@ pub(crate) fn a_worker_that_cannot_renew_takes_no_run() {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_step_that_blocks_its_thread_is_named() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         if format!("{at:?}").contains("postgres") {
             return; // The answers of the server come to the only thread, which is blocked.
         }
-        let remote = FakeRemote::default();
         let worker = at.worker(&remote, sagas).await;
         let run = at.client().start(freezing(what())).await.unwrap().run();
         until("the freeze", async || (!remote.notes().is_empty()).then_some(())).await;
@@ -522,7 +514,7 @@ impl Interceptor for Slow {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, _| async move {
         let (remote, slow) = (FakeRemote::default(), Arc::new(Slow::default()));
         let at = at.short_leases();
         let run = at.client().start(announcing()).await.unwrap();

@@ -4,9 +4,9 @@ use crate::harness::{asked, everywhere, on_sqlite, until, until_sent, with_one_w
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Decision;
-use saga_core::store::{Page, Refused, Store, StoreFuture, Write, Written};
+use saga_core::store::{Page, Refused, Store, Write};
 use saga_core::{ClientError, RunOutcome};
-use saga_faults::intercept::Interceptor;
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -240,8 +240,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 /// the record says by whom.
 #[test]
 pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("publish", Act::LoseRequest);
         let workers = at.workers(&remote, all).await;
         let client = at.client();
@@ -279,11 +278,7 @@ struct Copies {
 }
 
 impl Interceptor for Copies {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             let answers = store.commit(writes).await?;
             let mut taken = self.taken.lock().unwrap();
@@ -302,9 +297,8 @@ impl Interceptor for Copies {
 /// there is no seam at which a test could stand between SQLite and the disk.
 #[test]
 pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknowledged() {
-    on_sqlite(1, |at, file| async move {
+    on_sqlite(1, |at, remote, file| async move {
         let copies = Arc::new(Copies { file, taken: Mutex::default() });
-        let remote = FakeRemote::default();
         let _worker = at.clone().intercepted_by(&copies).worker(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
@@ -324,8 +318,7 @@ pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknow
 /// openlinker-project/openlinker PR #2032.
 #[test]
 pub(crate) fn who_settles_reviews_while_they_page_meets_each() {
-    with_one_worker(|at| async move {
-        let remote = FakeRemote::default();
+    with_one_worker(|at, remote| async move {
         remote.always("publish", Act::LoseRequest);
         let _worker = at.worker(&remote, all).await;
         let client = at.client();

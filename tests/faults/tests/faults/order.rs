@@ -1,6 +1,6 @@
 //! Kinds 8 and 9: the order of undos, and what an undo is given to work with.
 
-use crate::harness::{START, TestStore, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
+use crate::harness::{START, by_manual_clock, everywhere, row, until_sent, until_state, with_three_workers};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::store::RunRow;
@@ -79,8 +79,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// apache/incubator-seata#5666. First with a clock that stands still, then with one that steps back between two steps.
 #[test]
 pub(crate) fn undos_follow_the_journal_and_no_clock() {
-    by_manual_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_manual_clock(|at, remote| async move {
         remote.always("close", Act::Refuse);
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
@@ -99,9 +98,8 @@ pub(crate) fn undos_follow_the_journal_and_no_clock() {
 /// camunda/camunda#14920. The worker is killed in the middle of the second undo.
 #[test]
 pub(crate) fn undos_come_one_after_the_other_also_when_their_worker_is_killed() {
-    with_three_workers(|at| async move {
+    with_three_workers(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.always("close", Act::Refuse);
         remote.script("unship", &[Act::Slow(Duration::from_millis(400))]);
         remote.script("unpay", &[Act::Hang]);
@@ -126,7 +124,7 @@ pub(crate) fn undos_come_one_after_the_other_also_when_their_worker_is_killed() 
 /// oxidecomputer/omicron#3894: a good saga, failed at each of its steps.
 #[test]
 pub(crate) fn a_failure_at_each_step_undoes_what_came_before_it() {
-    everywhere(|at| async move {
+    everywhere(|at, _| async move {
         let steps = ["book", "pay", "ship", "close"];
         for (index, fails) in steps.into_iter().enumerate() {
             let remote = FakeRemote::default();
@@ -156,8 +154,7 @@ impl Interceptor for Replica {
 /// discovery-ukraine/saga-lara-flow#60.
 #[test]
 pub(crate) fn what_is_undone_is_not_taken_from_a_head_that_lags() {
-    everywhere(|at: TestStore| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("close", Act::Refuse);
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();

@@ -64,8 +64,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 /// dtm-labs/dtm#8.
 #[test]
 pub(crate) fn an_answer_that_says_nothing_ends_in_the_undo() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("pay", Act::LoseRequest);
         let _workers = at.workers(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
@@ -78,8 +77,7 @@ pub(crate) fn an_answer_that_says_nothing_ends_in_the_undo() {
 /// dtm-labs/dtm#8: of what cannot be undone.
 #[test]
 pub(crate) fn an_answer_that_says_nothing_about_a_pivot_ends_with_a_person() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("publish", Act::LoseRequest);
         let _workers = at.workers(&remote, all).await;
         let client = at.client();
@@ -96,8 +94,7 @@ pub(crate) fn an_answer_that_says_nothing_about_a_pivot_ends_with_a_person() {
 /// databricks-solutions/databricks-genie-workbench PR #324.
 #[test]
 pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.counts_every_send("charge");
         remote.always("charge", Act::LoseReply);
         let _workers = at.workers(&remote, all).await;
@@ -114,8 +111,7 @@ pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
 /// databricks-solutions/databricks-genie-workbench PR #324.
 #[test]
 pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_after_one_attempt() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.counts_every_send("send");
         remote.always("send", Act::LoseReply);
         let _workers = at.workers(&remote, all).await;
@@ -132,8 +128,7 @@ pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_afte
 /// linuxfoundation/lfx-self-serve PR #1409. The remote shows the effect only 700 ms after it took it; the window is 1.5 s.
 #[test]
 pub(crate) fn not_found_is_not_believed_before_the_settle_window_is_over() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.counts_every_send("charge");
         remote.shows_after("charge", Duration::from_millis(700));
         remote.always("charge", Act::LoseReply);
@@ -174,7 +169,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// three answers that end here with a person end in that undo: see `an_answer_that_says_nothing_ends_in_the_undo`.
 #[test]
 pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
-    everywhere(|at| async move {
+    everywhere(|at, _| async move {
         for (look, first, end, sends) in [
             (Look::Truth, Act::LoseReply, "completed", 1),
             (Look::NotApplied, Act::LoseRequest, "completed", 2),
@@ -243,8 +238,7 @@ pub async fn odd(cx: &mut Saga, speaks: bool) -> Result<u64, Odd> {
 /// A trial on this engine.
 #[test]
 pub(crate) fn an_error_that_cannot_be_kept_does_not_keep_the_effects() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, |builder| builder.saga::<odd>()).await;
         let client = at.client();
         let run = client.start(odd(true)).await.unwrap();

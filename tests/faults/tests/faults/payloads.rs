@@ -95,8 +95,7 @@ pub async fn echoing(cx: &mut Saga, texts: Texts) -> Result<Texts, Failed> {
 /// to refuse. A lone surrogate is no text in Rust.
 #[test]
 pub(crate) fn a_nul_is_a_character_like_any_other() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let texts: Texts = [("k\0ey", "v\0alue"), ("\u{FFFF}", "\\u0000"), ("", "\u{1F980}")]
@@ -116,8 +115,7 @@ pub(crate) fn a_nul_is_a_character_like_any_other() {
 /// astrid-runtime/astrid#73. Around 2,048 bytes, where words of a failure are cut; and a cut at each byte of a character.
 #[test]
 pub(crate) fn a_long_text_is_cut_between_characters_with_a_mark() {
-    with_one_worker(|at| async move {
-        let remote = FakeRemote::default();
+    with_one_worker(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         for (length, crabs) in (2_036..2_052).map(|length| (length, 1)).chain((0..4).map(|length| (length, 600))) {
@@ -184,8 +182,7 @@ pub async fn counting(cx: &mut Saga, numbers: Numbers) -> Result<u64, Failed> {
 /// them.
 #[test]
 pub(crate) fn numbers_keep_every_bit_over_a_restart() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("close", Act::Refuse);
         let workers = at.workers(&remote, sagas).await;
         let client = at.client();
@@ -256,8 +253,7 @@ pub async fn shouting(cx: &mut Saga, how: String) -> Result<u64, Over> {
 /// Shopify/maintenance_tasks#493: ten megabytes, in the step, in its check and in its undo.
 #[test]
 pub(crate) fn a_failure_is_stored_however_long_its_words_are() {
-    with_one_worker(|at| async move {
-        let remote = FakeRemote::default();
+    with_one_worker(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let cut = |text: &str| text.len() <= 2_048 && text.ends_with("\u{e9} [cut]");
@@ -306,7 +302,7 @@ fn around(start: &str) -> usize {
 /// temporalio/temporal#6638: exactly the limit, a byte more, and ten times as much; of an input and of an output.
 #[test]
 pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelled() {
-    everywhere(|at| async move {
+    everywhere(|at, _| async move {
         // Ten mebibytes are written and read back without a pause: beside other tests that takes longer than a short lease.
         let (at, remote) = (at.long_leases(), FakeRemote::default());
         let client = at.client();

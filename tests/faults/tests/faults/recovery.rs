@@ -6,10 +6,10 @@ use crate::harness::{
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Reason;
-use saga_core::store::{Page, Refused, Store, StoreFuture, StoredEntry, Write, Written};
+use saga_core::store::{Page, Store, StoredEntry, Write};
 use saga_core::time::seconds;
 use saga_core::{EngineBuilder, RunId, RunOutcome, Saga, Signal, join, saga, signal};
-use saga_faults::intercept::Interceptor;
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -96,10 +96,9 @@ impl Interceptor for Spoils {
 /// oxidecomputer/omicron#5947.
 #[test]
 pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is_repaired() {
-    by_manual_clock(|at| async move {
+    by_manual_clock(|at, remote| async move {
         let spoils = Arc::new(Spoils::default());
         let spoiled = at.clone().intercepted_by(&spoils);
-        let remote = FakeRemote::default();
         let workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let runs = start_all(&client, 30, |_| pausing(what())).await;
@@ -132,11 +131,7 @@ pub(crate) fn a_run_that_cannot_be_read_holds_up_no_other_and_goes_on_when_it_is
 struct BeforeTheEnd(AtomicBool);
 
 impl Interceptor for BeforeTheEnd {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let ends = |write: &Write| matches!(write, Write::Append(append) if append.head.state.is_terminal());
         if writes.iter().any(ends) && !self.0.swap(true, Ordering::SeqCst) {
             return Box::pin(std::future::pending());
@@ -156,10 +151,9 @@ pub async fn diamond(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// and the undo's own are one commit here, so the undo is sent again, under its key.
 #[test]
 pub(crate) fn a_join_that_was_never_reached_is_no_obstacle_to_recovery() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
         let held_up = Arc::new(BeforeTheEnd::default());
-        let remote = FakeRemote::default();
         remote.always("pay", Act::Refuse);
         let first = at.clone().intercepted_by(&held_up).worker(&remote, sagas).await;
         let client = at.client();
@@ -176,9 +170,8 @@ pub(crate) fn a_join_that_was_never_reached_is_no_obstacle_to_recovery() {
 /// dbos-inc/dbos-transact-java#491.
 #[test]
 pub(crate) fn runs_that_are_started_while_workers_look_for_work_are_executed_once() {
-    everywhere(|mut at| async move {
+    everywhere(|mut at, remote| async move {
         at.settings.poll = Duration::from_millis(1);
-        let remote = FakeRemote::default();
         let workers = at.workers(&remote, all).await;
         let client = at.client();
         let starts: Vec<_> = (0..100)
@@ -197,9 +190,8 @@ pub(crate) fn runs_that_are_started_while_workers_look_for_work_are_executed_onc
 /// dbos-inc/dbos-transact-py#804. The old worker drains with an attempt in flight, and is killed before it has ended.
 #[test]
 pub(crate) fn a_worker_that_drains_claims_nothing_and_its_successor_of_the_same_name_goes_on() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.script("book", &[Act::Hang]);
         let old = at.worker(&remote, sagas).await;
         let client = at.client();
@@ -236,10 +228,9 @@ pub async fn exploding(cx: &mut Saga) -> Result<u64, Failed> {
 /// A trial on this engine.
 #[test]
 pub(crate) fn of_all_that_was_lost_together_only_the_culprit_is_asked_about() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, remote| async move {
         let mut at = at.short_leases();
         at.settings.concurrency = 32;
-        let remote = FakeRemote::default();
         remote.always("explode", Act::Hang);
         remote.always("book", Act::Slow(Duration::from_millis(400)));
         let client = at.client();

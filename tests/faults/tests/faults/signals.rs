@@ -4,10 +4,10 @@ use crate::harness::{by_manual_clock, everywhere, row, stop_all, until_sent, unt
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::{Command, State};
-use saga_core::store::{InboxKind, InboxPost, Refused, Store, StoreFuture, Write, Written};
+use saga_core::store::{InboxKind, InboxPost, Refused, Store, Write};
 use saga_core::time::seconds;
 use saga_core::{ClientError, EngineBuilder, Payload, RunOutcome, Saga, Signal, join, saga, signal};
-use saga_faults::intercept::Interceptor;
+use saga_faults::intercept::{CommitFuture, Interceptor};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -92,9 +92,8 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// mercury/hs-temporal-sdk PR #280. The worker is killed before the run reaches its first wait.
 #[test]
 pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_kill() {
-    everywhere(|at| async move {
+    everywhere(|at, remote| async move {
         let at = at.short_leases();
-        let remote = FakeRemote::default();
         remote.script("book", &[Act::Hang]);
         let client = at.client();
         let run = client.start(reading(3)).await.unwrap();
@@ -113,8 +112,7 @@ pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_ki
 /// temporalio/sdk-dotnet#427.
 #[test]
 pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_told() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
         for number in 1..=3 {
@@ -133,8 +131,7 @@ pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_to
 /// A trial on this engine. The first signal is of another version of the program.
 #[test]
 pub(crate) fn a_signal_that_cannot_be_read_stops_nothing() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
@@ -176,8 +173,7 @@ mod elsewhere {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_sender_with_another_type_hears_what_the_workers_read() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(reading(1)).await.unwrap();
@@ -195,8 +191,7 @@ pub(crate) fn a_sender_with_another_type_hears_what_the_workers_read() {
 /// A trial on this engine. No worker is there when the time of the wait ends, and when the signal comes.
 #[test]
 pub(crate) fn a_signal_after_the_time_of_its_wait_is_too_late_whoever_looks_first() {
-    by_manual_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_manual_clock(|at, remote| async move {
         let client = at.client();
         let (early, late) = (client.start(reading(1)).await.unwrap(), client.start(reading(1)).await.unwrap());
         let workers = at.workers(&remote, sagas).await;
@@ -223,11 +218,7 @@ pub async fn brief(cx: &mut Saga) -> Result<u64, Failed> {
 struct HeldUp(AtomicBool);
 
 impl Interceptor for HeldUp {
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let ends = writes.iter().find_map(|write| match write {
             Write::Append(append) if append.head.state == State::Completed => Some(append.run),
             _ => None,
@@ -254,7 +245,7 @@ impl Interceptor for HeldUp {
 /// A trial on this engine.
 #[test]
 pub(crate) fn a_stray_signal_does_not_make_a_run_late() {
-    with_one_worker(|at| async move {
+    with_one_worker(|at, _| async move {
         let (remote, held_up) = (FakeRemote::default(), Arc::new(HeldUp::default()));
         let _worker = at.clone().intercepted_by(&held_up).worker(&remote, |builder| builder.saga::<brief>()).await;
         let run = at.client().start(brief()).await.unwrap();
@@ -283,8 +274,7 @@ pub async fn voting(cx: &mut Saga, first: String, second: String) -> Result<(boo
 /// A trial on this engine.
 #[test]
 pub(crate) fn each_branch_gets_the_signal_that_it_chose() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let client = at.client();
         let run = client.start(voting("anna".to_owned(), "boris".to_owned())).await.unwrap();
         let vote = |voter: &str, yes| Vote { voter: voter.to_owned(), yes };

@@ -103,9 +103,8 @@ pub async fn bursting(cx: &mut Saga, _number: u32) -> Result<u64, Failed> {
 /// and no more, and takes those that are due longest first, so there is no burst to spread.
 #[test]
 pub(crate) fn what_came_due_in_one_moment_is_worked_off_within_the_limit() {
-    by_manual_clock(|mut at| async move {
+    by_manual_clock(|mut at, remote| async move {
         at.settings.concurrency = 20;
-        let remote = FakeRemote::default();
         remote.always("burst", Act::Busy);
         let workers = at.workers(&remote, sagas).await;
         let client = at.client();
@@ -162,8 +161,7 @@ pub async fn due_in_a_minute(cx: &mut Saga, what: String) -> Result<u64, Failed>
 /// dbos-inc/dbos-transact-ts#451. A saga's deadline counts from its start, also while it is queued.
 #[test]
 pub(crate) fn no_restart_begins_a_wait_a_delay_or_a_deadline_anew() {
-    by_manual_clock(|at| async move {
-        let remote = FakeRemote::default();
+    by_manual_clock(|at, remote| async move {
         remote.script("delayed", &[Act::Busy]);
         let client = at.client();
         let waits = client.start(waiting_a_minute(what())).await.unwrap().run();
@@ -208,8 +206,7 @@ pub(crate) fn a_span_beyond_all_bounds_is_shortened_and_stops_nobody() {
     for text in ["36501d", "18446744073709551615s", "292277026596d"] {
         assert!(parse(text).unwrap_err().to_string().contains("36500d"), "{text}");
     }
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         let _workers = at.workers(&remote, sagas).await;
         let client = at.client();
         let mut far = Vec::new();
@@ -265,8 +262,7 @@ pub async fn shopping(cx: &mut Saga) -> Result<u64, StepError<ShopError>> {
 /// A trial on this engine. The policy allows two attempts.
 #[test]
 pub(crate) fn who_is_told_when_to_come_back_does_so_and_uses_up_no_attempt() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.script("shop", &[Act::Busy; 5]);
         let _workers = at.workers(&remote, |builder| builder.saga::<shopping>()).await;
         let run = at.client().start(shopping()).await.unwrap();
@@ -290,9 +286,8 @@ pub async fn knocking(cx: &mut Saga) -> Result<u64, Failed> {
 /// A trial on this engine.
 #[test]
 pub(crate) fn runs_that_rest_again_and_again_keep_nobody_out() {
-    with_one_worker(|mut at| async move {
+    with_one_worker(|mut at, remote| async move {
         at.settings.concurrency = 4;
-        let remote = FakeRemote::default();
         remote.always("knock", Act::Busy);
         let _workers = at.workers(&remote, |builder| builder.saga::<knocking>().saga::<four>()).await;
         let client = at.client();

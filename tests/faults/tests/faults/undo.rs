@@ -47,8 +47,7 @@ pub(crate) const FAULTS: &[Fault] = &[
 /// oxidecomputer/omicron#1713.
 #[test]
 pub(crate) fn an_undo_that_fails_or_panics_for_ever_ends_with_a_person_and_harms_nobody() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("ship", Act::Refuse);
         let workers = at.workers(&remote, all).await;
         let client = at.client();
@@ -82,8 +81,7 @@ pub(crate) fn an_undo_that_fails_or_panics_for_ever_ends_with_a_person_and_harms
 /// apache/servicecomb-pack#590.
 #[test]
 pub(crate) fn only_an_undo_that_answered_counts_as_done() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("pay", Act::Refuse);
         remote.script("unbook", &[Act::Panic]);
         let _workers = at.workers(&remote, all).await;
@@ -107,8 +105,7 @@ pub(crate) fn only_an_undo_that_answered_counts_as_done() {
 /// refused is not tried again at all, because that it will not help is what `refused` says.
 #[test]
 pub(crate) fn an_undo_that_conflicts_is_brought_before_a_person_and_not_repeated() {
-    by_fast_clock(200, |at| async move {
-        let remote = FakeRemote::default();
+    by_fast_clock(200, |at, remote| async move {
         remote.always("ship", Act::Refuse);
         remote.always("unpay", Act::Conflict);
         let _workers = at.workers(&remote, all).await;
@@ -146,7 +143,7 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// follows the policy: six calls in a minute, while workers poll and a client waits.
 #[test]
 pub(crate) fn an_undo_is_tried_as_its_policy_says_however_many_workers_and_clients_wait() {
-    by_fast_clock(30, |at| async move {
+    by_fast_clock(30, |at, _| async move {
         for (answer, calls, reason) in [(Act::Unauthorized, 1, Reason::UndoRefused), (Act::Busy, 6, Reason::UndoFailed)]
         {
             let remote = FakeRemote::default();

@@ -48,8 +48,7 @@ pub async fn wired(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// apache/servicecomb-pack#346. The request lands 700 ms after its answer was given up, within the settle window.
 #[test]
 pub(crate) fn what_lands_after_its_caller_gave_up_is_found_and_undone() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.script("wire", &[Act::Late(Duration::from_millis(700))]);
         let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(wired(what())).await.unwrap();
@@ -65,8 +64,7 @@ pub(crate) fn what_lands_after_its_caller_gave_up_is_found_and_undone() {
 /// apache/servicecomb-pack#346: the request was lost. An undo of what is known to be absent is not sent.
 #[test]
 pub(crate) fn what_never_lands_needs_no_undo() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.script("wire", &[Act::LoseRequest]);
         let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(wired(what())).await.unwrap();
@@ -80,8 +78,7 @@ pub(crate) fn what_never_lands_needs_no_undo() {
 /// the remote keeps that promise by refusing what comes after it. For services that cannot, a participant barrier will.
 #[test]
 pub(crate) fn an_undo_that_comes_first_bars_what_comes_later() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.always("book", Act::Late(Duration::from_millis(1_000)));
         let _workers = at.workers(&remote, all).await;
         let run = at.client().start(published(what())).await.unwrap();
@@ -120,8 +117,7 @@ pub async fn allotted(cx: &mut Saga, what: String) -> Result<u64, Failed> {
 /// there is nothing.
 #[test]
 pub(crate) fn a_step_that_fails_half_way_is_undone_as_far_as_it_came() {
-    everywhere(|at| async move {
-        let remote = FakeRemote::default();
+    everywhere(|at, remote| async move {
         remote.script("item", &[Act::Apply, Act::Apply, Act::Apply, Act::Refuse]);
         let _workers = at.workers(&remote, sagas).await;
         let run = at.client().start(allotted(what())).await.unwrap();

@@ -86,9 +86,8 @@ fn both(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 /// czpython/druks#619.
 #[test]
 pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody_has_it() {
-    everywhere(|mut at| async move {
+    everywhere(|mut at, remote| async move {
         at.settings.missing_after = Duration::from_millis(300);
-        let remote = FakeRemote::default();
         let workers = at.workers(&remote, old).await;
         let client = at.client();
         let mut runs = Vec::new();
@@ -123,9 +122,8 @@ pub(crate) fn runs_of_a_version_that_nobody_has_are_seen_and_go_on_when_somebody
 /// johanhaleby/occurrent#748.
 #[test]
 pub(crate) fn a_renamed_step_is_refused_under_its_version_and_parks_runs_under_a_new_one() {
-    everywhere(|mut at| async move {
+    everywhere(|mut at, remote| async move {
         at.settings.missing_after = Duration::from_millis(300);
-        let remote = FakeRemote::default();
         let workers = at.workers(&remote, old).await;
         let client = at.client();
         let run = client.start(first::trip(what())).await.unwrap();

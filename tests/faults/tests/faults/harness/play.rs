@@ -3,48 +3,52 @@
 use super::clock::{START, TestClock};
 use super::stores::{TestStore, test_stores};
 use saga_core::store::ManualClock;
+use saga_faults::FakeRemote;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// No store may take longer: whatever should have happened by then has not.
+/// No test may take longer: whatever should have happened by then has not.
 const LONGEST: Duration = Duration::from_secs(60);
 
 /// Plays on every store, with one worker and with three, at the same time.
-pub(crate) fn everywhere<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn everywhere<F: Future<Output = ()>>(body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     play(test_stores(&[1, 3], || TestClock::Real), body);
 }
 
 /// Plays on every store with one worker: where nothing is shared between workers.
-pub(crate) fn with_one_worker<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn with_one_worker<F: Future<Output = ()>>(body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     play(test_stores(&[1], || TestClock::Real), body);
 }
 
 /// Plays on every store with three workers: where the fault is that they share.
-pub(crate) fn with_three_workers<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn with_three_workers<F: Future<Output = ()>>(body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     play(test_stores(&[3], || TestClock::Real), body);
 }
 
 /// Plays on SQLite alone, for faults that need the file of a store.
-pub(crate) fn on_sqlite<F: Future<Output = ()>>(workers: usize, body: impl Fn(TestStore, PathBuf) -> F + Sync) {
+pub(crate) fn on_sqlite<F: Future<Output = ()>>(
+    workers: usize,
+    body: impl Fn(TestStore, FakeRemote, PathBuf) -> F + Sync,
+) {
     let mut stores = test_stores(&[workers], || TestClock::Real);
     stores.retain(|store| store.file.is_some());
     assert!(!stores.is_empty(), "no store has a file");
-    play(stores, |store| body(store.clone(), store.file.unwrap()));
+    play(stores, |store, remote| body(store.clone(), remote, store.file.unwrap()));
 }
 
 /// As [`everywhere`], by a clock that the test moves.
-pub(crate) fn by_manual_clock<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn by_manual_clock<F: Future<Output = ()>>(body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     play(test_stores(&[1, 3], || TestClock::Manual(ManualClock::at(START))), body);
 }
 
 /// As [`everywhere`], by a clock that the test lets jump.
-pub(crate) fn by_jumping_clock<F: Future<Output = ()>>(body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn by_jumping_clock<F: Future<Output = ()>>(body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     play(test_stores(&[1, 3], || TestClock::Jumping(Arc::default())), body);
 }
 
 /// As [`everywhere`], by a clock that runs so many times faster than the machine's.
-pub(crate) fn by_fast_clock<F: Future<Output = ()>>(times: u32, body: impl Fn(TestStore) -> F + Sync) {
+pub(crate) fn by_fast_clock<F: Future<Output = ()>>(times: u32, body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     let mut stores = test_stores(&[1, 3], || TestClock::Fast(times, Instant::now()));
     for store in &mut stores {
         store.settings.lease *= times;
@@ -52,14 +56,14 @@ pub(crate) fn by_fast_clock<F: Future<Output = ()>>(times: u32, body: impl Fn(Te
     play(stores, body);
 }
 
-/// A thread for each store: what is slow in one holds up no other.
-fn play<F: Future<Output = ()>>(stores: Vec<TestStore>, body: impl Fn(TestStore) -> F + Sync) {
+/// A thread and a remote for each store: what is slow in one holds up no other.
+fn play<F: Future<Output = ()>>(stores: Vec<TestStore>, body: impl Fn(TestStore, FakeRemote) -> F + Sync) {
     let failed: Vec<String> = std::thread::scope(|scope| {
         let playing: Vec<_> = stores
             .into_iter()
             .map(|store| {
                 let (name, body) = (store.name.clone(), &body);
-                (name, scope.spawn(move || within_bounds(body(store))))
+                (name, scope.spawn(move || within_bounds(body(store, FakeRemote::default()))))
             })
             .collect();
         let wrong = |(name, played): (String, std::thread::ScopedJoinHandle<'_, bool>)| match played.join() {

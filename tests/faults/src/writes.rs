@@ -1,0 +1,21 @@
+//! Writes that no engine would make, to damage a journal.
+
+use saga_core::decide::RunSummary;
+use saga_core::store::{Append, Due, LeaseAction, NewEntry, RunRow, Write};
+
+/// Appends any entry to a run that the test has claimed with this fence, and releases the run. Its summary stays.
+pub fn append_entry(row: RunRow, fence: u64, entry: NewEntry) -> Write {
+    let RunRow { run, length, state, step, why, error, past_pivot, .. } = row;
+    Write::Append(Append {
+        run,
+        fence,
+        length,
+        entries: vec![entry],
+        head: RunSummary { state, step, why, error, past_pivot, until: None },
+        inbox_seen: None,
+        inbox_taken: Vec::new(),
+        reviews: Vec::new(),
+        relatives: Vec::new(),
+        then: LeaseAction::Release(Due::Now),
+    })
+}
