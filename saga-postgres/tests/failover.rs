@@ -9,7 +9,7 @@ use saga_core::store::Store;
 use saga_core::{
     CancelAnswer, Engine, Environment, Failure, RunOutcome, Saga, Settings, StepCx, StepError, saga, step,
 };
-use saga_faults::wait_until;
+use saga_faults::{wait_for, wait_until};
 use saga_postgres::sqlx::{self, Connection, Executor, PgConnection};
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
 use serde::{Deserialize, Serialize};
@@ -189,9 +189,10 @@ async fn a_local_step_that_gets_no_transaction_waits_for_one() {
     let cluster = Cluster::start().unwrap();
     common::say(&cluster.url(), STOCK).await;
     let pool = PgPoolOptions::new().max_connections(1).acquire_timeout(Duration::from_millis(50));
-    let pool = pool.connect(&cluster.url()).await.unwrap();
-    let engine = engine(&PgOptions::pool(pool.clone()).open().await.unwrap(), &gate()).await;
-    let held = pool.acquire().await.unwrap();
+    // On a busy machine, the set-up can miss that limit too.
+    let pool = wait_for!(pool.clone().connect(&cluster.url()).await.ok());
+    let engine = engine(&wait_for!(PgOptions::pool(pool.clone()).open().await.ok()), &gate()).await;
+    let held = wait_for!(pool.acquire().await.ok());
     let run = engine.start(slow_order()).await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
     drop(held);
