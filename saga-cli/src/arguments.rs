@@ -66,14 +66,14 @@ impl Prepare {
         Prepare(Arc::new(prepare))
     }
 
-    pub(crate) fn desk(&self, desk: OperatorClient) -> OperatorClient {
-        (self.0)(desk)
+    pub(crate) fn client(&self, client: OperatorClient) -> OperatorClient {
+        (self.0)(client)
     }
 }
 
 impl Default for Prepare {
     fn default() -> Self {
-        Prepare::by(|desk| desk)
+        Prepare::by(|client| client)
     }
 }
 

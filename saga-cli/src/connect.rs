@@ -11,35 +11,37 @@ use saga_sqlite::SqliteOptions;
 use std::sync::Arc;
 
 /// Where runs are.
-pub(crate) enum Place<'a> {
+pub(crate) enum StoreAddress<'a> {
     File(&'a str),
     Server(&'a str),
 }
 
-impl Place<'_> {
-    pub(crate) fn of(arguments: &Arguments) -> Result<Place<'_>, Exit> {
+impl StoreAddress<'_> {
+    pub(crate) fn of(arguments: &Arguments) -> Result<StoreAddress<'_>, Exit> {
         match arguments.store.as_deref() {
             None | Some("") => Err(Exit::Usage(
                 "no store is given: add `--store sagas.db` or `--store postgres://..`, or set SAGA_STORE".to_owned(),
             )),
-            Some(url) if url.starts_with("postgres://") || url.starts_with("postgresql://") => Ok(Place::Server(url)),
+            Some(url) if url.starts_with("postgres://") || url.starts_with("postgresql://") => {
+                Ok(StoreAddress::Server(url))
+            }
             // Not printed: there may be a password in it.
             Some(url) if is_like_an_address(url) => Err(Exit::Usage(
                 "`--store` takes the path of a SQLite file, or an address that begins with `postgres://` in lower case"
                     .to_owned(),
             )),
-            Some(file) => Ok(Place::File(file)),
+            Some(file) => Ok(StoreAddress::File(file)),
         }
     }
 
     /// Opens the store; only `make` may change anything about it.
     pub(crate) async fn open(&self, schema: &str, make: bool) -> Result<Arc<dyn OperatorStore>, Exit> {
         Ok(match self {
-            Place::File(path) => {
+            StoreAddress::File(path) => {
                 let options = SqliteOptions::file(path).readers(1);
                 Arc::new(if make { options.open()? } else { options.existing().open()? })
             }
-            Place::Server(url) => {
+            StoreAddress::Server(url) => {
                 let options = PgOptions::url(url).schema(schema).listen(false);
                 Arc::new(if make { options.open().await? } else { options.existing().open().await? })
             }
@@ -58,9 +60,9 @@ fn is_like_an_address(text: &str) -> bool {
 }
 
 /// The operator client of the store.
-pub(crate) async fn desk(arguments: &Arguments) -> Result<OperatorClient, Exit> {
-    let store = Place::of(arguments)?.open(&arguments.schema, false).await?;
-    Ok(arguments.prepare.desk(OperatorClient::new(store)))
+pub(crate) async fn client(arguments: &Arguments) -> Result<OperatorClient, Exit> {
+    let store = StoreAddress::of(arguments)?.open(&arguments.schema, false).await?;
+    Ok(arguments.prepare.client(OperatorClient::new(store)))
 }
 
 /// The name of the person who runs this command.
@@ -88,12 +90,12 @@ pub(crate) async fn reader(arguments: &Arguments, payloads: bool) -> Result<Oper
 }
 
 async fn named(arguments: &Arguments, name: String, payloads: bool) -> Result<Operator, Exit> {
-    let desk = desk(arguments).await?;
+    let client = client(arguments).await?;
     let actor = Actor { id: name.clone(), name, kind: ActorKind::Person };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").ok().or_else(|| std::env::var("HOSTNAME").ok());
     let origin =
         host.map_or_else(|| "the saga command".to_owned(), |host| format!("the saga command on {}", host.trim()));
-    Ok(desk.operator(Principal { actor, role: arguments.role, payloads, origin }))
+    Ok(client.operator(Principal { actor, role: arguments.role, payloads, origin }))
 }
 
 /// The run that somebody names: see [`Operator::run_named`].

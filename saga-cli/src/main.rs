@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    saga_cli::run(std::env::args_os(), |desk| desk)
+    saga_cli::run(std::env::args_os(), |client| client)
 }

@@ -25,12 +25,12 @@
 mod components;
 mod context;
 mod error;
+mod extractors;
 mod fields;
 mod layout;
 mod middleware;
 mod once;
 mod pages;
-mod place;
 mod prepared;
 mod query;
 mod routes;

@@ -26,7 +26,7 @@ pub(crate) async fn authenticated(State(state): State<ConsoleState>, request: Re
         return (StatusCode::UNAUTHORIZED, layout::bare(&home, "Not logged in", &words)).into_response();
     };
     let context = RequestContext {
-        operator: state.desk.operator(who),
+        operator: state.client.operator(who),
         home: home.into(),
         path: parts.uri.path().into(),
         query: Arc::new(Fields::of(parts.uri.query().unwrap_or_default().as_bytes())),

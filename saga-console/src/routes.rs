@@ -2,7 +2,7 @@
 
 use crate::once::once;
 use crate::pages::{
-    again, batches, decide, health, messages, question, questions, record, rights, run, run_acts, runs, sagas, search,
+    again, batches, decide, health, messages, record, review, reviews, rights, run, run_acts, runs, sagas, search,
 };
 use crate::prepared::{InHand, Prepared};
 use crate::sent_forms::SentForms;
@@ -31,9 +31,9 @@ impl fmt::Debug for Console {
 impl Console {
     /// Makes the console. `who` names the person behind a request, their role, and whether they may read payloads. Where it returns `None`,
     /// the console shows nothing. The console calls `who` for every request, so a right that you take away is gone at once.
-    pub fn new(desk: OperatorClient, who: impl Fn(&Parts) -> Option<Principal> + Send + Sync + 'static) -> Console {
+    pub fn new(client: OperatorClient, who: impl Fn(&Parts) -> Option<Principal> + Send + Sync + 'static) -> Console {
         Console(ConsoleState {
-            desk,
+            client,
             who: Arc::new(who),
             logs_out: false,
             prepared: Prepared::default(),
@@ -51,15 +51,15 @@ impl Console {
     /// The pages. You can nest them below any path; their links adapt.
     pub fn router(self) -> Router {
         Router::new()
-            .route("/", get(questions::list))
-            .route("/questions", get(questions::list))
+            .route("/", get(reviews::list))
+            .route("/questions", get(reviews::list))
             .route("/runs", get(runs::list))
             .route("/search", get(search::show))
             .route("/runs/{run}", get(run::show))
             .route("/runs/{run}/cancel", post(run_acts::cancel))
             .route("/runs/{run}/note", post(run_acts::note))
             .route("/runs/{run}/again", get(again::form).post(again::again))
-            .route("/runs/{run}/questions/{review}", get(question::show))
+            .route("/runs/{run}/questions/{review}", get(review::show))
             .route("/runs/{run}/questions/{review}/decide", post(decide::decide))
             .route("/runs/{run}/questions/{review}/approve", post(decide::approve))
             .route("/runs/{run}/questions/{review}/withdraw", post(decide::withdraw))

@@ -10,7 +10,7 @@ pub(crate) type Asked = dyn Fn(&Parts) -> Option<Principal> + Send + Sync;
 
 #[derive(Clone)]
 pub(crate) struct ConsoleState {
-    pub(crate) desk: OperatorClient,
+    pub(crate) client: OperatorClient,
     pub(crate) who: Arc<Asked>,
     /// Whether there is a `/logout` beside these pages.
     pub(crate) logs_out: bool,

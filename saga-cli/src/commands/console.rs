@@ -1,7 +1,7 @@
 //! `saga console` and `saga token`.
 
 use crate::arguments::Arguments;
-use crate::connect::{desk, name};
+use crate::connect::{client, name};
 use crate::exit::Exit;
 use crate::screen::{Form, Screen};
 use saga_console::{People, Person, Proxy, Served, fresh_token};
@@ -28,7 +28,7 @@ pub(super) async fn serve(
             (People::new(vec![person]).map_err(|error| wrong(&error))?, Some(token))
         }
     };
-    let desk = desk(arguments).await?;
+    let client = client(arguments).await?;
     let listener = TcpListener::bind(listen).await.map_err(|error| Exit::Failed(format!("{listen}: {error}")))?;
     // For scripts that had it choose a port.
     screen.print(&format!("http://{}/", listener.local_addr()?))?;
@@ -41,7 +41,7 @@ pub(super) async fn serve(
             std::future::pending::<()>().await;
         }
     };
-    Ok(Served::new(desk, people).behind(proxies.iter().copied()).serve(listener, stop).await?)
+    Ok(Served::new(client, people).behind(proxies.iter().copied()).serve(listener, stop).await?)
 }
 
 /// Makes a token. Standard output gets the person for the file of `--people`, and never the token itself.

@@ -63,16 +63,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
         RunCommand::Journal { run: named, .. } => {
             let page = operator.run(run(&operator, named).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
-            screen.list(&page.moments, &names, "the journal has no entries", |moment| {
-                let value = moment.payload.as_deref().unwrap_or_default();
-                let step = moment.step.clone().unwrap_or_default();
-                vec![
-                    moment.sequence.to_string(),
-                    moment.at.to_string(),
-                    step,
-                    line(&moment.words, 200),
-                    line(value, 200),
-                ]
+            screen.list(&page.moments, &names, "the journal has no entries", |entry| {
+                let value = entry.payload.as_deref().unwrap_or_default();
+                let step = entry.step.clone().unwrap_or_default();
+                vec![entry.sequence.to_string(), entry.at.to_string(), step, line(&entry.words, 200), line(value, 200)]
             })
         }
         RunCommand::Cancel { run: named, reason } => cancel(&operator, named, &reason.why, screen).await,

@@ -2,7 +2,7 @@
 
 use super::{Intent, answered, dry_run, hindrance, not_in_vain};
 use crate::arguments::{Arguments, StoreCommand};
-use crate::connect::{Place, operator, reader};
+use crate::connect::{StoreAddress, operator, reader};
 use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::ago;
@@ -22,7 +22,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
         StoreCommand::Check => check(&reader(arguments, false).await?, screen).await,
         StoreCommand::Migrate { print: true } => screen.print(PgStore::migrations(&arguments.schema)?.trim_end()),
         StoreCommand::Migrate { print: false } => {
-            let place = Place::of(arguments)?;
+            let address = StoreAddress::of(arguments)?;
             let what = Intent::new(
                 "create the store, or upgrade it to the newest schema. Workers with an older version of this library can then not use it",
                 "make the store, or bring it to the newest schema: older workers can then not use it",
@@ -31,7 +31,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
                 return dry_run(screen, None, what, super::Nothing {}, String::new());
             }
             screen.confirm(&format!("This will {}.", what.text))?;
-            place.open(&arguments.schema, true).await?;
+            address.open(&arguments.schema, true).await?;
             screen.one(&Migrated { migrated: true }, || "the store has the newest schema".to_owned())
         }
         StoreCommand::Backup { file } => backup(arguments, file, screen),
@@ -49,9 +49,9 @@ struct BackedUp<'a> {
 
 /// The file of a SQLite store; `instead` says what to do about another store.
 fn file_of<'a>(arguments: &'a Arguments, instead: &str) -> Result<&'a str, Exit> {
-    match Place::of(arguments)? {
-        Place::File(store) => Ok(store),
-        Place::Server(_) => Err(Exit::Usage(instead.to_owned())),
+    match StoreAddress::of(arguments)? {
+        StoreAddress::File(store) => Ok(store),
+        StoreAddress::Server(_) => Err(Exit::Usage(instead.to_owned())),
     }
 }
 

@@ -1,12 +1,12 @@
 //! Handles the forms of a review's page. Checks that people confirmed what cannot be taken back; the operator API decides everything else.
 
 use super::choices::word;
-use super::question::{back, page};
+use super::review::{back, page};
 use crate::components::{FormError, is_confirmed};
 use crate::context::RequestContext;
 use crate::error::PageError;
+use crate::extractors::OfReview;
 use crate::fields::Fields;
-use crate::place::OfReview;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};

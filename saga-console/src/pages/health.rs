@@ -1,6 +1,6 @@
 //! The health of the store and its workers at a glance. Decides which numbers are a reason to worry.
 
-use super::{questions, runs};
+use super::{reviews, runs};
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -67,7 +67,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                 } }
             }
             @if let Some(oldest) = &overview.oldest {
-                section #oldest data-live { h2 { "The oldest review" } (questions::table(context, std::slice::from_ref(oldest), now)) }
+                section #oldest data-live { h2 { "The oldest review" } (reviews::table(context, std::slice::from_ref(oldest), now)) }
             }
             section #missing data-live { @if !missing.is_empty() {
                 h2 { "Runs without a worker" }

@@ -1,14 +1,14 @@
 //! One run: its state, its steps, its journal, and what people did about it. Decides the order on the page.
 
 use super::choices::undos;
-use super::questions;
+use super::reviews;
 use super::{drawing, steps, timeline};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
+use crate::extractors::OfRun;
 use crate::fields::{Fields, part};
 use crate::layout;
-use crate::place::OfRun;
 use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
@@ -22,7 +22,7 @@ use std::time::Duration;
 const SILENCE: Duration = Duration::from_secs(60);
 
 /// The most entries of a journal that are shown without being asked for.
-const MOMENTS: usize = 200;
+const SHOWN_ENTRIES: usize = 200;
 
 pub(crate) async fn show(
     Extension(context): Extension<RequestContext>,
@@ -115,7 +115,7 @@ fn stands(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
 }
 
 fn asked(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
-    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (questions::table(context, &page.questions, now)) } }
+    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, now)) } }
 }
 
 /// Whether a value was cut: such a text ends with its size.
@@ -181,7 +181,7 @@ fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error
 
 fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
     let every = context.query.get("journal").is_some();
-    let hidden = if every { 0 } else { page.moments.len().saturating_sub(MOMENTS) };
+    let hidden = if every { 0 } else { page.moments.len().saturating_sub(SHOWN_ENTRIES) };
     let shown = page.moments.get(hidden..).unwrap_or_default();
     let before = |index: usize| index.checked_sub(1).and_then(|before| shown.get(before)).map(|before| before.at);
     html! {
@@ -192,25 +192,25 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
     }
             }
             ol.journal {
-                @for (index, moment) in shown.iter().enumerate() {
-                    @if let Some(silence) = before(index).map(|before| moment.at.since(before)).filter(|silence| *silence >= SILENCE) {
-                        li.silence { (words::span(silence)) " later, " (moment.at.to_string().get(..10).unwrap_or_default()) }
+                @for (index, entry) in shown.iter().enumerate() {
+                    @if let Some(silence) = before(index).map(|before| entry.at.since(before)).filter(|silence| *silence >= SILENCE) {
+                        li.silence { (words::span(silence)) " later, " (entry.at.to_string().get(..10).unwrap_or_default()) }
                     }
-                    (entry(moment))
+                    (journal_line(entry))
                 }
             }
         }
     }
 }
 
-fn entry(moment: &HistoryEntry) -> Markup {
+fn journal_line(entry: &HistoryEntry) -> Markup {
     html! {
         li {
-            time datetime=(moment.at) title=(moment.at) { (moment.at.to_string().get(11..23).unwrap_or_default()) }
+            time datetime=(entry.at) title=(entry.at) { (entry.at.to_string().get(11..23).unwrap_or_default()) }
             div {
-                @if let Some(step) = &moment.step { b { (step) } " " }
-                (moment.words)
-                @if let Some(payload) = &moment.payload { " " (components::value(payload)) }
+                @if let Some(step) = &entry.step { b { (step) } " " }
+                (entry.words)
+                @if let Some(payload) = &entry.payload { " " (components::value(payload)) }
             }
         }
     }

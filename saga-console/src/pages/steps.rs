@@ -1,6 +1,6 @@
 //! The steps of a run as a table: what each declares, what is known of its effect, and every attempt. Decides nothing else.
 
-use super::question::{failure, phase};
+use super::review::{failure, phase};
 use crate::components;
 use crate::context::RequestContext;
 use crate::words;

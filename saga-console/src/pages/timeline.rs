@@ -38,7 +38,7 @@ pub(crate) fn draw(page: &RunPage, now: Timestamp) -> Markup {
     if work.is_empty() {
         return html! { p.empty { "There are no attempts yet." } };
     }
-    let marks: Vec<Timestamp> = page.moments.iter().map(|moment| moment.at).collect();
+    let marks: Vec<Timestamp> = page.moments.iter().map(|entry| entry.at).collect();
     let stretches = stretches(&work, &marks);
     let width = stretches.last().map_or(NAMES, |last| last.x + last.width) + 8;
     let height = TOP + ROW * i32::try_from(steps.len()).unwrap_or_default() + 4;

@@ -32,7 +32,7 @@ use tokio::net::TcpListener;
 
 /// The web console as its own server, with a login by token.
 pub struct Served {
-    desk: OperatorClient,
+    client: OperatorClient,
     people: People,
     proxies: Vec<Proxy>,
 }
@@ -57,8 +57,8 @@ struct Login {
 
 impl Served {
     /// Makes the server for these people.
-    pub fn new(desk: OperatorClient, people: People) -> Served {
-        Served { desk, people, proxies: Vec::new() }
+    pub fn new(client: OperatorClient, people: People) -> Served {
+        Served { client, people, proxies: Vec::new() }
     }
 
     /// Names the proxies that stand before the console and speak TLS. The console then takes the address of a visitor from their `X-Forwarded-For`, and
@@ -87,7 +87,7 @@ impl Served {
         let (people, proxies) = (Arc::new(self.people), self.proxies.into());
         let login = Login { people, sessions: Arc::default(), proxies, is_open };
         let asked = login.clone();
-        let console = Console::new(self.desk, move |request| asked.who(request)).of(colleagues);
+        let console = Console::new(self.client, move |request| asked.who(request)).of(colleagues);
         let login = Router::new()
             .route("/login", get(form).post(log_in))
             .route("/logout", axum::routing::post(log_out))

@@ -75,19 +75,19 @@ pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             parent: Parent { run: run.id, call: *call, holds: !pivot },
         }],
         Entry::ChildRecalled { call } => {
-            let why = run.cause.as_deref().map(super::head::words).unwrap_or_default();
+            let why = run.cause.as_deref().map(super::summary::words).unwrap_or_default();
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
         }
         Entry::Held { output } => tell_parent(run, ChildReport::Completed { output: output.clone() }),
         Entry::Ended { end } => {
-            let mut kin: Vec<ChildEffect> =
+            let mut effects: Vec<ChildEffect> =
                 released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect();
             // A completed child that was held has said so already.
             if run.held.is_none() || !matches!(end, End::Completed { .. }) {
-                kin.extend(tell_parent(run, report(run, end)));
+                effects.extend(tell_parent(run, report(run, end)));
             }
-            kin
+            effects
         }
         _ => Vec::new(),
     }
@@ -119,7 +119,7 @@ fn report(run: &Run, end: &End) -> ChildReport {
         End::Completed { output } => ChildReport::Completed { output: output.clone() },
         End::Refused { error } => ChildReport::Refused { error: error.clone() },
         End::Cancelled => {
-            ChildReport::Cancelled { why: run.cause.as_deref().map_or_else(String::new, super::head::words) }
+            ChildReport::Cancelled { why: run.cause.as_deref().map_or_else(String::new, super::summary::words) }
         }
         End::Abandoned { by, .. } => ChildReport::Abandoned { by: by.clone() },
     }

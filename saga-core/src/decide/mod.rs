@@ -10,11 +10,11 @@ mod actions;
 mod children;
 mod command;
 mod forward;
-mod head;
 mod outcome;
 mod preview;
 mod reports;
 mod settle;
+mod summary;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests;
@@ -28,12 +28,12 @@ pub use actions::{actions_aside, legal_actions};
 pub(crate) use children::{ChildEffect, child_effects};
 pub(crate) use command::left;
 pub use command::{Command, Item};
-#[allow(deprecated, reason = "former names stay")]
-pub use head::Head;
-pub use head::{RunSummary, State};
 pub use outcome::{Outcome, outcome};
 pub use preview::{Plan, Planned, preview};
 pub(crate) use settle::has_forgotten;
+#[allow(deprecated, reason = "former names stay")]
+pub use summary::Head;
+pub use summary::{RunSummary, State};
 
 use crate::contract::StepContract;
 use crate::definition::Definition;

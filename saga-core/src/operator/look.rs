@@ -1,7 +1,7 @@
 //! What operators see of many runs: counts, lists, and reviews with the decisions that this person may make.
 
 use super::answer::Answer;
-use super::moments::{MOST_SHOWN, Shown, readable};
+use super::history::{MOST_SHOWN, Shown, readable};
 use super::offers::{CANCELLED, hinders_sending, sends_forward, two_people};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};

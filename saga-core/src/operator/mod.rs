@@ -26,9 +26,9 @@ mod again;
 mod answer;
 mod batch;
 mod find;
+mod history;
 mod look;
 mod messages;
-mod moments;
 mod offers;
 mod page;
 mod pages;
@@ -40,11 +40,11 @@ pub use again::Restart;
 pub use answer::{Answer, CarriedOut};
 pub use batch::{BatchAction, Progress};
 pub use find::SearchResult;
+#[allow(deprecated, reason = "former names stay")]
+pub use history::Moment;
+pub use history::{AttemptView, HistoryEntry};
 pub use look::{Consequences, Offer, Overview, Proposed, Question};
 pub use messages::UndeliveredPlace;
-#[allow(deprecated, reason = "former names stay")]
-pub use moments::Moment;
-pub use moments::{AttemptView, HistoryEntry};
 pub use page::{RunPage, StepPage};
 #[allow(deprecated, reason = "former names stay")]
 pub use role::Who;

@@ -1,8 +1,8 @@
 //! Everything about one run, for one page. If the journal cannot be read, the page has what can be read.
 
 use super::Operator;
+use super::history::{AttemptView, HistoryEntry, MOST_SHOWN, Shown, attempts, history, readable};
 use super::look::Question;
-use super::moments::{AttemptView, HistoryEntry, MOST_SHOWN, Shown, attempts, moments, readable};
 use crate::definition::{Blueprint, Fingerprint, Promise};
 use crate::engine::view::{self, MASK, StepView};
 use crate::engine::{ClientError, Status, codec, key_of};
@@ -104,7 +104,7 @@ impl Operator {
             },
             steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, seal, shown)),
             questions,
-            moments: moments(&entries, seal, shown),
+            moments: history(&entries, seal, shown),
             deeds: deeds.into_iter().map(|entry| entry.recorded).collect(),
             blueprint,
         })

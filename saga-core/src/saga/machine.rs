@@ -3,8 +3,8 @@
 //! Decides which sagas need no walk: one without a pivot, or whose only pivot comes last, and whose steps require no others, cannot
 //! break an order rule. What the rules are is decided in `definition`.
 
+use super::await_point::{Site, SiteOn};
 use super::kind::{MachineOf, SagaType};
-use super::site::{Site, SiteOn};
 use super::table::StepTable;
 use crate::definition::outline::{self, Chain};
 use crate::definition::{Checked, Definition, NodeKind};

@@ -10,7 +10,7 @@ use crate::saga::{RunsOn, SagaType, Start};
 use crate::store::Store;
 use std::sync::Arc;
 
-/// Another hand on a step.
+/// Wraps a step, for example in a fault injector.
 pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep<()>>) -> Arc<dyn AnyStep<()>>;
 
 /// Whoever takes part in a play.

@@ -6,7 +6,7 @@
 use super::cast::Cast;
 use super::choice::{Choice, Schedule};
 use super::director::{Beyond, Director};
-use super::hand::{Declared, Hand};
+use super::fault_injector::{Declared, FaultInjector};
 use super::setup::Setup;
 use super::store::{SimulatedStore, Stage};
 use super::verdict::{self, End};
@@ -48,21 +48,21 @@ pub(crate) struct Played {
     pub(crate) visited: Vec<Visited>,
     /// The state that was known already.
     pub(crate) cut: Option<u64>,
-    pub(crate) end: Came,
+    pub(crate) end: PlayResult,
     /// The steps that were attempted.
     pub(crate) tried: BTreeSet<&'static str>,
 }
 
-/// Where it came to.
-pub(crate) enum Came {
+/// Where a schedule led.
+pub(crate) enum PlayResult {
     /// To rest, with everything in order.
     Rest(Box<End>),
     /// To a state from which all was walked.
-    KnownGround,
+    KnownState,
     /// Nowhere: it has too many places.
     Endless,
     /// To something that must not be.
-    Grief(String),
+    Violation(String),
 }
 
 pub(crate) fn play(
@@ -92,7 +92,7 @@ fn play_apart(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
     let end = match runtime {
         Ok(runtime) => runtime.block_on(Play::begin(cast, setup, director.clone()).drive()),
-        Err(error) => Came::Grief(format!("the simulator cannot run: {error}")),
+        Err(error) => PlayResult::Violation(format!("the simulator cannot run: {error}")),
     };
     Played { visited: director.visited(), cut: director.cut_at(), end, tried: director.tried() }
 }
@@ -125,20 +125,20 @@ impl<'a> Play<'a> {
         Play { cast, setup, stage: Arc::new(stage), workers: Vec::new(), starting: None, decided: BTreeSet::new() }
     }
 
-    async fn drive(mut self) -> Came {
+    async fn drive(mut self) -> PlayResult {
         loop {
             let director = self.stage.director.clone();
             if let Some(fault) = director.found() {
-                return Came::Grief(fault);
+                return PlayResult::Violation(fault);
             }
             if director.is_cut() {
-                return Came::KnownGround;
+                return PlayResult::KnownState;
             }
             if director.count() > MOST_PLACES {
-                return Came::Endless;
+                return PlayResult::Endless;
             }
             if let Err(fault) = self.staffed().await {
-                return Came::Grief(fault);
+                return PlayResult::Violation(fault);
             }
             let rows = self.stage.family().await;
             if let Some(root) = rows.first().map(|root| root.run)
@@ -205,11 +205,11 @@ impl<'a> Play<'a> {
             missing_after: Duration::from_secs(86_400),
             ..Settings::default()
         };
-        let hand = |step: Arc<dyn AnyStep<()>>| -> Arc<dyn AnyStep<()>> {
+        let injector = |step: Arc<dyn AnyStep<()>>| -> Arc<dyn AnyStep<()>> {
             let declared: Option<Declared> = self.setup.declared.get(step.contract().name).cloned();
-            Arc::new(Hand { step, stage: self.stage.clone(), worker: number, declared })
+            Arc::new(FaultInjector { step, stage: self.stage.clone(), worker: number, declared })
         };
-        let engine = self.cast.worker(number, store, &self.stage.world, &hand).settings(settings).start().await;
+        let engine = self.cast.worker(number, store, &self.stage.world, &injector).settings(settings).start().await;
         engine.map_err(|error| format!("the simulated worker cannot start: {error}"))
     }
 
@@ -269,19 +269,19 @@ impl<'a> Play<'a> {
         Some(row.due.is_none())
     }
 
-    async fn judged(&self, run: RunId) -> Came {
+    async fn judged(&self, run: RunId) -> PlayResult {
         tokio::time::sleep(AFTERMATH).await;
         let end = match verdict::end(&self.stage, run).await {
             Ok(end) => end,
-            Err(fault) => return Came::Grief(fault),
+            Err(fault) => return PlayResult::Violation(fault),
         };
         let wrong = verdict::after(&end, &self.stage.definitions)
             .or_else(|| verdict::unprovoked(&end, &self.stage.definitions, &self.stage.director));
         let own =
             || self.setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
         match self.stage.director.found().or(wrong).or_else(own) {
-            Some(fault) => Came::Grief(fault),
-            None => Came::Rest(Box::new(end)),
+            Some(fault) => PlayResult::Violation(fault),
+            None => PlayResult::Rest(Box::new(end)),
         }
     }
 }

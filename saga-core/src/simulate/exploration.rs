@@ -5,7 +5,7 @@
 use super::cast::Cast;
 use super::choice::{Choice, Schedule};
 use super::director::Beyond;
-use super::drive::{Came, MOST_PLACES, Played, family, play};
+use super::drive::{MOST_PLACES, PlayResult, Played, family, play};
 use super::report::{Counterexample, Summary};
 use super::setup::Setup;
 use super::verdict::End;
@@ -121,10 +121,10 @@ impl Exploration {
     /// The end of a schedule in words, if it was played to its end.
     fn judged(&self, schedule: &Schedule, played: Played) -> Result<Option<String>, Box<Counterexample>> {
         let fault = match played.end {
-            Came::Rest(end) => return Ok(Some(words(&end))),
-            Came::KnownGround => return Ok(None),
-            Came::Grief(fault) => fault,
-            Came::Endless => format!(
+            PlayResult::Rest(end) => return Ok(Some(words(&end))),
+            PlayResult::KnownState => return Ok(None),
+            PlayResult::Violation(fault) => fault,
+            PlayResult::Endless => format!(
                 "the run does not come to rest within {MOST_PLACES} places: a loop has no end, or too many turns to be \
                  walked; start it with fewer of them"
             ),
@@ -136,7 +136,7 @@ impl Exploration {
     fn all_messages_end(&self) -> Result<(), Box<Counterexample>> {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
             let played = play(&*self.cast, &self.setup, &Schedule::default(), Beyond::Always(number), None);
-            if matches!(played.end, Came::Endless) {
+            if matches!(played.end, PlayResult::Endless) {
                 let (name, number) = (message.name, number + 1);
                 return Err(Counterexample::unplayable(format!(
                     "`{name}`, message {number}, may come any number of times, and the saga waits for it each time: say how often it comes at \

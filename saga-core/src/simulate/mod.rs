@@ -27,7 +27,7 @@ mod director;
 mod drive;
 mod exploration;
 mod explore;
-mod hand;
+mod fault_injector;
 mod report;
 mod setup;
 mod store;

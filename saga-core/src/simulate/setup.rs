@@ -1,6 +1,6 @@
 //! What every schedule is played with, besides the saga.
 
-use super::hand::Declared;
+use super::fault_injector::Declared;
 use super::store::Message;
 use super::verdict::End;
 use super::world::Form;

@@ -10,7 +10,7 @@
 )]
 
 mod body;
-mod kin;
+mod children;
 mod sound;
 mod world;
 
@@ -46,7 +46,7 @@ pub(crate) struct Walk {
     effects: BTreeMap<CallNumber, u32>,
     made: BTreeMap<CallNumber, u32>,
     undone: Vec<CallNumber>,
-    said: kin::Said,
+    said: children::Said,
     pub(crate) faults: bool,
 }
 
@@ -79,7 +79,7 @@ impl Walk {
             effects: BTreeMap::new(),
             made: BTreeMap::new(),
             undone: Vec::new(),
-            said: kin::Said::default(),
+            said: children::Said::default(),
             faults: true,
         }
     }
@@ -184,7 +184,7 @@ impl Walk {
             arrived: &[],
             now: self.now,
             under_way: &under_way,
-            fresh: kin::run_of(CallNumber(self.run.calls.len() as u32)),
+            fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
         };
         match ask(&situation) {

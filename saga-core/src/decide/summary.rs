@@ -1,6 +1,6 @@
-//! The head of a run: what a store keeps beside the journal so that lists and reviews need not read it.
+//! The summary of a run: what a store keeps beside the journal so that lists and reviews need not read it.
 //!
-//! Decides the state and the words of "why is it not moving". A pure function of the run: head and journal cannot disagree.
+//! Decides the state and the words of "why is it not moving". A pure function of the run: summary and journal cannot disagree.
 
 use crate::journal::{Cause, ChildState, End, Phase, Run, RunPhase, WaitKind};
 use crate::run::Timestamp;

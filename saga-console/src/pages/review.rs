@@ -1,13 +1,13 @@
 //! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before they decide.
 
 use super::choices::{Case, choices, undos};
-use super::questions::stands;
+use super::reviews::stands;
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
+use crate::extractors::OfReview;
 use crate::fields::{Fields, part};
 use crate::layout;
-use crate::place::OfReview;
 use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
@@ -85,7 +85,7 @@ fn news(context: &RequestContext, all: &RunPage, question: &Question, plan: &[Pl
     let me = &context.operator.who().actor.id;
     let cancel = all.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
     let is_open = !question.offers.is_empty();
-    let failed = all.moments.iter().rfind(|moment| moment.refused_review() == Some(question.review));
+    let failed = all.moments.iter().rfind(|entry| entry.refused_review() == Some(question.review));
     let mine = all
         .deeds
         .iter()

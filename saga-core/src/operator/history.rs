@@ -119,8 +119,8 @@ pub(super) fn readable(payload: &Payload) -> String {
 }
 
 /// The entries in words.
-pub(super) fn moments(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Vec<HistoryEntry> {
-    let moment = |stored: &StoredEntry| {
+pub(super) fn history(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Vec<HistoryEntry> {
+    let describe = |stored: &StoredEntry| {
         let (words, payload) = match codec::decode(stored, seal) {
             Ok(mut entry) => (words(&entry), shown.of(&mut entry)),
             Err(broken) => (format!("cannot be read: {broken}"), None),
@@ -128,7 +128,7 @@ pub(super) fn moments(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Ve
         let StoredEntry { sequence, at, kind, call, step, .. } = stored.clone();
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };
-    page.iter().map(moment).collect()
+    page.iter().map(describe).collect()
 }
 
 /// The attempts of each call, in their order.

@@ -23,8 +23,8 @@ pub(super) struct Said {
 impl Walk {
     /// Hears what belongs to an entry that was just written.
     pub(super) fn listen(&mut self, entry: &Entry) {
-        for kin in child_effects(&self.run, entry) {
-            match kin {
+        for effect in child_effects(&self.run, entry) {
+            match effect {
                 ChildEffect::Begin { .. } => {}
                 ChildEffect::TellParent(_, Command::ChildReported { report, .. }) => self.said.to_parent.push(report),
                 ChildEffect::TellChild(child, Command::Cancel { .. }) => {

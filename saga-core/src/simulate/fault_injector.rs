@@ -1,4 +1,4 @@
-//! The hand between the engine and a step: it lets attempts fail, get lost and come late, and holds each to its rules.
+//! The fault injector between the engine and a step: it lets attempts fail, get lost and come late, and holds each to its rules.
 //!
 //! Decides what may happen around an attempt, by the step's declared class. The step itself is the user's own code, or its
 //! declared output.
@@ -29,14 +29,14 @@ const LATE: Duration = Duration::from_secs(1);
 /// What a step gives where the user's own code does not run.
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send + Sync>;
 
-pub(crate) struct Hand {
+pub(crate) struct FaultInjector {
     pub(crate) step: Arc<dyn AnyStep<()>>,
     pub(crate) stage: Arc<Stage>,
     pub(crate) worker: u32,
     pub(crate) declared: Option<Declared>,
 }
 
-impl AnyStep<()> for Hand {
+impl AnyStep<()> for FaultInjector {
     fn contract(&self) -> &'static StepContract {
         self.step.contract()
     }
@@ -50,23 +50,23 @@ impl AnyStep<()> for Hand {
     }
 
     fn attempt(&self, environment: Arc<()>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
-        let hand = Hand {
+        let injector = FaultInjector {
             step: self.step.clone(),
             stage: self.stage.clone(),
             worker: self.worker,
             declared: self.declared.clone(),
         };
         Box::pin(async move {
-            let (director, worker, run, call) = (hand.stage.director.clone(), hand.worker, cx.run, cx.call);
-            director.begins(hand.contract().name, run, call);
-            let attempted = hand.perform(environment, phase, cx, material).await?;
+            let (director, worker, run, call) = (injector.stage.director.clone(), injector.worker, cx.run, cx.call);
+            director.begins(injector.contract().name, run, call);
+            let attempted = injector.perform(environment, phase, cx, material).await?;
             director.ends(worker, run, call, &attempted.outcome);
             Ok(attempted)
         })
     }
 }
 
-impl Hand {
+impl FaultInjector {
     async fn perform(
         self,
         environment: Arc<()>,
