@@ -3,8 +3,8 @@
 //! Decides how due runs are found without looking at history, that workers which claim at the same time get different ones, and that they
 //! do not pass a tenant's limit together. In which order runs are taken is [`saga_core::store::in_turn`], said in SQL.
 
+use crate::claim_cursor::{Place, Seen};
 use crate::fault::Fault;
-use crate::front::{Place, Seen};
 use crate::instant::Instant;
 use crate::rows::{self, Columns, RUN, UNCONSUMED};
 use crate::statements::Statements;
@@ -110,7 +110,7 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
     )
 });
 
-/// Nothing is looked at that is before `$13, $14`: see [`crate::front`]. Nothing is taken that this worker has, or another one whose lease is not over by
+/// Nothing is looked at that is before `$13, $14`: see [`crate::claim_cursor`]. Nothing is taken that this worker has, or another one whose lease is not over by
 /// `$15`: see [`crate::judge`].
 const DUE: &str = "r.due <= clock.at AND (r.due, r.run) >= ($13, $14)
                    AND (r.worker IS NULL OR r.worker <> $6 AND r.due <= $15)";

@@ -14,24 +14,23 @@
 //! - The server's clock decides which runs are due. PostgreSQL notifies idle workers of new runs, and they also look for themselves now and then.
 //! - If the answer to a commit is lost, the store looks up whether the commit succeeded.
 
-mod borrowed;
 mod claim;
-mod desk;
+mod claim_cursor;
+mod dedicated_connection;
+mod fast_path;
 mod fault;
 mod filter;
-mod front;
 mod grants;
-mod hints;
 mod instant;
 mod judge;
-mod keep;
-mod lane;
+mod listen_notify;
 mod load;
 mod notices;
+mod operator;
 mod options;
 mod outbox;
 mod participant;
-mod plain;
+mod pooled_connection;
 mod pooler;
 mod read;
 mod rows;
@@ -44,6 +43,7 @@ mod transaction;
 mod unit;
 mod words;
 mod work;
+mod write_back;
 mod writer;
 
 pub use options::PgOptions;

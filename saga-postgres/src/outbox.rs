@@ -2,10 +2,10 @@
 //!
 //! Decides that the numbers of a key are in the order of the commits, by having each writer hold the key until its own.
 
-use crate::desk::messages::DELIVERED;
+use crate::dedicated_connection::work;
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::lane::work;
+use crate::operator::messages::DELIVERED;
 use crate::statements::Statements;
 use crate::words::{kept, read};
 use crate::work::span;

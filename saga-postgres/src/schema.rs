@@ -1,7 +1,7 @@
 //! The numbered migrations. Decides which schema the database has and how it is brought to the newest one. Knows no run.
 
+use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fault::{Fault, code};
-use crate::lane::{Lane, work};
 use saga_core::store::StoreError;
 use sqlx::{AssertSqlSafe, Executor, PgConnection, Row};
 
@@ -62,12 +62,12 @@ fn record(schema: &str, number: u32, name: &str) -> String {
 ///
 /// # Errors
 /// [`StoreError::NewerSchema`], [`StoreError::Unsafe`], [`StoreError::Unavailable`].
-pub(crate) async fn migrate(lane: &mut Lane, schema: &str) -> Result<(), Fault> {
+pub(crate) async fn migrate(dedicated: &mut DedicatedConnection, schema: &str) -> Result<(), Fault> {
     let schema = schema.to_owned();
     let looked = schema.clone();
-    let found = lane.transact(work!(connection, [looked] applied(connection, &looked))).await?;
+    let found = dedicated.transact(work!(connection, [looked] applied(connection, &looked))).await?;
     let known = MIGRATIONS.len() as u32;
-    if let Some(why) = cannot_keep_texts(lane).await? {
+    if let Some(why) = cannot_keep_texts(dedicated).await? {
         match found {
             None => return Err(Fault::Store(StoreError::Unsafe(why))),
             // It was made by an older version, and holds what it could keep.
@@ -79,8 +79,8 @@ pub(crate) async fn migrate(lane: &mut Lane, schema: &str) -> Result<(), Fault> 
         Some(found) if found == known => Ok(()),
         _ => {
             let wanted = schema.clone();
-            let applied = lane.transact(work!(connection, [wanted] apply(connection, &wanted))).await;
-            applied.map_err(|fault| may_not(fault, lane.role(), &schema))
+            let applied = dedicated.transact(work!(connection, [wanted] apply(connection, &wanted))).await;
+            applied.map_err(|fault| may_not(fault, dedicated.role(), &schema))
         }
     }
 }
@@ -97,8 +97,8 @@ fn may_not(fault: Fault, role: &str, schema: &str) -> Fault {
 }
 
 /// Why the database cannot keep every text, and what helps.
-async fn cannot_keep_texts(lane: &mut Lane) -> Result<Option<String>, Fault> {
-    let (database, encoding) = lane.perform(work!(connection, [] encoding(connection))).await?;
+async fn cannot_keep_texts(dedicated: &mut DedicatedConnection) -> Result<Option<String>, Fault> {
+    let (database, encoding) = dedicated.perform(work!(connection, [] encoding(connection))).await?;
     Ok((encoding != "UTF8").then(|| {
         format!(
             "the database {database} has the encoding {encoding}, which cannot keep every text. Create another one, and use that: \
@@ -117,9 +117,9 @@ async fn encoding(connection: &mut PgConnection) -> Result<(String, String), Fau
 ///
 /// # Errors
 /// [`StoreError::OlderSchema`], [`StoreError::NewerSchema`], or [`StoreError::NotAStore`] if there is none.
-pub(crate) async fn is_newest(lane: &mut Lane, schema: &str) -> Result<(), Fault> {
+pub(crate) async fn is_newest(dedicated: &mut DedicatedConnection, schema: &str) -> Result<(), Fault> {
     let (name, known) = (schema.to_owned(), MIGRATIONS.len() as u32);
-    let found = lane.transact(work!(connection, [name] applied(connection, &name))).await?;
+    let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
     match found {
         None => Err(Fault::Store(StoreError::NotAStore(format!(
             "the database has no store in the schema {schema}: create it first, or name another schema"
@@ -161,8 +161,8 @@ async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u
 ///
 /// # Errors
 /// [`StoreError::Unsafe`].
-pub(crate) async fn is_durable(lane: &mut Lane) -> Result<(), Fault> {
-    let (fsync, commit) = lane.perform(work!(connection, [] settings(connection))).await?;
+pub(crate) async fn is_durable(dedicated: &mut DedicatedConnection) -> Result<(), Fault> {
+    let (fsync, commit) = dedicated.perform(work!(connection, [] settings(connection))).await?;
     if fsync != "on" || commit == "off" {
         let words = format!("the server runs with fsync = {fsync} and synchronous_commit = {commit}: turn both on");
         return Err(Fault::Store(StoreError::Unsafe(words)));

@@ -1,12 +1,12 @@
 //! The store: each request is work for the writer, for a connection of its own, or for one of the pool. Decides which.
 
-use crate::desk::act::act;
-use crate::desk::{messages, read as read_desk, record};
+use crate::claim_cursor::ClaimCursor;
+use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fault::Fault;
-use crate::front::Front;
-use crate::hints::Hints;
 use crate::judge::Judge;
-use crate::lane::{Lane, work};
+use crate::listen_notify::Hints;
+use crate::operator::act::act;
+use crate::operator::{messages, read as operator_read, record};
 use crate::options::{PgOptions, Pool};
 use crate::session::in_time;
 use crate::statements::Statements;
@@ -47,13 +47,13 @@ pub struct PgStore {
     pub(crate) growing: Arc<AtomicBool>,
     /// How long the server may take for an answer.
     pub(crate) within: Duration,
-    claims: Arc<Mutex<Lane>>,
-    pub(crate) front: Front,
-    leases: Arc<Mutex<Lane>>,
+    claims: Arc<Mutex<DedicatedConnection>>,
+    pub(crate) cursor: ClaimCursor,
+    leases: Arc<Mutex<DedicatedConnection>>,
     /// What a claim brought is read together: many journals, and whatever the server believes of its tables, not all of them.
-    journals: Arc<Mutex<Lane>>,
+    journals: Arc<Mutex<DedicatedConnection>>,
     /// What operators do: many at a time are none of their runs' business.
-    deeds: Arc<Mutex<Lane>>,
+    deeds: Arc<Mutex<DedicatedConnection>>,
     pub(crate) statements: Arc<Statements>,
     /// Where the messages of steps go.
     pub(crate) targets: Targets,
@@ -92,26 +92,27 @@ impl PgStore {
         let pool = pool.open(within)?;
         let server = pool.connect_options();
         let planned = || {
-            let mut lane = Lane::to(&server, within);
-            lane.plan_once();
-            lane
+            let mut dedicated = DedicatedConnection::to(&server, within);
+            dedicated.plan_once();
+            dedicated
         };
-        let (mut lane, mut claims) = (Lane::to(&server, within), planned());
-        has_own_sessions(&mut lane, &mut claims, within).await?;
-        schema::is_durable(&mut lane).await.map_err(Fault::store)?;
+        let (mut dedicated, mut claims) = (DedicatedConnection::to(&server, within), planned());
+        has_own_sessions(&mut dedicated, &mut claims, within).await?;
+        schema::is_durable(&mut dedicated).await.map_err(Fault::store)?;
         let newest = if existing {
-            schema::is_newest(&mut lane, &schema).await
+            schema::is_newest(&mut dedicated, &schema).await
         } else {
-            schema::migrate(&mut lane, &schema).await
+            schema::migrate(&mut dedicated, &schema).await
         };
         newest.map_err(Fault::store)?;
-        lane.plan_once();
-        lane.count_commits(&schema).await.map_err(Fault::store)?;
+        dedicated.plan_once();
+        dedicated.count_commits(&schema).await.map_err(Fault::store)?;
         let statements = Arc::new(Statements::of(&schema));
         let hints = listen.then(|| Hints::start(&server, &schema, within));
-        let front = Front::new(hints.clone());
+        let cursor = ClaimCursor::new(hints.clone());
         let unfit = Arc::default();
-        let writer = Writer::start(lane, Arc::clone(&statements), clock.clone(), front.clone(), Arc::clone(&unfit));
+        let writer =
+            Writer::start(dedicated, Arc::clone(&statements), clock.clone(), cursor.clone(), Arc::clone(&unfit));
         Ok(PgStore {
             writer,
             pool,
@@ -120,10 +121,10 @@ impl PgStore {
             growing: Arc::default(),
             within,
             claims: Arc::new(Mutex::new(claims)),
-            front,
+            cursor,
             leases: Arc::new(Mutex::new(planned())),
             journals: Arc::new(Mutex::new(planned())),
-            deeds: Arc::new(Mutex::new(Lane::to(&server, within))),
+            deeds: Arc::new(Mutex::new(DedicatedConnection::to(&server, within))),
             statements,
             targets: Targets::default(),
             clock,
@@ -142,7 +143,11 @@ impl PgStore {
 }
 
 /// Where no second connection can be had, that is no reason to refuse a server.
-async fn has_own_sessions(one: &mut Lane, two: &mut Lane, within: Duration) -> Result<(), StoreError> {
+async fn has_own_sessions(
+    one: &mut DedicatedConnection,
+    two: &mut DedicatedConnection,
+    within: Duration,
+) -> Result<(), StoreError> {
     let first = one.connection().await.map_err(Fault::store)?;
     let Ok(second) = two.connection().await else { return Ok(()) };
     match in_time(within, pooler::shares_sessions(first, second)).await {
@@ -195,22 +200,23 @@ impl Store for PgStore {
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
         Box::pin(async move {
             let limited = !claim.limits.is_none();
-            let mut lane = self.claims.lock().await;
+            let mut dedicated = self.claims.lock().await;
             let (statements, clock, began) = (self.statements(), self.reading(), Instant::now());
             let judged = match (self.clock.as_deref().zip(clock), self.judge.known()) {
                 (Some((given, now)), _) => self.judge.by(given, now, claim.lease),
                 (None, Some(judged)) => judged,
                 (None, None) => {
-                    let now = lane.perform(work!(connection, [] work::now(connection))).await.map_err(Fault::store)?;
+                    let now =
+                        dedicated.perform(work!(connection, [] work::now(connection))).await.map_err(Fault::store)?;
                     self.judge.saw(now, claim.lease)
                 }
             };
-            let from = self.front.place(&claim.definitions, clock);
+            let from = self.cursor.place(&claim.definitions, clock);
             let asked = claim.clone();
             let work = work!(connection, [statements, asked, clock, from] claim::claim(connection, &statements, &asked, clock, judged, from));
-            let claimed = if limited { lane.transact(work).await } else { lane.perform(work).await };
+            let claimed = if limited { dedicated.transact(work).await } else { dedicated.perform(work).await };
             let (claimed, seen) = claimed.map_err(Fault::store)?;
-            self.front.saw(&claim.definitions, from, seen, began.elapsed());
+            self.cursor.saw(&claim.definitions, from, seen, began.elapsed());
             Ok(claimed)
         })
     }
@@ -351,7 +357,7 @@ impl Store for PgStore {
         let (statements, machines) = (self.statements(), Arc::new(machines));
         Box::pin(async move {
             let work =
-                work!(connection, [statements, machines] read_desk::describe(connection, &statements, &machines));
+                work!(connection, [statements, machines] operator_read::describe(connection, &statements, &machines));
             self.deeds.lock().await.transact(work).await.map_err(Fault::store)
         })
     }
@@ -359,7 +365,7 @@ impl Store for PgStore {
     fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
         let (statements, definition) = (self.statements(), definition.clone());
         Box::pin(self.read(
-            work!(connection, [statements, definition] read_desk::described(connection, &statements, &definition)),
+            work!(connection, [statements, definition] operator_read::described(connection, &statements, &definition)),
         ))
     }
 
@@ -367,7 +373,7 @@ impl Store for PgStore {
         let statements = self.statements();
         Box::pin(async move {
             // Renewals come after it: it does not wait for a pool that is full.
-            let work = work!(connection, [statements] read_desk::paused(connection, &statements));
+            let work = work!(connection, [statements] operator_read::paused(connection, &statements));
             self.leases.lock().await.perform(work).await.map_err(Fault::store)
         })
     }
@@ -411,7 +417,7 @@ impl OperatorStore for PgStore {
             let mut deeds = self.deeds.lock().await;
             match deeds.transact(doing(change)).await {
                 Ok((changed, due)) => {
-                    self.front.is_due(due);
+                    self.cursor.is_due(due);
                     Ok(changed)
                 }
                 // The database itself refuses what was written: then that is what is written down.
@@ -433,32 +439,36 @@ impl OperatorStore for PgStore {
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
         let statements = self.statements();
-        Box::pin(self.read(work!(connection, [statements, filter] read_desk::count(connection, &statements, &filter))))
+        Box::pin(
+            self.read(work!(connection, [statements, filter] operator_read::count(connection, &statements, &filter))),
+        )
     }
 
     fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
         let statements = self.statements();
         Box::pin(self.read(
-            work!(connection, [statements, filter, page] read_desk::questions(connection, &statements, &filter, page)),
+            work!(connection, [statements, filter, page] operator_read::questions(connection, &statements, &filter, page)),
         ))
     }
 
     fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
         let statements = self.statements();
-        Box::pin(self.read(work!(connection, [statements] read_desk::machines(connection, &statements))))
+        Box::pin(self.read(work!(connection, [statements] operator_read::machines(connection, &statements))))
     }
 
     fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
         let statements = self.statements();
         Box::pin(
-            self.read(work!(connection, [statements, page] read_desk::batches(connection, &statements, None, page))),
+            self.read(
+                work!(connection, [statements, page] operator_read::batches(connection, &statements, None, page)),
+            ),
         )
     }
 
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
         let (statements, one) = (self.statements(), Page::first(1));
         Box::pin(async move {
-            let work = work!(connection, [statements, batch, one] read_desk::batches(connection, &statements, Some(batch), one));
+            let work = work!(connection, [statements, batch, one] operator_read::batches(connection, &statements, Some(batch), one));
             Ok(self.read(work).await?.pop())
         })
     }

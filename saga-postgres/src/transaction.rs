@@ -3,10 +3,10 @@
 //! Decides how its session is set up, and what the end of it means. Knows no step.
 
 use crate::PgStore;
-use crate::borrowed::Borrowed;
+use crate::dedicated_connection::BEGIN;
+use crate::fast_path::Doubts;
 use crate::fault::{Fault, code};
-use crate::lane::BEGIN;
-use crate::plain::Doubts;
+use crate::pooled_connection::Borrowed;
 use crate::session::{in_time, takes_writes};
 use crate::statements::Statements;
 use crate::unit::{Outcome, Unit};
@@ -140,7 +140,7 @@ impl PgStore {
         };
         match in_time(self.within, PgTransactionManager::commit(&mut transaction)).await {
             Ok(()) => {
-                self.front.is_due(due);
+                self.cursor.is_due(due);
                 Ok(Ok(written))
             }
             Err(fault) => rejected(fault).map(Err),

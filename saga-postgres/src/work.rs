@@ -1,4 +1,4 @@
-//! Principal has which run: renewals, and workers that come and go. Claims are in [`crate::claim`].
+//! Who has which run: renewals, and workers that come and go. Claims are in [`crate::claim`].
 
 use crate::fault::Fault;
 use crate::instant::Instant;

@@ -3,16 +3,16 @@
 //! Decides what travels in one commit: everything that arrived while nobody was free to write it. Knows no saga. What the database will not have is
 //! found by halving what was to be written, and refused alone; answers are given only after the commit.
 
+use crate::claim_cursor::ClaimCursor;
+use crate::dedicated_connection::{DedicatedConnection, work};
+use crate::fast_path::{self, Doubts};
 use crate::fault::Fault;
-use crate::front::Front;
 use crate::grants;
-use crate::keep::keep;
-use crate::lane::{Lane, work};
 use crate::load::load;
-use crate::plain::{self, Doubts};
 use crate::statements::Statements;
 use crate::sweep;
 use crate::unit::{Answer, Answers, Outcome, Unit};
+use crate::write_back::write_back;
 use saga_core::store::working::{LoadedRun, Touched};
 use saga_core::store::{Clock, Refused, StoreError, Write, Written};
 use saga_core::{RunId, Timestamp};
@@ -43,19 +43,19 @@ pub(crate) struct Writer(UnboundedSender<Job>);
 
 impl Writer {
     pub(crate) fn start(
-        lane: Lane,
+        dedicated: DedicatedConnection,
         statements: Arc<Statements>,
         clock: Option<Arc<dyn Clock>>,
-        front: Front,
+        cursor: ClaimCursor,
         unfit: Arc<AtomicBool>,
     ) -> Writer {
         let (sender, jobs) = unbounded_channel();
         let doubts = Arc::default();
-        let task = |lane| {
-            let (statements, clock, front) = (Arc::clone(&statements), clock.clone(), front.clone());
-            Task { lane, statements, clock, front, doubts: Arc::clone(&doubts), unfit: Arc::clone(&unfit) }
+        let task = |dedicated| {
+            let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
+            Task { dedicated, statements, clock, cursor, doubts: Arc::clone(&doubts), unfit: Arc::clone(&unfit) }
         };
-        tokio::spawn(serve(vec![task(lane.another()), task(lane)], jobs));
+        tokio::spawn(serve(vec![task(dedicated.another()), task(dedicated)], jobs));
         Writer(sender)
     }
 
@@ -84,7 +84,7 @@ async fn serve(mut free: Vec<Task>, mut jobs: UnboundedReceiver<Job>) {
         while let Ok(job) = jobs.try_recv() {
             waiting.push_back(job);
         }
-        let ready = free.iter().rposition(|task| task.lane.is_ready());
+        let ready = free.iter().rposition(|task| task.dedicated.is_ready());
         let next = if busy.is_empty() { ready.or(free.len().checked_sub(1)) } else { ready };
         let is_stuck = !waiting.is_empty() && !free.is_empty() && next.is_none();
         if let Some(next) = next.filter(|_| !waiting.is_empty()) {
@@ -111,7 +111,7 @@ async fn serve(mut free: Vec<Task>, mut jobs: UnboundedReceiver<Job>) {
             }
             Some(task) = connecting.join_next() => {
                 let Ok(task) = task else { break };
-                if !task.lane.is_ready() {
+                if !task.dedicated.is_ready() {
                     try_again = Instant::now() + REFUSED;
                 }
                 free.insert(0, task);
@@ -147,10 +147,10 @@ fn gathered(waiting: &mut VecDeque<Job>) -> Vec<Job> {
 }
 
 struct Task {
-    lane: Lane,
+    dedicated: DedicatedConnection,
     statements: Arc<Statements>,
     clock: Option<Arc<dyn Clock>>,
-    front: Front,
+    cursor: ClaimCursor,
     /// Of both: what one left in doubt may be asked for again of the other.
     doubts: Arc<Mutex<Doubts>>,
     /// Whether the schema kept the last commit from being written.
@@ -163,7 +163,7 @@ async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
 
 impl Task {
     async fn connected(mut self) -> Task {
-        if let Err(fault) = self.lane.perform(work!(connection, [] ping(connection))).await {
+        if let Err(fault) = self.dedicated.perform(work!(connection, [] ping(connection))).await {
             tracing::debug!(error = %fault.store(), "there is no second connection for writes: the first one does them all");
         }
         self
@@ -252,8 +252,10 @@ impl Task {
         let statements = Arc::clone(&self.statements);
         self.unfit.store(fault.is_of_the_schema(), Ordering::Release);
         if fault.is_of_the_schema()
-            && let Ok(Some(missing)) =
-                self.lane.perform(work!(connection, [statements] grants::missing(connection, &statements, true))).await
+            && let Ok(Some(missing)) = self
+                .dedicated
+                .perform(work!(connection, [statements] grants::missing(connection, &statements, true)))
+                .await
         {
             return StoreError::Unavailable(missing);
         }
@@ -264,9 +266,9 @@ impl Task {
         let (statements, clock) = (Arc::clone(&self.statements), self.clock.clone());
         let (all, doubts): (Arc<[Unit]>, _) = (units.into(), self.doubts().clone());
         let work = work!(connection, [statements, clock, all, doubts] batch(connection, &statements, clock.as_deref(), &all, &doubts));
-        let Done { answers, due } = self.lane.transact(work).await?;
+        let Done { answers, due } = self.dedicated.transact(work).await?;
         self.unfit.store(false, Ordering::Release);
-        self.front.is_due(due);
+        self.cursor.is_due(due);
         for unit in units {
             if let Unit::Write(write) = unit {
                 self.doubts().settle(write);
@@ -283,16 +285,16 @@ impl Task {
             _ => None,
         };
         let (places, writes): (Vec<usize>, Vec<Arc<Write>>) =
-            plain::places(units).into_iter().filter_map(write).unzip();
+            fast_path::places(units).into_iter().filter_map(write).unzip();
         // What cannot be sent is not in doubt.
-        if places.is_empty() || self.lane.connection().await.is_err() {
+        if places.is_empty() || self.dedicated.connection().await.is_err() {
             return answers;
         }
         let (statements, all) = (Arc::clone(&self.statements), Arc::<[Arc<Write>]>::from(writes));
         let now = self.clock.as_deref().map(Clock::reading);
         let sent = Arc::clone(&all);
-        let work = work!(connection, [statements, all] plain::write(connection, &statements, &all, now));
-        match self.lane.perform_once(work).await {
+        let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
+        match self.dedicated.perform_once(work).await {
             Ok(written) => {
                 for (place, write) in places.into_iter().zip(&*sent) {
                     answers[place] = match &**write {
@@ -332,7 +334,7 @@ pub(crate) async fn batch(
 ) -> Result<Done, Fault> {
     let mut touched = Touched::default();
     for unit in units {
-        plain::touch(&mut touched, unit);
+        fast_path::touch(&mut touched, unit);
     }
     let (mut set, now) = load(&mut *connection, statements, &touched, clock.map(Clock::reading)).await?;
     let asked: Vec<(RunId, Duration)> = units.iter().filter_map(Unit::missing).collect();
@@ -352,11 +354,11 @@ pub(crate) async fn batch(
     let changes = set.changes();
     let is_due = |run: &LoadedRun| run.row.due.filter(|due| run.row.worker.is_none() && *due <= now);
     let due = changes.created.iter().chain(&changes.changed).filter_map(is_due).min();
-    keep(&mut *connection, statements, changes).await?;
+    write_back(&mut *connection, statements, changes).await?;
     for (unit, answer) in units.iter().zip(&mut answers) {
         if let Unit::Write(write) = unit
             && doubts.has(write)
-            && let Some(done) = plain::done_before(&mut *connection, statements, write, answer).await?
+            && let Some(done) = fast_path::done_before(&mut *connection, statements, write, answer).await?
         {
             *answer = Ok(Outcome::Written(done));
         }

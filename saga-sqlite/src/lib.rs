@@ -18,13 +18,13 @@
 mod backup;
 mod columns;
 mod connection;
-mod desk;
 mod disk;
 mod due;
 mod fault;
 mod filter;
 mod log;
 mod notices;
+mod operator;
 mod options;
 mod outbox;
 mod participant;

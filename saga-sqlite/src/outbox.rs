@@ -3,8 +3,8 @@
 //! Decides how the first message of each key is found without going through all others.
 
 use crate::columns::Columns;
-use crate::desk::NEXT_NUMBER;
 use crate::fault::Fault;
+use crate::operator::NEXT_NUMBER;
 use crate::writer::Urgency;
 use crate::{SqliteStore, SqliteTransaction};
 use rusqlite::{Connection, params};

@@ -6,7 +6,7 @@ use crate::readers::Readers;
 use crate::transaction::{SqliteTransaction, Steps};
 use crate::watch::Watch;
 use crate::writer::{Guard, Urgency, Writer};
-use crate::{desk, disk, log, notices, read, schema, sweep, work, write};
+use crate::{disk, log, notices, operator, read, schema, sweep, work, write};
 use saga_core::decide::State;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
@@ -233,16 +233,16 @@ impl Store for SqliteStore {
     }
 
     fn describe(&self, machines: Vec<(DefinitionRow, String)>) -> StoreFuture<'_, ()> {
-        self.write(Urgency::Next, move |connection, _| desk::describe(connection, &machines))
+        self.write(Urgency::Next, move |connection, _| operator::describe(connection, &machines))
     }
 
     fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
         let definition = definition.clone();
-        self.read(move |connection| desk::described(connection, &definition))
+        self.read(move |connection| operator::described(connection, &definition))
     }
 
     fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
-        self.read(desk::paused)
+        self.read(operator::paused)
     }
 
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
@@ -264,32 +264,32 @@ impl Store for SqliteStore {
 impl OperatorStore for SqliteStore {
     fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            desk::act(connection, &change, deed.clone(), now, guard)
+            operator::act(connection, &change, deed.clone(), now, guard)
         })
     }
 
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        self.read(move |connection| desk::audit(connection, &filter, after, limit))
+        self.read(move |connection| operator::audit(connection, &filter, after, limit))
     }
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
-        self.read(move |connection| desk::count(connection, &filter))
+        self.read(move |connection| operator::count(connection, &filter))
     }
 
     fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
-        self.read(move |connection| desk::questions(connection, &filter, page))
+        self.read(move |connection| operator::questions(connection, &filter, page))
     }
 
     fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
-        self.read(desk::machines)
+        self.read(operator::machines)
     }
 
     fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
-        self.read(move |connection| desk::batches(connection, page))
+        self.read(move |connection| operator::batches(connection, page))
     }
 
     fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
-        self.read(move |connection| desk::batch(connection, batch))
+        self.read(move |connection| operator::batch(connection, batch))
     }
 
     fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
@@ -297,7 +297,7 @@ impl OperatorStore for SqliteStore {
     }
 
     fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
-        self.read(move |connection| desk::undelivered(connection, page))
+        self.read(move |connection| operator::undelivered(connection, page))
     }
 
     fn settle_message(
@@ -307,7 +307,7 @@ impl OperatorStore for SqliteStore {
         deed: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         self.write_guarded(Urgency::Next, move |connection, now, guard| {
-            desk::settle(connection, message, action, deed.clone(), now, guard)
+            operator::settle(connection, message, action, deed.clone(), now, guard)
         })
     }
 }

@@ -2,11 +2,11 @@
 //!
 //! Decides how a batch is answered. What is refused, and what a write does, is decided by [`WorkingSet`], the same for every store.
 
-mod keep;
+mod fast_path;
 mod load;
-mod plain;
+mod write_back;
 
-pub(crate) use keep::keep_review;
+pub(crate) use write_back::keep_review;
 
 use crate::fault::Fault;
 use crate::writer::{Guard, alone};
@@ -39,7 +39,7 @@ pub(crate) fn batch(
 /// Does one write within the caller's [`alone`].
 pub(crate) fn within(connection: &Connection, write: &Write, now: Timestamp) -> Result<Written, Fault> {
     limits::check(write)?;
-    if let Some(written) = plain::write(connection, write, now)? {
+    if let Some(written) = fast_path::write(connection, write, now)? {
         return Ok(written);
     }
     let mut touched = Touched::default();
@@ -58,7 +58,7 @@ pub(crate) fn change<T>(
 ) -> Result<T, Fault> {
     let mut set = load::load(connection, touched)?;
     let done = work(&mut set)?;
-    keep::keep(connection, set.changes())?;
+    write_back::write_back(connection, set.changes())?;
     Ok(done)
 }
 

@@ -29,7 +29,7 @@ pub(crate) fn work_of<T, F: for<'c> Fn(&'c mut PgConnection) -> Working<'c, T> +
 /// Makes [`Work`] of a call: what it needs is cloned for each try.
 macro_rules! work {
     ($connection:ident, [$($value:ident),*] $call:expr) => {
-        $crate::lane::work_of(move |$connection: &mut sqlx::PgConnection| {
+        $crate::dedicated_connection::work_of(move |$connection: &mut sqlx::PgConnection| {
             $(let $value = $value.clone();)*
             Box::pin(async move { $call.await })
         })
@@ -41,7 +41,7 @@ pub(crate) use work;
 const SILENT: Duration = Duration::from_secs(10);
 
 /// A connection, open or not.
-pub(crate) struct Lane {
+pub(crate) struct DedicatedConnection {
     session: Session,
     /// How long each use may take.
     within: Duration,
@@ -53,10 +53,16 @@ pub(crate) struct Lane {
     mark: Option<Mark>,
 }
 
-impl Lane {
-    /// A lane to this server, with sessions of its own.
-    pub(crate) fn to(server: &PgConnectOptions, within: Duration) -> Lane {
-        Lane { session: Session::of(server, within), within, connection: None, in_use: false, mark: None }
+impl DedicatedConnection {
+    /// A dedicated connection to this server, with sessions of its own.
+    pub(crate) fn to(server: &PgConnectOptions, within: Duration) -> DedicatedConnection {
+        DedicatedConnection {
+            session: Session::of(server, within),
+            within,
+            connection: None,
+            in_use: false,
+            mark: None,
+        }
     }
 
     /// Who asks.
@@ -65,9 +71,15 @@ impl Lane {
     }
 
     /// One that works as this does, beside it.
-    pub(crate) fn another(&self) -> Lane {
+    pub(crate) fn another(&self) -> DedicatedConnection {
         let mark = self.mark.as_ref().map(|mark| Mark::of(&mark.schema));
-        Lane { session: self.session.clone(), within: self.within, connection: None, in_use: false, mark }
+        DedicatedConnection {
+            session: self.session.clone(),
+            within: self.within,
+            connection: None,
+            in_use: false,
+            mark,
+        }
     }
 
     /// Whether it has a connection that was well a moment ago.
@@ -226,7 +238,7 @@ impl Lane {
     }
 }
 
-/// A row of `saga_writers` that every transaction of a lane counts up. The number of a transaction would not do: a server that crashed
+/// A row of `saga_writers` that every transaction of a dedicated connection counts up. The number of a transaction would not do: a server that crashed
 /// gives the same number to another one.
 #[derive(Debug, Clone)]
 struct Mark {
@@ -236,7 +248,7 @@ struct Mark {
 }
 
 impl Mark {
-    /// Of a lane that has committed nothing yet.
+    /// Of a dedicated connection that has committed nothing yet.
     fn of(schema: &str) -> Mark {
         Mark { schema: schema.to_owned(), writer: uuid::Uuid::new_v4(), commits: 0 }
     }

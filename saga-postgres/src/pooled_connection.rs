@@ -2,8 +2,8 @@
 //! there. Knows no run.
 
 use crate::PgStore;
+use crate::dedicated_connection::{Patience, Work};
 use crate::fault::Fault;
-use crate::lane::{Patience, Work};
 use crate::session::{in_time, is_well};
 use saga_core::store::StoreError;
 use sqlx::pool::PoolConnection;

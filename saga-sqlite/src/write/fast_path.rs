@@ -2,7 +2,7 @@
 //!
 //! Decides which they are. A statement has the facts that matter as its condition, and does nothing where one of them is another.
 
-use super::keep;
+use super::write_back;
 use crate::columns::whole;
 use crate::fault::{Fault, exactly_one};
 use rusqlite::{Connection, params};
@@ -110,7 +110,7 @@ fn add_entries(
     entries: &[NewEntry],
     at: Timestamp,
 ) -> Result<(), Fault> {
-    let mut statement = connection.prepare_cached(keep::ADD_ENTRY)?;
+    let mut statement = connection.prepare_cached(write_back::ADD_ENTRY)?;
     for (sequence, entry) in (length + 1..).zip(entries) {
         let call = entry.call.map(|call| call.0);
         let NewEntry { kind, step, body, .. } = entry;

@@ -61,14 +61,14 @@ const KEEP_REVIEW: &str = "
         notify_tries = excluded.notify_tries, level = excluded.level";
 
 /// Stores all of it.
-pub(crate) async fn keep(
+pub(crate) async fn write_back(
     connection: &mut PgConnection,
     statements: &Statements,
     changes: Changes,
 ) -> Result<(), Fault> {
     let Changes { mut created, changed, entries, items, taken, reviews } = changes;
     if !created.is_empty() {
-        // As in [`crate::plain::write`].
+        // As in [`crate::fast_path::write`].
         created.sort_by(|one, other| (&one.row.tenant, &one.row.key).cmp(&(&other.row.tenant, &other.row.key)));
         exactly(created.len(), create(&mut *connection, statements, &created).await?)?;
     }

@@ -3,7 +3,7 @@
 //! Decides that claims which follow each other do not step over what the ones before them took. PostgreSQL leaves the place of a changed row in
 //! an index until it cleans up, and beside an old snapshot it cannot: each claim would walk past all that were claimed since.
 
-use crate::hints::Hints;
+use crate::listen_notify::Hints;
 use saga_core::store::DefinitionRow;
 use saga_core::{RunId, Timestamp};
 use std::collections::HashMap;
@@ -47,15 +47,15 @@ struct Floor {
 
 /// The first places at which something may be due, for each list of definitions. Clones are the same.
 #[derive(Clone, Default)]
-pub(crate) struct Front {
+pub(crate) struct ClaimCursor {
     floors: Arc<Mutex<HashMap<Vec<DefinitionRow>, Floor>>>,
     hints: Option<Hints>,
 }
 
-impl Front {
+impl ClaimCursor {
     /// One that tells other workers of what is due, too.
-    pub(crate) fn new(hints: Option<Hints>) -> Front {
-        Front { hints, ..Front::default() }
+    pub(crate) fn new(hints: Option<Hints>) -> ClaimCursor {
+        ClaimCursor { hints, ..ClaimCursor::default() }
     }
 
     fn floors(&self) -> MutexGuard<'_, HashMap<Vec<DefinitionRow>, Floor>> {
@@ -108,52 +108,52 @@ mod tests {
         Seen { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())) }
     }
 
-    fn begins(front: &Front) -> Option<i64> {
-        front.place(&[], None).map(|(due, _)| due.0)
+    fn begins(cursor: &ClaimCursor) -> Option<i64> {
+        cursor.place(&[], None).map(|(due, _)| due.0)
     }
 
     #[test]
     fn a_claim_begins_where_the_one_before_left_something_or_a_moment_ago() {
-        let front = Front::default();
-        assert_eq!(begins(&front), None);
-        front.saw(&[], None, seen(NOW, None), SOON);
-        assert_eq!(begins(&front), Some(NOW - 500_000));
-        front.saw(&[], front.place(&[], None), seen(NOW + 9, Some(5)), SOON);
-        assert_eq!(begins(&front), Some(5));
+        let cursor = ClaimCursor::default();
+        assert_eq!(begins(&cursor), None);
+        cursor.saw(&[], None, seen(NOW, None), SOON);
+        assert_eq!(begins(&cursor), Some(NOW - 500_000));
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW + 9, Some(5)), SOON);
+        assert_eq!(begins(&cursor), Some(5));
         let other = saga_core::store::conformance::requests::definition();
-        assert_eq!(front.place(&[other], None), None, "nobody looked for these");
+        assert_eq!(cursor.place(&[other], None), None, "nobody looked for these");
     }
 
     #[test]
     fn all_is_looked_at_now_and_then_and_less_often_where_that_takes_long() {
-        let front = Front::default();
-        let until = |front: &Front| front.floors().get([].as_slice()).unwrap().until;
-        front.saw(&[], None, seen(NOW, None), SOON);
-        let first = until(&front);
-        front.saw(&[], front.place(&[], None), seen(NOW, None), SOON);
-        assert_eq!(until(&front), first, "the second looked at a part");
-        front.saw(&[], None, seen(NOW, None), Duration::from_secs(1));
-        assert!(until(&front) > Instant::now() + Duration::from_secs(40));
+        let cursor = ClaimCursor::default();
+        let until = |cursor: &ClaimCursor| cursor.floors().get([].as_slice()).unwrap().until;
+        cursor.saw(&[], None, seen(NOW, None), SOON);
+        let first = until(&cursor);
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW, None), SOON);
+        assert_eq!(until(&cursor), first, "the second looked at a part");
+        cursor.saw(&[], None, seen(NOW, None), Duration::from_secs(1));
+        assert!(until(&cursor) > Instant::now() + Duration::from_secs(40));
     }
 
     #[test]
     fn what_became_due_before_the_front_is_looked_at_also_where_a_claim_is_under_way() {
-        let front = Front::default();
-        front.saw(&[], None, seen(NOW, None), SOON);
-        let from = front.place(&[], None);
-        front.is_due(Some(Timestamp(NOW)));
-        assert_eq!(front.place(&[], None), from);
-        front.is_due(Some(Timestamp(4)));
-        front.saw(&[], from, seen(NOW, None), SOON);
-        assert_eq!(begins(&front), None);
+        let cursor = ClaimCursor::default();
+        cursor.saw(&[], None, seen(NOW, None), SOON);
+        let from = cursor.place(&[], None);
+        cursor.is_due(Some(Timestamp(NOW)));
+        assert_eq!(cursor.place(&[], None), from);
+        cursor.is_due(Some(Timestamp(4)));
+        cursor.saw(&[], from, seen(NOW, None), SOON);
+        assert_eq!(begins(&cursor), None);
     }
 
     #[test]
     fn a_clock_that_was_set_back_has_all_looked_at() {
-        let front = Front::default();
-        front.saw(&[], None, seen(NOW, None), SOON);
-        assert_eq!(front.place(&[], Some(Timestamp(NOW - 1))), None);
-        front.saw(&[], front.place(&[], None), seen(NOW - 1, None), SOON);
-        assert_eq!(begins(&front), None);
+        let cursor = ClaimCursor::default();
+        cursor.saw(&[], None, seen(NOW, None), SOON);
+        assert_eq!(cursor.place(&[], Some(Timestamp(NOW - 1))), None);
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW - 1, None), SOON);
+        assert_eq!(begins(&cursor), None);
     }
 }

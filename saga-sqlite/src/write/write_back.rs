@@ -8,7 +8,7 @@ use saga_core::store::working::{Changes, LoadedRun, NewItem, ToTell};
 use saga_core::store::{ReviewRow, StoredEntry};
 
 /// Stores all of it.
-pub(super) fn keep(connection: &Connection, changes: Changes) -> Result<(), Fault> {
+pub(super) fn write_back(connection: &Connection, changes: Changes) -> Result<(), Fault> {
     let Changes { created, changed, entries, items, taken, reviews } = changes;
     for run in &created {
         create(connection, run)?;

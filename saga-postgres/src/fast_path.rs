@@ -5,11 +5,11 @@
 
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::keep::{column, maybe};
 use crate::rows::{Columns, whole};
 use crate::statements::Statements;
 use crate::unit::{Answer, Outcome, Unit};
 use crate::words::kept;
+use crate::write_back::{column, maybe};
 use saga_core::store::working::Touched;
 use saga_core::store::{Append, LeaseAction, NewEntry, NewRun, SetAside, Write, Written, limits};
 use saga_core::{RunId, Timestamp};

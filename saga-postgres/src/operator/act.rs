@@ -1,9 +1,9 @@
 //! Deeds. What is refused is refused before anything is written, so that its entry in the record is all that is left of it.
 
 use super::{arranged, record};
+use crate::fast_path::Doubts;
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::plain::Doubts;
 use crate::rows::{self, Columns};
 use crate::statements::Statements;
 use crate::unit::{Outcome, Unit};
