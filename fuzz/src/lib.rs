@@ -1,4 +1,19 @@
 //! What is fuzzed: the targets by name, and how a file is replayed. Knows nothing of what drives a target.
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    reason = "a target is a proof: it ends with a panic where a promise is broken"
+)]
+
+mod bodies;
+mod bytes;
+mod deciding;
+mod decoding;
+mod definitions;
+mod entries;
+mod machines;
+mod paths;
+mod policy;
 
 // The parser of `#[step(..)]` and `#[saga(..)]`, from its own source: what is fuzzed is what compiles users' crates.
 #[path = "../../saga-macros/src/errors.rs"]
@@ -10,11 +25,13 @@ mod messages;
 #[path = "../../saga-macros/src/parse/mod.rs"]
 #[allow(dead_code, unused_imports, reason = "functions are parsed too, but not here")]
 mod parse;
-mod policy;
 #[path = "../../saga-macros/src/table.rs"]
 #[allow(dead_code, reason = "the parser is one of several users")]
 mod table;
 
+pub use deciding::decide;
+pub use decoding::journal_decode;
+pub use definitions::definition;
 pub use policy::policy;
 
 use std::path::PathBuf;
@@ -31,9 +48,9 @@ pub struct Target {
 
 /// All of them.
 pub const TARGETS: &[Target] = &[
-    Target { name: "journal_decode", run: saga_core::fuzzing::journal_decode },
-    Target { name: "decide", run: saga_core::fuzzing::decide },
-    Target { name: "definition", run: saga_core::fuzzing::definition },
+    Target { name: "journal_decode", run: journal_decode },
+    Target { name: "decide", run: decide },
+    Target { name: "definition", run: definition },
     Target { name: "policy", run: policy },
 ];
 

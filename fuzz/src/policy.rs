@@ -2,15 +2,14 @@
 //!
 //! The two grammars are written twice, because a procedural macro cannot be called; here they are held against each other and
 //! against a third that is slow and plain.
-#![allow(clippy::panic, reason = "a target is a proof: it ends with a panic where a promise is broken")]
 
+use crate::bytes::Bytes;
 use crate::errors::Errors;
 use crate::parse::{Settings, read};
 use crate::table::{self, Place, Takes};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 use saga_core::contract::Retry;
-use saga_core::fuzzing::Bytes;
 use saga_core::time::{DurationError, LONGEST, parse};
 use std::time::Duration;
 

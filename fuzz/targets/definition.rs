@@ -2,9 +2,9 @@
 #![cfg_attr(fuzzing, no_main)]
 
 #[cfg(fuzzing)]
-libfuzzer_sys::fuzz_target!(|data: &[u8]| saga_core::fuzzing::definition(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| saga_fuzz::definition(data));
 
 #[cfg(not(fuzzing))]
 fn main() -> std::process::ExitCode {
-    saga_fuzz::replay(saga_core::fuzzing::definition)
+    saga_fuzz::replay(saga_fuzz::definition)
 }

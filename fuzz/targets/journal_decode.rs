@@ -2,9 +2,9 @@
 #![cfg_attr(fuzzing, no_main)]
 
 #[cfg(fuzzing)]
-libfuzzer_sys::fuzz_target!(|data: &[u8]| saga_core::fuzzing::journal_decode(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| saga_fuzz::journal_decode(data));
 
 #[cfg(not(fuzzing))]
 fn main() -> std::process::ExitCode {
-    saga_fuzz::replay(saga_core::fuzzing::journal_decode)
+    saga_fuzz::replay(saga_fuzz::journal_decode)
 }

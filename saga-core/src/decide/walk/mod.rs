@@ -8,14 +8,17 @@
     clippy::panic,
     reason = "a walk is a proof: it ends with a panic where the core is wrong"
 )]
+#![doc(hidden)]
+#![cfg_attr(not(feature = "fuzzing"), allow(unreachable_pub, reason = "only the module `fuzzing` exports the walk"))]
 
 mod body;
 mod children;
 mod sound;
 mod world;
 
-pub(crate) use sound::{ask, consistent};
-pub(crate) use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
+pub(crate) use sound::ask;
+pub use sound::consistent;
+pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;
 use crate::contract::{Class, Idempotency};
@@ -27,19 +30,19 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// One walk.
-pub(crate) struct Walk {
+pub struct Walk {
     script: Script,
     definition: &'static Definition,
     contracts: &'static [StepContract],
-    pub(crate) run: Run,
-    pub(crate) journal: Vec<(Entry, Timestamp)>,
+    pub run: Run,
+    pub journal: Vec<(Entry, Timestamp)>,
     body: Option<Body>,
     at: BodyState,
     /// Attempts whose end has not come.
     under_way: Vec<Perform>,
     /// The most that were under way at a time.
     pub(crate) beside: usize,
-    pub(crate) now: Timestamp,
+    pub now: Timestamp,
     inbox: Vec<Item>,
     chosen: usize,
     /// Effects that are there, and how often each was really made.
@@ -47,11 +50,11 @@ pub(crate) struct Walk {
     made: BTreeMap<CallNumber, u32>,
     undone: Vec<CallNumber>,
     said: children::Said,
-    pub(crate) faults: bool,
+    pub faults: bool,
 }
 
 impl Walk {
-    pub(crate) fn new(script: Script, contracts: &'static [StepContract], definition: &'static Definition) -> Walk {
+    pub fn new(script: Script, contracts: &'static [StepContract], definition: &'static Definition) -> Walk {
         let first = Entry::Started {
             saga: "walk".to_owned(),
             version: 1,
@@ -102,7 +105,7 @@ impl Walk {
     }
 
     /// Everything in memory is gone; the journal stays.
-    pub(crate) fn crash(&mut self) {
+    pub fn crash(&mut self) {
         self.run = refold(&self.journal);
         self.body = None;
         self.at = BodyState::Unknown;
@@ -224,7 +227,7 @@ impl Walk {
     }
 
     /// Drives until the run is over; a person answers every review with an action that it offers, truthfully.
-    pub(crate) fn drive(&mut self) {
+    pub fn drive(&mut self) {
         for _ in 0..2_000 {
             if self.choose(40) == 39 && !self.run.past_pivot() && self.run.phase == RunPhase::Forward {
                 let number = self.run.inbox_taken.len() as u64 + self.inbox.len() as u64 + 1;
@@ -269,7 +272,7 @@ impl Walk {
         self.inbox.push(Item { number, command });
     }
 
-    pub(crate) fn check(&self) {
+    pub fn check(&self) {
         self.check_said();
         for (call, times) in &self.made {
             let step = self.run.step(*call).unwrap();

@@ -148,7 +148,7 @@ fn ended(at: &Situation<'_>, run: &Run, end: &End) {
 }
 
 /// What the fold keeps to answer quickly is what a walk over the whole run finds, and the head says the same as the run.
-pub(crate) fn consistent(run: &Run) {
+pub fn consistent(run: &Run) {
     let open = run.steps().filter(|(_, step)| step.status == StepStatus::Open).map(|(call, _)| call);
     assert!(run.open_steps().map(|(call, _)| call).eq(open));
     let running = run.steps().filter(|(_, step)| step.running().is_some()).map(|(call, _)| call);

@@ -67,23 +67,23 @@ fn contracts() -> Vec<StepContract> {
 }
 
 /// So many contracts may stand before a pivot; then the pivots follow, then what may come after one.
-pub(crate) const BEFORE_PIVOT: usize = 9;
+pub const BEFORE_PIVOT: usize = 9;
 /// So many pivots there are.
-pub(crate) const PIVOTS: usize = 4;
+pub const PIVOTS: usize = 4;
 /// So many contracts may stand behind one.
-pub(crate) const AFTER_PIVOT: usize = 2;
+pub const AFTER_PIVOT: usize = 2;
 
 /// What a walk does: which steps one after the other, and every choice of the world on the way.
 #[derive(Debug, Clone)]
-pub(crate) struct Script {
-    pub(crate) steps: Vec<usize>,
+pub struct Script {
+    pub steps: Vec<usize>,
     /// In how many branches the steps before the pivot go on side by side; 1 for one after the other.
-    pub(crate) branches: usize,
-    pub(crate) waits: bool,
+    pub branches: usize,
+    pub waits: bool,
     /// Whether the run is a child, and if so, whether its parent may have it undone after it completed. Not if there is a pivot.
-    pub(crate) child: Option<bool>,
-    pub(crate) refuses: bool,
-    pub(crate) choices: Vec<u8>,
+    pub child: Option<bool>,
+    pub refuses: bool,
+    pub choices: Vec<u8>,
 }
 
 /// The same definition with branches in it: then a body is asked for more although something of it rests.
@@ -107,7 +107,7 @@ fn called(contract: &'static StepContract) -> NodeKind {
 }
 
 /// The contracts, and a definition that has them all. Made once: a fuzzer asks for it a million times.
-pub(crate) fn world() -> (&'static [StepContract], &'static Definition) {
+pub fn world() -> (&'static [StepContract], &'static Definition) {
     static WORLD: OnceLock<(&'static [StepContract], Definition)> = OnceLock::new();
     let (contracts, definition) = WORLD.get_or_init(|| {
         let contracts: &'static [StepContract] = contracts().leak();

@@ -1,10 +1,10 @@
 //! Machines from bytes: any graph, of which most look like a body and some like nothing that `#[saga]` would write.
 
-use super::Bytes;
-use crate::contract::{
+use crate::bytes::Bytes;
+use saga_core::contract::{
     DEFAULT_CHECKS, Idempotency, Names, Needs, Retry, Reversibility, StepContract, StepName, Verification,
 };
-use crate::definition::{Definition, Edge, Node, NodeKind, On, Returned};
+use saga_core::definition::{Definition, Edge, Node, NodeKind, On, Returned};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const FIRST: StepName = StepName { name: "s0", module: "here" };
 const SECOND: StepName = StepName { name: "s1", module: "here" };
 
 /// Contracts of every class, two of them with one name, some that require others. Leaked once: a definition is `'static`.
-pub(super) fn contracts() -> &'static [StepContract] {
+pub(crate) fn contracts() -> &'static [StepContract] {
     static CONTRACTS: OnceLock<Vec<StepContract>> = OnceLock::new();
     CONTRACTS.get_or_init(|| {
         use Reversibility::{Compensable, Irreversible, Kept, ReadOnly};
@@ -50,7 +50,7 @@ fn child(bytes: &mut Bytes<'_>) -> NodeKind {
 }
 
 /// A machine: mostly of a handful of nodes, so that all of its paths can be walked.
-pub(super) fn machine(bytes: &mut Bytes<'_>) -> Vec<(NodeKind, Vec<Edge>)> {
+pub(crate) fn machine(bytes: &mut Bytes<'_>) -> Vec<(NodeKind, Vec<Edge>)> {
     let count = if bytes.rarely(16) { 1 + bytes.below(60) } else { 1 + bytes.below(8) };
     (0..count).map(|index| node(bytes, index, count)).collect()
 }
@@ -78,7 +78,7 @@ fn node(bytes: &mut Bytes<'_>, index: usize, count: usize) -> (NodeKind, Vec<Edg
 }
 
 /// As a constant would have them.
-pub(super) fn leaked(machine: Vec<(NodeKind, Vec<Edge>)>) -> (&'static [Node], &'static [Edge]) {
+pub(crate) fn leaked(machine: Vec<(NodeKind, Vec<Edge>)>) -> (&'static [Node], &'static [Edge]) {
     let (mut nodes, mut edges) = (Vec::new(), Vec::new());
     for (kind, next) in machine {
         nodes.push(Node { kind, first: edges.len() as u16, edges: next.len() as u16 });

@@ -1,24 +1,22 @@
 //! Entries of every kind, from bytes. Mostly such as could follow the run at hand, at times any: a journal of nonsense alone
 //! is refused at its second entry and explores nothing.
 
-use super::Bytes;
-use crate::contract::Class;
-use crate::decide::walk::world;
-use crate::definition::Fingerprint;
-use crate::journal::{
+use crate::bytes::Bytes;
+use saga_core::contract::Class;
+use saga_core::definition::Fingerprint;
+use saga_core::fuzzing::world;
+use saga_core::journal::{
     Action, By, Cause, ChildReport, Decision, End, Entry, Look, Parent, Phase, Reason, Run, WaitKind,
 };
-use crate::payload::Payload;
-use crate::run::{CallNumber, RunId, Timestamp};
-use crate::saga::{FailureReport, StepErrorRecord};
+use saga_core::{CallNumber, FailureReport, Payload, RunId, StepErrorRecord, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
 
 /// How many kinds of entries there are.
-pub(super) const KINDS: usize = 25;
+pub(crate) const KINDS: usize = 25;
 
 /// The first entry of a journal.
-pub(super) fn started(bytes: &mut Bytes<'_>) -> Entry {
+pub(crate) fn started(bytes: &mut Bytes<'_>) -> Entry {
     let (saga, version) = (bytes.text(), bytes.number() as u32);
     Entry::Started {
         // Of no bytes of its own: the corpus was found before there were tenants.
@@ -37,7 +35,7 @@ fn parent(bytes: &mut Bytes<'_>) -> Parent {
 }
 
 /// An entry that may follow `run`.
-pub(super) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
+pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     match bytes.below(KINDS) {
         0 => intended(bytes, run),
         1 => {
@@ -123,7 +121,7 @@ fn intended(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     Entry::StepIntended { call, step, inputs, needs, consumes, pivot, transactional, child, key, worker }
 }
 
-pub(super) fn child_report(bytes: &mut Bytes<'_>) -> ChildReport {
+pub(crate) fn child_report(bytes: &mut Bytes<'_>) -> ChildReport {
     match bytes.below(4) {
         0 => ChildReport::Completed { output: payload(bytes) },
         1 => ChildReport::Refused { error: payload(bytes) },
@@ -141,13 +139,13 @@ fn number_of(bytes: &mut Bytes<'_>, expected: u32) -> u32 {
 }
 
 /// Calls that evidence is of.
-pub(super) fn calls(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
+pub(crate) fn calls(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
     let count = if bytes.rarely(4) { bytes.below(3) } else { 0 };
     (0..count).map(|_| call(bytes, run)).collect()
 }
 
 /// A call of the run, or any.
-pub(super) fn call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
+pub(crate) fn call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
     match bytes.byte() {
         byte @ 0..240 => CallNumber(u32::from(byte) % (run.calls.len() as u32).max(1)),
         _ => CallNumber(bytes.number() as u32),
@@ -155,7 +153,7 @@ pub(super) fn call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
 }
 
 /// The call that comes next, or any.
-pub(super) fn next_call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
+pub(crate) fn next_call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
     CallNumber(number_of(bytes, run.calls.len() as u32))
 }
 
@@ -183,12 +181,12 @@ fn by(bytes: &mut Bytes<'_>) -> By {
 }
 
 /// Whole microseconds: what a journal keeps.
-pub(super) fn span(bytes: &mut Bytes<'_>) -> Duration {
+pub(crate) fn span(bytes: &mut Bytes<'_>) -> Duration {
     Duration::from_micros(bytes.number())
 }
 
 /// Text as the engine writes it, or any bytes.
-pub(super) fn payload(bytes: &mut Bytes<'_>) -> Payload {
+pub(crate) fn payload(bytes: &mut Bytes<'_>) -> Payload {
     const TEXTS: [&str; 8] = ["{}", "1", "null", "\"a\"", "[1,2.0]", "{\"b\":1,\"a\":2}", "{\"a\":2,\"b\":1}", ""];
     match bytes.byte() {
         text @ 0..224 => Payload::from_bytes(TEXTS[usize::from(text) % TEXTS.len()].as_bytes()),
@@ -204,7 +202,7 @@ fn class(bytes: &mut Bytes<'_>) -> Class {
 }
 
 /// A failure.
-pub(super) fn report(bytes: &mut Bytes<'_>) -> FailureReport {
+pub(crate) fn report(bytes: &mut Bytes<'_>) -> FailureReport {
     FailureReport {
         class: class(bytes),
         code: maybe(bytes, Bytes::text),
@@ -260,7 +258,7 @@ fn action(bytes: &mut Bytes<'_>) -> Action {
 }
 
 /// What a person chose.
-pub(super) fn decision(bytes: &mut Bytes<'_>) -> Decision {
+pub(crate) fn decision(bytes: &mut Bytes<'_>) -> Decision {
     match action(bytes) {
         Action::Retry => Decision::Retry,
         Action::Verify => Decision::Verify,
@@ -283,7 +281,7 @@ fn end(bytes: &mut Bytes<'_>, run: &Run) -> End {
 }
 
 /// The time of the next entry: mostly a little later, at times far off, at times back.
-pub(super) fn later(bytes: &mut Bytes<'_>, now: Timestamp) -> Timestamp {
+pub(crate) fn later(bytes: &mut Bytes<'_>, now: Timestamp) -> Timestamp {
     match bytes.byte() {
         0..128 => now,
         128..240 => now.plus(Duration::from_millis(bytes.number())),

@@ -1,12 +1,13 @@
 //! The order rules, the picture and the fingerprint of any machine. The rules are held against a walk of all paths, which is
 //! slow and plain where the rules themselves are a fixed point that the compiler must be able to compute.
 
-use super::Bytes;
-use super::bodies::body;
-use super::machines::{leaked, machine};
-use super::paths::{Arrivals, all_paths, bit, may_end_refused};
-use crate::contract::{Reversibility, StepContract, StepName};
-use crate::definition::{Checked, DEADLINE, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
+use crate::bodies::body;
+use crate::bytes::Bytes;
+use crate::machines::{leaked, machine};
+use crate::paths::{Arrivals, all_paths, bit, may_end_refused};
+use saga_core::contract::{Reversibility, StepContract, StepName};
+use saga_core::definition::{Checked, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
+use saga_core::fuzzing::{DEADLINE, compile_error, may_undo_too_late};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -57,7 +58,7 @@ fn verdicts(definition: &'static Definition, arrivals: &Arrivals, beside: &BTree
         let said = flow.fault(definition, index);
         let expected = if here.is_empty() { Fault::None } else { verdict(definition, index, here, said, beside) };
         assert_eq!(said, expected, "at node {index} of\n{definition}");
-        let words = checked.words(index, "its own words");
+        let words = compile_error(&checked, index, "its own words");
         assert_eq!(words.is_empty(), said == Fault::None, "{said:?} is said as `{words}`");
         if let (Some(contract), true) = (node.kind.contract(), said != Fault::None) {
             assert!(words.contains(contract.name), "{said:?} of `{}` is said as `{words}`", contract.name);
@@ -91,7 +92,7 @@ fn verdict(
                 Fault::None if pivot.is_none() && contract.is_irreversible() && beside.contains(&index) => {
                     Fault::PivotBeside
                 }
-                Fault::None if definition.may_undo_too_late(&definition.nodes[index].kind) => Fault::Missing(DEADLINE),
+                Fault::None if may_undo_too_late(definition, &definition.nodes[index].kind) => Fault::Missing(DEADLINE),
                 fault => fault,
             }
         }

@@ -3,19 +3,19 @@
 //! What may hold at each state is found by running the body itself, as a tree; it must not look at the transitions that it was
 //! laid out to, so that a rule which misreads them is found.
 
-use super::Bytes;
-use super::machines::contracts;
-use super::paths::{Arrivals, bit, ends_refused};
-use crate::contract::StepContract;
-use crate::definition::{Edge, NodeKind, On, Returned};
+use crate::bytes::Bytes;
+use crate::machines::contracts;
+use crate::paths::{Arrivals, bit, ends_refused};
+use saga_core::contract::StepContract;
+use saga_core::definition::{Edge, NodeKind, On, Returned};
 use std::collections::BTreeSet;
 
 /// A body, laid out, and what is known of it from its text.
-pub(super) struct Body {
-    pub(super) machine: Vec<(NodeKind, Vec<Edge>)>,
-    pub(super) arrivals: Arrivals,
+pub(crate) struct Body {
+    pub(crate) machine: Vec<(NodeKind, Vec<Edge>)>,
+    pub(crate) arrivals: Arrivals,
     /// The states that stand in a branch.
-    pub(super) beside: BTreeSet<usize>,
+    pub(crate) beside: BTreeSet<usize>,
 }
 
 /// Through which pivot, and which steps have completed.
@@ -81,7 +81,7 @@ struct Layout<'a, 'b> {
 }
 
 /// A body, and what holds where.
-pub(super) fn body(bytes: &mut Bytes<'_>) -> Body {
+pub(crate) fn body(bytes: &mut Bytes<'_>) -> Body {
     let mut layout =
         Layout { bytes, machine: Vec::new(), beside: BTreeSet::new(), depth: 0, left: 14, failed: Exits::new() };
     let start = layout.place(NodeKind::Start, Exits::new());

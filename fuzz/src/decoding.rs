@@ -1,14 +1,12 @@
 //! The journal decoder: what was written is read, whatever is damaged is told apart and named, and nothing panics.
 
-use super::Bytes;
-use super::deciding::script;
-use super::entries::{entry, later, started};
-use crate::decide::walk::{Walk, world};
-use crate::engine::codec::{decode, encode, fold};
-use crate::engine::seal::Seal;
-use crate::journal::{Broken, Entry, Run};
-use crate::run::{RunId, Timestamp};
-use crate::store::{NewEntry, StoredEntry};
+use crate::bytes::Bytes;
+use crate::deciding::script;
+use crate::entries::{entry, later, started};
+use saga_core::fuzzing::{Walk, decode, encode, fold, world};
+use saga_core::journal::{Broken, Entry, Run};
+use saga_core::store::{NewEntry, StoredEntry};
+use saga_core::{RunId, Timestamp};
 use uuid::Uuid;
 
 const ID: RunId = RunId(Uuid::nil());
@@ -28,13 +26,13 @@ fn text(body: &[u8]) {
     let parsed: Option<serde_json::Value> = serde_json::from_slice(body).ok();
     let kind = parsed.as_ref().and_then(|value| value.as_object()?.keys().next().cloned()).unwrap_or_default();
     let stored = StoredEntry { sequence: 1, at: Timestamp(0), kind, call: None, step: None, body: body.to_vec() };
-    match decode(&stored, &Seal::default()) {
+    match decode(&stored) {
         Ok(entry) => {
             assert_eq!(entry.kind(), stored.kind);
             same_after_a_round(&entry, &blank());
             let begins = matches!(entry, Entry::Started { .. });
             assert_eq!(
-                fold(None, ID, &[stored], &Seal::default()).is_ok(),
+                fold(None, ID, &[stored]).is_ok(),
                 begins,
                 "a journal begins with `started`, and with nothing else"
             );
@@ -55,27 +53,20 @@ fn entries(bytes: &mut Bytes<'_>) {
 }
 
 fn same_after_a_round(entry: &Entry, run: &Run) {
-    let written = encode(&mut entry.clone(), Some(run), &Seal::default()).unwrap();
+    let written = encode(entry, run).unwrap();
     let mut stored = stored(1, Timestamp(0), written.clone());
-    assert_eq!(&decode(&stored, &Seal::default()).unwrap(), entry, "what is read is not what was written");
+    assert_eq!(&decode(&stored).unwrap(), entry, "what is read is not what was written");
     assert_eq!(written.call, entry.call());
     stored.kind.push('x');
-    assert!(
-        matches!(decode(&stored, &Seal::default()), Err(Broken::Unreadable { .. })),
-        "a kind that does not fit is believed"
-    );
+    assert!(matches!(decode(&stored), Err(Broken::Unreadable { .. })), "a kind that does not fit is believed");
 }
 
 /// A whole journal, damaged in one place: the damage is found where it is, and called what it is.
 fn journal(bytes: &mut Bytes<'_>) {
     let (intact, run) = if bytes.flag() { walked(bytes) } else { written(bytes) };
-    assert_eq!(
-        fold(None, ID, &intact, &Seal::default()).unwrap().as_ref(),
-        Some(&run),
-        "reading it back gives another run"
-    );
+    assert_eq!(fold(None, ID, &intact).unwrap().as_ref(), Some(&run), "reading it back gives another run");
     let pages = intact.split_at(bytes.below(intact.len()));
-    let paged = fold(fold(None, ID, pages.0, &Seal::default()).unwrap(), ID, pages.1, &Seal::default()).unwrap();
+    let paged = fold(fold(None, ID, pages.0).unwrap(), ID, pages.1).unwrap();
     assert_eq!(paged.as_ref(), Some(&run), "two pages give another run than one");
     let mut damaged = intact.clone();
     let at = bytes.below(intact.len());
@@ -95,7 +86,7 @@ fn journal(bytes: &mut Bytes<'_>) {
         // A kind that is not the body's.
         _ => damaged[at].kind = "unheard_of".to_owned(),
     }
-    let read = fold(None, ID, &damaged, &Seal::default());
+    let read = fold(None, ID, &damaged);
     let last = at + 1 == intact.len();
     match (damage, read) {
         (0, Ok(run)) => assert_eq!(run.map_or(0, |run| run.length), at as u64),
@@ -121,12 +112,8 @@ fn walked(bytes: &mut Bytes<'_>) -> (Vec<StoredEntry>, Run) {
     let mut journal = Vec::new();
     for (entry, at) in &walk.journal {
         let before = run.clone().unwrap_or_else(blank);
-        journal.push(stored(
-            journal.len() as u64 + 1,
-            *at,
-            encode(&mut entry.clone(), Some(&before), &Seal::default()).unwrap(),
-        ));
-        run = fold(run, ID, &journal[journal.len() - 1..], &Seal::default()).unwrap();
+        journal.push(stored(journal.len() as u64 + 1, *at, encode(entry, &before).unwrap()));
+        run = fold(run, ID, &journal[journal.len() - 1..]).unwrap();
     }
     let run = run.unwrap();
     assert_eq!(run.calls.len(), walk.run.calls.len());
@@ -137,11 +124,11 @@ fn walked(bytes: &mut Bytes<'_>) -> (Vec<StoredEntry>, Run) {
 fn written(bytes: &mut Bytes<'_>) -> (Vec<StoredEntry>, Run) {
     let (first, mut now) = (started(bytes), Timestamp(0));
     let mut run = Run::begin(ID, &first, now).unwrap();
-    let mut journal = vec![stored(1, now, encode(&mut first.clone(), Some(&run), &Seal::default()).unwrap())];
+    let mut journal = vec![stored(1, now, encode(&first, &run).unwrap())];
     for _ in 0..bytes.below(32) {
         now = later(bytes, now);
         let entry = entry(bytes, &run);
-        let written = encode(&mut entry.clone(), Some(&run), &Seal::default()).unwrap();
+        let written = encode(&entry, &run).unwrap();
         if run.apply(&entry, now).is_ok() {
             journal.push(stored(run.length, now, written));
         }

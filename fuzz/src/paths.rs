@@ -1,15 +1,15 @@
 //! All paths through a definition, walked one by one: what may hold when a node is reached.
 
-use super::machines::contracts;
-use crate::contract::StepName;
-use crate::definition::{Definition, Edge, NodeKind, On, Returned};
+use crate::machines::contracts;
+use saga_core::contract::StepName;
+use saga_core::definition::{Definition, Edge, NodeKind, On, Returned};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// All that may hold when a node is reached: through which pivot, and which steps have completed.
-pub(super) type Arrivals = BTreeMap<usize, BTreeSet<(Option<usize>, u32)>>;
+pub(crate) type Arrivals = BTreeMap<usize, BTreeSet<(Option<usize>, u32)>>;
 
 /// Walks every path from the start; a path that arrives with nothing new is not followed again.
-pub(super) fn all_paths(definition: &Definition) -> Arrivals {
+pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
     let mut arrivals = Arrivals::new();
     let mut paths = vec![(0usize, None::<usize>, 0u32)];
     while let Some((at, pivot, completed)) = paths.pop() {
@@ -40,7 +40,7 @@ pub(super) fn all_paths(definition: &Definition) -> Arrivals {
 }
 
 /// Whether there is a way from the refusal of a call to an error, without another call that is refused.
-pub(super) fn ends_refused<'a>(
+pub(crate) fn ends_refused<'a>(
     kind: &dyn Fn(usize) -> NodeKind,
     next: &dyn Fn(usize) -> &'a [Edge],
     call: usize,
@@ -61,12 +61,12 @@ pub(super) fn ends_refused<'a>(
     false
 }
 
-pub(super) fn may_end_refused(definition: &Definition, call: usize) -> bool {
+pub(crate) fn may_end_refused(definition: &Definition, call: usize) -> bool {
     ends_refused(&|at| definition.nodes[at].kind, &|at| definition.next(at), call)
 }
 
 /// The steps that count as not completed behind an undo.
-pub(super) fn undone(kind: NodeKind) -> u32 {
+pub(crate) fn undone(kind: NodeKind) -> u32 {
     match kind {
         NodeKind::Value("undo") => u32::MAX,
         NodeKind::Value(name) => {
@@ -77,6 +77,6 @@ pub(super) fn undone(kind: NodeKind) -> u32 {
     }
 }
 
-pub(super) fn bit(step: StepName) -> u32 {
+pub(crate) fn bit(step: StepName) -> u32 {
     contracts().iter().position(|contract| contract.id() == step).map_or(0, |index| 1 << index)
 }

@@ -1,12 +1,13 @@
 //! The core decision function over walks that the bytes steer, and over journals that no engine may ever have written.
 
-use super::Bytes;
-use super::entries::{call, calls, child_report, decision, entry, later, next_call, payload, report, span, started};
-use crate::decide::walk::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, Walk, ask, consistent, world};
-use crate::decide::{BodyState, Command, Item, Next, Outcome, Perform, Situation, outcome, to_perform};
-use crate::exchange::{Found, Reads, Request, RequestKind, WrittenInputs};
-use crate::journal::{Phase, Run};
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::bytes::Bytes;
+use crate::entries::{call, calls, child_report, decision, entry, later, next_call, payload, report, span, started};
+use saga_core::decide::{Command, Item, Outcome, outcome};
+use saga_core::fuzzing::{
+    AFTER_PIVOT, BEFORE_PIVOT, Body, BodyRequest, PIVOTS, Script, Walk, ask, consistent, to_perform, world,
+};
+use saga_core::journal::{Phase, Run};
+use saga_core::{CallNumber, Found, RunId, Timestamp};
 use uuid::Uuid;
 
 /// Panics where a decision breaks a promise.
@@ -33,7 +34,7 @@ fn walk(bytes: &mut Bytes<'_>) {
 }
 
 /// A script; its chances are all bytes that are left.
-pub(super) fn script(bytes: &mut Bytes<'_>) -> Script {
+pub(crate) fn script(bytes: &mut Bytes<'_>) -> Script {
     let mut steps: Vec<usize> = (0..bytes.below(4)).map(|_| bytes.below(BEFORE_PIVOT)).collect();
     let pivot = bytes.flag();
     if pivot {
@@ -70,12 +71,8 @@ fn decided(bytes: &mut Bytes<'_>, run: &mut Run, now: Timestamp) {
     let definition = world().1;
     let inbox: Vec<Item> = (0..bytes.below(3)).map(|number| item(bytes, run, number as u64)).collect();
     let body = body(bytes, run);
-    let fresh = Uuid::nil();
     let under_way: Vec<CallNumber> = run.running().filter(|_| bytes.rarely(8)).map(|(call, _)| call).collect();
-    let (under_way, worker) = (&under_way, "w");
-    let next =
-        ask(&Situation { run, definition, body: &body, inbox: &inbox, arrived: &[], now, under_way, fresh, worker });
-    let Next::Write(entries) = next else { return };
+    let Some(entries) = ask(run, definition, &body, &inbox, &under_way, now) else { return };
     if bytes.rarely(4) {
         return;
     }
@@ -83,7 +80,7 @@ fn decided(bytes: &mut Bytes<'_>, run: &mut Run, now: Timestamp) {
         // `ask` has seen that they fold.
         let _ = run.apply(entry, now.max(run.updated));
     }
-    let Some(Perform { call, phase, .. }) = entries.iter().find_map(to_perform) else { return };
+    let Some((call, phase)) = entries.iter().find_map(to_perform) else { return };
     let Some(contract) = run.step(call).and_then(|step| definition.step(&step.step)) else { return };
     if bytes.rarely(4) {
         return;
@@ -107,36 +104,29 @@ fn brought(bytes: &mut Bytes<'_>, phase: Phase) -> Outcome {
     }
 }
 
-fn body(bytes: &mut Bytes<'_>, run: &Run) -> BodyState {
+fn body(bytes: &mut Bytes<'_>, run: &Run) -> Body {
     match bytes.below(8) {
-        0 => BodyState::Unknown,
-        1 => BodyState::Returned(Ok(payload(bytes))),
-        2 => BodyState::Returned(Err((payload(bytes), bytes.text()))),
-        3 if bytes.rarely(4) => BodyState::Unfit(format!("unfit {}", bytes.text())),
-        3 => BodyState::Stuck(bytes.text()),
+        0 => Body::UNKNOWN,
+        1 => Body::returned(Ok(payload(bytes))),
+        2 => Body::returned(Err((payload(bytes), bytes.text()))),
+        3 if bytes.rarely(4) => Body::unfit(format!("unfit {}", bytes.text())),
+        3 => Body::stuck(bytes.text()),
         _ => {
             let more = if bytes.rarely(4) { 1 + bytes.below(3) } else { 1 };
-            BodyState::Asks(
-                (0..more).map(|_| Request { call: next_call(bytes, run), kind: request(bytes, run) }).collect(),
-            )
+            Body::asks((0..more).map(|_| (next_call(bytes, run), request(bytes, run))))
         }
     }
 }
 
-fn request(bytes: &mut Bytes<'_>, run: &Run) -> RequestKind {
+fn request(bytes: &mut Bytes<'_>, run: &Run) -> BodyRequest {
     match bytes.below(8) {
-        0 => RequestKind::Now,
-        1 => RequestKind::Uuid,
-        2 => RequestKind::Sleep { length: span(bytes) },
-        3 => {
-            let (name, within) = (bytes.pick(&["go", "", "a"]), bytes.flag().then(|| span(bytes)));
-            RequestKind::Signal { name, matching: None, within, reads: Reads(|_| Ok(None)) }
-        }
+        0 => BodyRequest::NOW,
+        1 => BodyRequest::UUID,
+        2 => BodyRequest::sleep(span(bytes)),
+        3 => BodyRequest::signal(bytes.pick(&["go", "", "a"]), bytes.flag().then(|| span(bytes))),
         _ => {
             let name = if bytes.rarely(32) { "unheard_of" } else { bytes.pick(world().0).name };
-            let (payload, needs, consumes) = (payload(bytes), evidence(bytes, run), evidence(bytes, run));
-            let inputs = WrittenInputs { payload, needs, consumes };
-            RequestKind::Step { name, inputs }
+            BodyRequest::step(name, payload(bytes), evidence(bytes, run), evidence(bytes, run))
         }
     }
 }
