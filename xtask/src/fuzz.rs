@@ -91,12 +91,17 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Outcome<()> {
     Ok(())
 }
 
+/// The command that builds the targets.
+pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
+    let mut build = workspace.cargo_optimised(&["build", "--locked", "--package", PACKAGE, "--bins"]);
+    // With a target named, build scripts and macros are not instrumented, and are shared with the mutants.
+    build.args(["--target", &host(workspace)?]).env("RUSTFLAGS", INSTRUMENTED.join(" "));
+    Ok(build)
+}
+
 fn build(workspace: &Workspace) -> Outcome<Vec<Fuzzer>> {
     let host = host(workspace)?;
-    // With a target named, build scripts and macros are not instrumented, and are shared with every other stage.
-    let mut build = workspace.cargo(&["build", "--locked", "--package", PACKAGE, "--bins", "--target", &host]);
-    build.env("RUSTFLAGS", INSTRUMENTED.join(" ")).env("CARGO_PROFILE_DEV_OPT_LEVEL", "1");
-    succeed(build)?;
+    succeed(build_command(workspace)?)?;
     let folder = |path: PathBuf| {
         let made = std::fs::create_dir_all(&path);
         made.map(|()| path.clone()).map_err(|error| format!("{} cannot be made: {error}", path.display()))
@@ -105,7 +110,7 @@ fn build(workspace: &Workspace) -> Outcome<Vec<Fuzzer>> {
     let fuzzer = |name: &'static str| {
         Ok(Fuzzer {
             name,
-            program: workspace.target.join(&host).join("debug").join(name),
+            program: workspace.built_apart().join(&host).join("debug").join(name),
             kept: folder(workspace.root.join("fuzz/corpus").join(name))?,
             found: folder(own.join("corpus").join(name))?,
             log: own.join(name).with_extension("log"),

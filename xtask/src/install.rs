@@ -62,27 +62,26 @@ struct From {
 }
 
 /// A folder outside of the checkout. It is removed when the check has passed; until then it can be looked at.
-struct Place {
+struct Place<'a> {
     folder: PathBuf,
-    /// What is built for one way serves the other too.
-    built: PathBuf,
+    workspace: &'a Workspace,
 }
 
-impl Place {
-    fn new(workspace: &Workspace) -> Outcome<Place> {
+impl Place<'_> {
+    fn new(workspace: &Workspace) -> Outcome<Place<'_>> {
         let folder = std::env::temp_dir().join(format!("typed-sagas-install-{}", std::process::id()));
         std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-        Ok(Place { folder, built: workspace.target.join("install-check") })
+        Ok(Place { folder, workspace })
     }
 
     fn cargo(&self, folder: &Path, from: &From, arguments: &[&str]) -> Command {
-        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        cargo.current_dir(folder).args(arguments);
+        let mut cargo = self.workspace.cargo(arguments);
+        cargo.current_dir(folder);
         from.settings.iter().for_each(|file| {
             cargo.arg("--config").arg(file);
         });
-        // It runs for a moment: what a debugger would need is not worth its time.
-        cargo.env("CARGO_TARGET_DIR", &self.built).env("CARGO_PROFILE_DEV_DEBUG", "0");
+        // The folder and the profile of the other stages: cargo reuses each dependency that has the same version and features.
+        cargo.env("CARGO_TARGET_DIR", &self.workspace.target).env("CARGO_PROFILE_DEV_DEBUG", "0");
         cargo
     }
 
@@ -138,7 +137,7 @@ impl Packages {
     }
 }
 
-fn packages(workspace: &Workspace, place: &Place) -> Outcome<Packages> {
+fn packages(workspace: &Workspace, place: &Place<'_>) -> Outcome<Packages> {
     let mut package = workspace.cargo(&["package", "--quiet", "--no-verify", "--allow-dirty"]);
     package.args(PACKAGES.iter().flat_map(|name| ["--package", name]));
     succeed(package)?;
@@ -158,7 +157,7 @@ fn packages(workspace: &Workspace, place: &Place) -> Outcome<Packages> {
 }
 
 /// A repository with the files as they are now. The checkout itself may have no history that can be cloned, or changes that are not committed.
-fn repository(workspace: &Workspace, place: &Place) -> Outcome<PathBuf> {
+fn repository(workspace: &Workspace, place: &Place<'_>) -> Outcome<PathBuf> {
     let repository = place.folder.join("repository");
     let git = |arguments: &[&str]| {
         let mut git = Command::new("git");

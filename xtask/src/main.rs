@@ -60,7 +60,7 @@ fn perform(chore: &Chore) -> Outcome<()> {
         Chore::Compat => compat::run(&Workspace::find()?),
         Chore::Book => book::write(&Workspace::find()?),
         Chore::InstallCheck => install::check(&Workspace::find()?),
-        Chore::Bless => bless::run(&Workspace::find()?),
+        Chore::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
         Chore::BenchCompile(options) => bench::run(&Workspace::find()?, options),
         Chore::Bench(words) => {
             let workspace = Workspace::find()?;

@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     fn workspace() -> Workspace {
-        Workspace { root: "root".into(), target: "target".into(), members: Vec::new(), only: None }
+        Workspace { root: "root".into(), target: "target".into(), members: Vec::new(), only: None, incremental: false }
     }
 
     fn stage(run: fn(&Workspace) -> Result<Count, Failed>) -> Stage {

@@ -13,7 +13,7 @@ use crate::junit::{self, counted};
 use crate::mutants;
 use crate::stage::{Count, Failed, Stage, run_all, shown, succeed};
 use crate::tools;
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, metadata, packages, targets};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
@@ -59,11 +59,7 @@ const DOCUMENTATION: Stage = Stage {
     name: "documentation",
     about: "every public item is documented and every link leads somewhere",
     remedy: "mend the doc comment that rustdoc names",
-    run: |workspace| {
-        let mut doc = workspace.cargo(&["doc", "--workspace", "--all-features", "--no-deps"]);
-        doc.env("RUSTDOCFLAGS", "-D warnings");
-        one(succeed(doc))
-    },
+    run: |workspace| one(documentation(workspace)),
 };
 
 const TESTS: Stage = Stage {
@@ -159,6 +155,7 @@ pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
     let left_out = |run: &[Stage]| -> Vec<&'static str> {
         ALL.iter().map(|stage| stage.name).filter(|name| run.iter().all(|stage| stage.name != *name)).collect()
     };
+    workspace.incremental = !matches!(part, Part::All { .. });
     match part {
         Part::All { from } => {
             let first = from.as_ref().map_or(Some(0), |from| ALL.iter().position(|stage| stage.name == from));
@@ -187,6 +184,23 @@ pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
 
 fn one(result: Outcome<()>) -> Result<Count, Failed> {
     result.map(|()| Count::ONE).map_err(Failed::from)
+}
+
+fn documentation(workspace: &Workspace) -> Outcome<()> {
+    // With `--examples` cargo chooses the features that `lints` has checked the dependencies with. It then documents only the targets that are named.
+    let mut doc = workspace.cargo(&["doc", "--workspace", "--all-features", "--no-deps", "--lib", "--examples"]);
+    for package in packages(&metadata(&workspace.root, &["--no-deps"])?) {
+        let library = targets(package).find(|target| target["kind"][0] == "lib");
+        let programs = targets(package).filter(|target| target["kind"][0] == "bin" && target["doc"] == true);
+        for name in programs.filter_map(|program| program["name"].as_str()) {
+            // As by default: a program with the name of its library would overwrite the library's pages.
+            if library.is_none_or(|library| library["name"] != name.replace('-', "_")) {
+                doc.args(["--bin", name]);
+            }
+        }
+    }
+    doc.env("RUSTDOCFLAGS", "-D warnings");
+    succeed(doc)
 }
 
 fn tests(workspace: &Workspace, filter: &[&str]) -> Result<Count, Failed> {

@@ -17,6 +17,8 @@ pub(crate) struct Workspace {
     pub(crate) members: Vec<(String, PathBuf)>,
     /// The only member that a check is about.
     pub(crate) only: Option<String>,
+    /// Whether the compiler keeps incremental state. That slows the first build, so only the checks that follow each edit ask for it.
+    pub(crate) incremental: bool,
 }
 
 impl Workspace {
@@ -31,7 +33,7 @@ impl Workspace {
                 Some((package["name"].as_str()?.to_owned(), folder.to_owned()))
             })
             .collect();
-        Ok(Workspace { target: target.into(), root, members, only: None })
+        Ok(Workspace { target: target.into(), root, members, only: None, incremental: false })
     }
 
     /// Whether a member has this name.
@@ -53,12 +55,25 @@ impl Workspace {
     pub(crate) fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = cargo(&self.root);
         command.args(arguments).env("PATH", self.path_with_tools());
+        if !self.incremental {
+            command.env("CARGO_INCREMENTAL", "0");
+        }
         command
     }
 
-    /// The target folder for packages outside of the workspace: a broken program must not lie where the right one of the same name does.
+    /// The target folder of [`Workspace::cargo_optimised`]. A broken program must not lie where the right one of the same name does, and
+    /// a build in the background must not hold the lock of the common folder.
     pub(crate) fn built_apart(&self) -> PathBuf {
-        self.target.join("mutants-built")
+        self.target.join("optimised")
+    }
+
+    /// A cargo command for programs that compute for long: mutants, bodies and fuzz targets. They share their dependencies.
+    pub(crate) fn cargo_optimised(&self, arguments: &[&str]) -> Command {
+        let mut command = self.cargo(arguments);
+        command.env("CARGO_TARGET_DIR", self.built_apart()).env("CARGO_PROFILE_DEV_OPT_LEVEL", "1");
+        // By default rustc optimises each crate a second time, across its codegen units.
+        command.env("CARGO_PROFILE_DEV_LTO", "off");
+        command
     }
 
     /// Where this workspace installs tools that the machine lacks.
@@ -78,6 +93,11 @@ impl Workspace {
 /// The packages in cargo's answer.
 pub(crate) fn packages(metadata: &Value) -> impl Iterator<Item = &Value> {
     metadata["packages"].as_array().into_iter().flatten()
+}
+
+/// The targets of a package in cargo's answer: its library, programs, examples and tests.
+pub(crate) fn targets(package: &Value) -> impl Iterator<Item = &Value> {
+    package["targets"].as_array().into_iter().flatten()
 }
 
 /// The folder above xtask's own.
@@ -101,5 +121,11 @@ pub(crate) fn metadata(root: &Path, arguments: &[&str]) -> Outcome<Value> {
 fn cargo(root: &Path) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(root);
+    // `cargo run` has set these for xtask. The build script of `ring` watches them, and would run again after each cargo command typed by hand.
+    for (name, _) in std::env::vars_os() {
+        if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+            command.env_remove(name);
+        }
+    }
     command
 }

@@ -79,10 +79,11 @@ fn written(workspace: &Workspace, folder: &Path, library: &Path, options: &Optio
         let from = workspace.root.join("tests/bodies").join(file);
         fs::copy(&from, source.join(file)).map_err(|error| format!("{} cannot be copied: {error}", from.display()))?;
     }
+    // The time of a play goes into the library, so only the library is optimised.
     let manifest = format!(
         "[package]\nname = \"bodies\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[dependencies]\n\
          saga-core = {{ path = {:?}, features = [\"simulate\"] }}\nserde = {{ version = \"1\", features = [\"derive\"] }}\nthiserror = \"2\"\n\n\
-         [profile.dev]\nopt-level = 1\ndebug = \"line-tables-only\"\n\n[workspace]\n",
+         [lints.rust]\nwarnings = \"allow\"\n\n[profile.dev.package.bodies]\nopt-level = 0\n\n[workspace]\n",
         library.join("saga-core")
     );
     write(&folder.join("Cargo.toml"), &manifest)?;
@@ -106,10 +107,8 @@ fn list(folder: &Path, names: &[String]) -> Outcome<()> {
 }
 
 fn cargo(workspace: &Workspace, folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = workspace.cargo(arguments);
-    // What the library depends on is built there for the mutants too, in the same way.
-    command.current_dir(folder).env("CARGO_TARGET_DIR", workspace.built_apart());
-    command.env("RUSTFLAGS", "-Awarnings");
+    let mut command = workspace.cargo_optimised(arguments);
+    command.current_dir(folder);
     command
 }
 

@@ -38,7 +38,8 @@ pub(crate) fn described() -> ExitCode {
 pub(super) fn lists(workspace: &Workspace, crates: &BTreeSet<&str>) -> Outcome<Lists> {
     let own = std::env::current_exe().map_err(|error| format!("xtask does not find itself: {error}"))?;
     // The same packages and features as the stage `documentation` has: their dependencies are checked already.
-    let mut doc = workspace.cargo(&["doc", "--workspace", "--lib", "--all-features", "--no-deps", "--quiet"]);
+    let mut doc =
+        workspace.cargo(&["doc", "--workspace", "--lib", "--examples", "--all-features", "--no-deps", "--quiet"]);
     doc.env("RUSTDOC", own).env(WANTED, crates.iter().copied().collect::<Vec<_>>().join(" "));
     doc.env("RUSTDOCFLAGS", "-Zunstable-options --output-format json --cap-lints allow");
     succeed(doc)?;

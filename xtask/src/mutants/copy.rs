@@ -6,11 +6,12 @@ use super::list::Mutant;
 use crate::Outcome;
 use crate::files::{read, write};
 use crate::workspace::Workspace;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What the copy consists of: the core, what makes its macros, and what walks it.
-const MEMBERS: [&str; 3] = ["saga-core", "saga-macros", "tests/mutants"];
+/// What the copy consists of: the core, and what walks it. The macros are those of the checkout.
+const MEMBERS: [&str; 2] = ["saga-core", "tests/mutants"];
 
 /// The switch, in the copy only.
 const SWITCH: &str = "//! Whether a fault is switched on: there is one at most.
@@ -27,23 +28,25 @@ pub(crate) fn is(name: &str) -> bool {
 /// Makes the copy; where it is.
 pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf> {
     let copy = workspace.target.join("mutants");
-    if copy.exists() {
-        fs::remove_dir_all(&copy).map_err(|error| format!("{} cannot be removed: {error}", copy.display()))?;
-    }
+    let mut texts = BTreeMap::new();
     for member in MEMBERS {
-        files(&workspace.root.join(member), &copy.join(member))?;
+        let manifest = Path::new(member).join("Cargo.toml");
+        texts.insert(manifest.clone(), read(&workspace.root.join(manifest))?);
+        read_all(&workspace.root, &Path::new(member).join("src"), &mut texts)?;
     }
-    let cargo = written(&read(&workspace.root.join("Cargo.toml"))?)?;
-    write(&copy.join("Cargo.toml"), &cargo)?;
-    write(&copy.join("Cargo.lock"), &read(&workspace.root.join("Cargo.lock"))?)?;
-    let source = copy.join("saga-core/src");
+    let manifest = written(&read(&workspace.root.join("Cargo.toml"))?)?;
+    let macros = format!("path = {:?}", workspace.root.join("saga-macros"));
+    texts.insert("Cargo.toml".into(), manifest.replace("path = \"saga-macros\"", &macros));
+    texts.insert("Cargo.lock".into(), read(&workspace.root.join("Cargo.lock"))?);
+    let source = Path::new("saga-core/src");
     for mutant in mutants {
-        let file = source.join(mutant.file);
-        write(&file, &broken(&read(&file)?, mutant)?)?;
+        let text = texts.entry(source.join(mutant.file)).or_default();
+        *text = broken(text, mutant)?;
     }
-    let root = source.join("lib.rs");
-    write(&root, &read(&root)?.replacen("\nmod ", "\nmod mutant;\nmod ", 1))?;
-    write(&source.join("mutant.rs"), SWITCH)?;
+    let root = texts.entry(source.join("lib.rs")).or_default();
+    *root = root.replacen("\nmod ", "\n#![allow(warnings)]\nmod mutant;\nmod ", 1);
+    texts.insert(source.join("mutant.rs"), SWITCH.to_owned());
+    update(&copy, &texts)?;
     Ok(copy)
 }
 
@@ -69,19 +72,35 @@ fn written(manifest: &str) -> Outcome<String> {
         + "\n")
 }
 
-fn files(from: &Path, to: &Path) -> Outcome<()> {
-    let cannot = |error: std::io::Error| format!("{} cannot be copied: {error}", from.display());
-    fs::create_dir_all(to).map_err(cannot)?;
-    for entry in fs::read_dir(from).map_err(cannot)? {
-        let entry = entry.map_err(cannot)?;
-        let (from, to) = (entry.path(), to.join(entry.file_name()));
-        if entry.file_type().map_err(cannot)?.is_dir() {
-            files(&from, &to)?;
+/// Reads all files below `root/folder`, by their paths from `root`.
+fn read_all(root: &Path, folder: &Path, texts: &mut BTreeMap<PathBuf, String>) -> Outcome<()> {
+    let cannot = |error: std::io::Error| format!("{} cannot be read: {error}", root.join(folder).display());
+    for entry in fs::read_dir(root.join(folder)).map_err(cannot)? {
+        let path = folder.join(entry.map_err(cannot)?.file_name());
+        if root.join(&path).is_dir() {
+            read_all(root, &path, texts)?;
         } else {
-            fs::copy(&from, &to).map_err(cannot)?;
+            texts.insert(path.clone(), read(&root.join(path))?);
         }
     }
     Ok(())
+}
+
+/// Makes `copy` hold exactly these files. Leaves equal ones alone, because cargo builds again when a file is newer.
+fn update(copy: &Path, texts: &BTreeMap<PathBuf, String>) -> Outcome<()> {
+    let cannot = |error: std::io::Error| format!("{} cannot be written: {error}", copy.display());
+    let mut old = BTreeMap::new();
+    if copy.exists() {
+        read_all(copy, Path::new(""), &mut old)?;
+    }
+    for (path, text) in texts {
+        if old.remove(path).as_ref() != Some(text) {
+            let file = copy.join(path);
+            fs::create_dir_all(file.parent().unwrap_or(copy)).map_err(cannot)?;
+            write(&file, text)?;
+        }
+    }
+    old.keys().try_for_each(|path| fs::remove_file(copy.join(path)).map_err(cannot))
 }
 
 #[cfg(test)]
@@ -106,7 +125,7 @@ mod tests {
     #[test]
     fn the_copy_has_its_own_members() {
         let manifest = written("[workspace]\nmembers = [\"a\"]\nx = 1\n").unwrap();
-        assert_eq!(manifest, "[workspace]\nmembers = [\"saga-core\", \"saga-macros\", \"tests/mutants\"]\nx = 1\n");
+        assert_eq!(manifest, "[workspace]\nmembers = [\"saga-core\", \"tests/mutants\"]\nx = 1\n");
         assert!(written("[workspace]\n").is_err());
     }
 

@@ -36,16 +36,17 @@ enum Said {
     },
 }
 
+/// Writes the broken core, and gives the command that builds it.
+pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
+    let mut build = workspace.cargo_optimised(&["build", "--package", PACKAGE]);
+    build.current_dir(copy::make(workspace, MUTANTS)?);
+    Ok(build)
+}
+
 /// Breaks the core in every way of the list; how many ways there are.
 pub(crate) fn check(workspace: &Workspace) -> Outcome<u64> {
-    let copy = copy::make(workspace, MUTANTS)?;
-    let mut build = workspace.cargo(&["build", "--package", PACKAGE]);
-    let built = workspace.built_apart();
-    build.current_dir(&copy).env("CARGO_TARGET_DIR", &built).env("RUSTFLAGS", "-Awarnings");
-    // The walks take longer than the build.
-    build.env("CARGO_PROFILE_DEV_OPT_LEVEL", "1");
-    succeed(build)?;
-    let program = built.join("debug").join(PACKAGE);
+    succeed(build_command(workspace)?)?;
+    let program = workspace.built_apart().join("debug").join(PACKAGE);
     let cores: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
     let said = side_by_side(&cores, |core| walked(&program, core.map(|mutant| mutant.name)));
     let mut survivors = Vec::new();
