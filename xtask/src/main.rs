@@ -2,6 +2,7 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a program speaks through its output")]
 
 mod arguments;
+mod background;
 mod bench;
 mod bless;
 mod bodies;

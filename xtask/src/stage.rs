@@ -3,6 +3,7 @@
 //! Decides how progress and results are shown. Knows no stage by name.
 
 use crate::Outcome;
+use crate::background::Background;
 use crate::workspace::Workspace;
 use std::fmt;
 use std::process::Command;
@@ -16,6 +17,8 @@ pub(crate) struct Stage {
     pub(crate) about: &'static str,
     /// What to do when it fails.
     pub(crate) remedy: &'static str,
+    /// Its build, if that can run beside earlier stages: it must not use the common target folder. `None` from it means nothing to build.
+    pub(crate) prebuild: Option<fn(&Workspace) -> Option<Command>>,
     /// Does the work.
     pub(crate) run: fn(&Workspace) -> Result<Count, Failed>,
 }
@@ -65,7 +68,13 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
     let mut total = Count::default();
     let mut summary = Vec::new();
     let mut failure = None;
+    let prebuilds = stages.iter().filter_map(|stage| stage.prebuild?(workspace)).collect();
+    let mut background = Some(Background::start(prebuilds));
     for (index, stage) in stages.iter().enumerate() {
+        if stage.prebuild.is_some() {
+            // On a busy machine, waiting for a build of the lowest priority could take very long.
+            drop(background.take());
+        }
         println!("\n[{}/{}] {}: {}", index + 1, stages.len(), stage.name, stage.about);
         let started = Instant::now();
         let result = (stage.run)(workspace);
@@ -130,7 +139,7 @@ mod tests {
     }
 
     fn stage(run: fn(&Workspace) -> Result<Count, Failed>) -> Stage {
-        Stage { name: "a stage", about: "about", remedy: "remedy", run }
+        Stage { name: "a stage", about: "about", remedy: "remedy", prebuild: None, run }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The full check, as CI runs it: which stages, in which order, and what each failure asks for.
 //!
-//! The cheap stages come first. All share one target folder, so what one stage built the next does not build again.
+//! The cheap stages come first. Most share one target folder, so that one does not build again what another has built. The stages with
+//! builds of their own come last: those builds run in the background until then.
 
 use crate::Outcome;
 use crate::bodies;
@@ -30,6 +31,7 @@ const FORMAT: Stage = Stage {
     name: "format",
     about: "every file is as rustfmt writes it",
     remedy: "run `cargo fmt --all`",
+    prebuild: None,
     run: |workspace| one(succeed(workspace.cargo(&["fmt", "--all", "--check"]))),
 };
 
@@ -37,6 +39,7 @@ const DEPENDENCIES: Stage = Stage {
     name: "dependencies",
     about: "sources and licences are those that CONTRIBUTING.md allows",
     remedy: "take another crate, or bring the case for this one under \"Dependencies\" in CONTRIBUTING.md",
+    prebuild: None,
     run: |workspace| one(dependencies::check(workspace)),
 };
 
@@ -44,6 +47,7 @@ const LINTS: Stage = Stage {
     name: "lints",
     about: "no warning: every target with every feature, and the libraries as they are by default",
     remedy: "mend what clippy names; an `#[allow]` needs its reason beside it",
+    prebuild: None,
     run: |workspace| {
         let mut all = workspace.cargo(&["clippy"]);
         all.args(workspace.selected()).args(["--all-targets", "--all-features", "--", "-D", "warnings"]);
@@ -59,6 +63,7 @@ const DOCUMENTATION: Stage = Stage {
     name: "documentation",
     about: "every public item is documented and every link leads somewhere",
     remedy: "mend the doc comment that rustdoc names",
+    prebuild: None,
     run: |workspace| one(documentation(workspace)),
 };
 
@@ -66,6 +71,7 @@ const TESTS: Stage = Stage {
     name: "tests",
     about: "unit, compile-fail, crash and end-to-end tests",
     remedy: "run one alone: `cargo nextest run -E 'test(its_name)'`; if a golden changed on purpose: `cargo xtask bless`",
+    prebuild: None,
     run: |workspace| tests(workspace, &[]),
 };
 
@@ -73,6 +79,7 @@ const QUICK_TESTS: Stage = Stage {
     name: "tests",
     about: "all but the compile-fail, crash and end-to-end tests",
     remedy: "run one alone: `cargo nextest run -E 'test(its_name)'`",
+    prebuild: None,
     run: |workspace| tests(workspace, &["-E", &quick_filter(workspace)]),
 };
 
@@ -80,6 +87,7 @@ const DOCTESTS: Stage = Stage {
     name: "doctests",
     about: "the examples in the documentation compile and run",
     remedy: "run one crate alone: `cargo test --doc -p <crate>`",
+    prebuild: None,
     run: doctests,
 };
 
@@ -87,6 +95,7 @@ const COMPAT: Stage = Stage {
     name: "compat",
     about: "what was written for earlier releases compiles and works",
     remedy: "keep the old name as a deprecated alias, or write a migration: see tests/compat/README.md; alone: `cargo xtask compat`",
+    prebuild: None,
     run: compat::check,
 };
 
@@ -94,6 +103,7 @@ const INSTALL: Stage = Stage {
     name: "install",
     about: "a stranger installs the library and runs the README's program",
     remedy: "run `cargo xtask install-check` and mend what it says; it leaves its folder in the temporary one",
+    prebuild: None,
     run: |workspace| one(install::check(workspace)),
 };
 
@@ -101,6 +111,7 @@ const FUZZ: Stage = Stage {
     name: "fuzz",
     about: "libFuzzer finds no bytes that break a promise, within a few seconds for each target",
     remedy: "replay what it found with the command that it names; mend it, and put the file into fuzz/corpus",
+    prebuild: Some(|workspace| fuzz::build_command(workspace).ok()),
     run: |workspace| fuzz::check(workspace).map(|passed| Count { passed, failed: 0 }).map_err(Failed::from),
 };
 
@@ -108,6 +119,7 @@ const MUTANTS: Stage = Stage {
     name: "mutants",
     about: "the simulator finds every fault that is put into the core on purpose",
     remedy: "a fault that is not found is a gap in the simulator: give it the rule that is missing; see \"Faults in the core\" in CONTRIBUTING.md",
+    prebuild: Some(|workspace| mutants::build_command(workspace).ok()),
     run: |workspace| mutants::check(workspace).map(|passed| Count { passed, failed: 0 }).map_err(Failed::from),
 };
 
@@ -115,6 +127,7 @@ const BODIES: Stage = Stage {
     name: "bodies",
     about: "no saga body of some hundred that are written by chance compiles and breaks the order of its steps",
     remedy: "make the body that it prints a case of tests/ui/fail, and have the macro or the order rules refuse it",
+    prebuild: Some(|workspace| bodies::build_command(workspace).ok()),
     run: |workspace| {
         // The chore writes more of them.
         let options = bodies::Options { count: 200, ..bodies::Options::default() };
@@ -126,6 +139,7 @@ const BOOK: Stage = Stage {
     name: "book",
     about: "the book builds, and every Rust snippet in it is a file that cargo compiles",
     remedy: "include a compiled file: see \"The book\" in CONTRIBUTING.md",
+    prebuild: Some(tools::mdbook_build_command),
     run: |workspace| one(book::check(workspace).and_then(|()| book::build(workspace))),
 };
 
@@ -133,6 +147,7 @@ const MAIN: Stage = Stage {
     name: "main job",
     about: "what the README promises first",
     remedy: "run `cargo run -p approval` and mend what it says",
+    prebuild: None,
     run: |workspace| one(main_job(workspace)),
 };
 
@@ -148,7 +163,7 @@ pub(crate) enum Part {
 }
 
 const ALL: &[Stage] =
-    &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, TESTS, DOCTESTS, COMPAT, MUTANTS, BODIES, FUZZ, BOOK, MAIN, INSTALL];
+    &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, TESTS, DOCTESTS, COMPAT, MAIN, INSTALL, FUZZ, MUTANTS, BODIES, BOOK];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {

@@ -47,6 +47,11 @@ pub(crate) fn mdbook(workspace: &Workspace) -> Outcome<Command> {
     Ok(MDBOOK.command(workspace))
 }
 
+/// The command that builds mdbook, if it is missing.
+pub(crate) fn mdbook_build_command(workspace: &Workspace) -> Option<Command> {
+    (!MDBOOK.is_there(workspace)).then(|| MDBOOK.install_command(workspace))
+}
+
 /// Makes sure that what the tests start for themselves is there: two servers, a pooler, wrong clocks, and a browser. On Debian, as root, it is installed.
 pub(crate) fn programs() -> Outcome<()> {
     program("postgresql", has_postgres, ", or name the folder of its programs in SAGA_POSTGRES")?;
@@ -117,25 +122,30 @@ impl Tool {
         output.is_ok_and(|output| output.status.success() && (self.accepted)(&String::from_utf8_lossy(&output.stdout)))
     }
 
-    fn provide(&self, workspace: &Workspace) -> Outcome<()> {
-        if self.is_there(workspace) {
-            return Ok(());
-        }
-        let root = workspace.tools();
-        let build = root.join("build");
-        println!("  {} {} is missing: building it, a few minutes, once", self.program, self.version);
+    fn build_folder(&self, workspace: &Workspace) -> PathBuf {
+        workspace.tools().join("build").join(self.program)
+    }
+
+    fn install_command(&self, workspace: &Workspace) -> Command {
         let mut install = workspace.cargo(&["install", "--locked", "--version", self.version, "--no-default-features"]);
         install.args(["--features", &self.features.join(","), self.program]);
-        install.arg("--root").arg(&root).arg("--target-dir").arg(&build);
+        install.arg("--root").arg(workspace.tools()).arg("--target-dir").arg(self.build_folder(workspace));
         // They wait for others most of their time: a third of the build is worth more than their own speed.
         install.arg("--debug").env("CARGO_PROFILE_DEV_DEBUG", "0");
-        succeed(install)?;
+        install
+    }
+
+    fn provide(&self, workspace: &Workspace) -> Outcome<()> {
+        if !self.is_there(workspace) {
+            println!("  {} {} is missing: building it, a few minutes, once", self.program, self.version);
+            succeed(self.install_command(workspace))?;
+        }
         // Only the program is wanted; a leftover build folder costs space and nothing else.
-        let _ = std::fs::remove_dir_all(&build);
+        let _ = std::fs::remove_dir_all(self.build_folder(workspace));
         if self.is_there(workspace) {
             Ok(())
         } else {
-            Err(format!("{} was installed into {} but does not run", self.program, root.display()))
+            Err(format!("{} was installed into {} but does not run", self.program, workspace.tools().display()))
         }
     }
 }

@@ -36,6 +36,13 @@ struct Finding {
     schedule: String,
 }
 
+/// Writes the package without any body, and gives the command that builds it, and so the library.
+pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
+    let folder = workspace.target.join("bodies");
+    written(workspace, &folder, &workspace.root, &Options { count: 0, ..Options::default() })?;
+    Ok(cargo(workspace, &folder, &["build"]))
+}
+
 /// Writes the bodies, has them compiled and played; how many were accepted.
 pub(crate) fn check(workspace: &Workspace, options: &Options) -> Outcome<u64> {
     let folder = workspace.target.join("bodies");
