@@ -16,13 +16,19 @@ use crate::stage::{Count, Failed, Stage, run_all, shown, succeed};
 use crate::tools;
 use crate::workspace::{Workspace, metadata, packages, targets};
 use std::io::{BufRead, BufReader};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
-/// Tests that compile or kill processes take minutes: the quick check leaves them out.
-const SLOW_NAMES: &str = "test(/(^|::)ui/)";
+/// The quick check runs only the unit tests of these: their other tests compile, kill processes or wait for servers.
+const SLOW_PACKAGES: &[&str] =
+    &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-nats", "process-order"];
 
-/// The packages of the tests that cross packages: compile-fail, crash, faults, end to end.
-const SLOW_PACKAGES: &[&str] = &["saga-tests", "saga-crash", "saga-faults"];
+/// The test program that needs a browser. The quick check leaves it out.
+const BROWSER: &str = "browser";
+
+/// A little fewer than the workspace has. If fewer pass, a filter or a feature has hidden some.
+const FEWEST_TESTS: u64 = 680;
+const FEWEST_QUICK_TESTS: u64 = 380;
+const FEWEST_DOCTESTS: u64 = 35;
 
 /// The README's main job: what a newcomer runs first.
 const MAIN_JOB: &str = "approval";
@@ -70,17 +76,25 @@ const DOCUMENTATION: Stage = Stage {
 const TESTS: Stage = Stage {
     name: "tests",
     about: "unit, compile-fail, crash and end-to-end tests",
-    remedy: "run one alone: `cargo nextest run -E 'test(its_name)'`; if a golden changed on purpose: `cargo xtask bless`",
+    remedy: "run one alone: `cargo test -p <crate> --all-features <name>`; if a golden changed on purpose: `cargo xtask bless`",
     prebuild: None,
-    run: |workspace| tests(workspace, &[]),
+    run: tests,
 };
 
 const QUICK_TESTS: Stage = Stage {
     name: "tests",
-    about: "all but the compile-fail, crash and end-to-end tests",
-    remedy: "run one alone: `cargo nextest run -E 'test(its_name)'`",
+    about: "all but the compile-fail, crash, server, browser and end-to-end tests",
+    remedy: "run one alone: `cargo test -p <crate> --all-features <name>`",
     prebuild: None,
-    run: |workspace| tests(workspace, &["-E", &quick_filter(workspace)]),
+    run: quick_tests,
+};
+
+const WITHOUT_TLS: Stage = Stage {
+    name: "without tls",
+    about: "the PostgreSQL store without its feature `tls` refuses an encrypted address",
+    remedy: "run `cargo test -p saga-postgres --test encrypted`",
+    prebuild: None,
+    run: without_tls,
 };
 
 const DOCTESTS: Stage = Stage {
@@ -162,8 +176,22 @@ pub(crate) enum Part {
     Package(String),
 }
 
-const ALL: &[Stage] =
-    &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, TESTS, DOCTESTS, COMPAT, MAIN, INSTALL, FUZZ, MUTANTS, BODIES, BOOK];
+const ALL: &[Stage] = &[
+    FORMAT,
+    DEPENDENCIES,
+    LINTS,
+    DOCUMENTATION,
+    TESTS,
+    WITHOUT_TLS,
+    DOCTESTS,
+    COMPAT,
+    MAIN,
+    INSTALL,
+    FUZZ,
+    MUTANTS,
+    BODIES,
+    BOOK,
+];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
@@ -190,8 +218,9 @@ pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
                 return Err(format!("the workspace has no crate `{package}`"));
             }
             workspace.only = Some(package.clone());
+            let without_tls = (package == "saga-postgres").then_some(WITHOUT_TLS);
             let doctests = workspace.has_library(package).then_some(DOCTESTS);
-            let stages: Vec<Stage> = [FORMAT, LINTS, TESTS].into_iter().chain(doctests).collect();
+            let stages: Vec<Stage> = [FORMAT, LINTS, TESTS].into_iter().chain(without_tls).chain(doctests).collect();
             run_all(&workspace, &stages, &["what concerns other crates"])
         }
     }
@@ -218,23 +247,59 @@ fn documentation(workspace: &Workspace) -> Outcome<()> {
     succeed(doc)
 }
 
-fn tests(workspace: &Workspace, filter: &[&str]) -> Result<Count, Failed> {
-    tools::nextest(workspace)?;
-    tools::programs()?;
-    let mut arguments = vec!["nextest", "run", "--all-features"];
-    arguments.extend(workspace.selected());
-    arguments.extend(filter);
-    // Many tests wait for leases and servers: one more than there are processors uses the time.
-    let threads = std::thread::available_parallelism().map_or(2, |processors| processors.get() + 1).to_string();
-    arguments.extend(["--test-threads", &threads]);
-    counted(&workspace.target, workspace.cargo(&arguments))
+/// Refuses a run of the whole workspace in which too few tests passed.
+fn at_least(workspace: &Workspace, fewest: u64, count: Count) -> Result<Count, Failed> {
+    if workspace.only.is_some() || count.passed >= fewest {
+        return Ok(count);
+    }
+    let why = format!("fewer than {fewest} tests ran; if you removed some, lower the number in xtask/src/suite.rs");
+    Err(Failed { why, count })
 }
 
-fn quick_filter(workspace: &Workspace) -> String {
-    // nextest refuses a filter that names a package it does not know.
-    let slow = SLOW_PACKAGES.iter().filter(|package| workspace.has(package));
-    let slow: String = slow.map(|package| format!(" and not package({package})")).collect();
-    format!("not {SLOW_NAMES}{slow}")
+fn nextest(workspace: &Workspace) -> Outcome<Command> {
+    tools::nextest(workspace)?;
+    // Many tests wait for leases and servers: one more than there are processors uses the time.
+    let threads = std::thread::available_parallelism().map_or(2, |processors| processors.get() + 1).to_string();
+    Ok(workspace.cargo(&["nextest", "run", "--test-threads", &threads]))
+}
+
+fn tests(workspace: &Workspace) -> Result<Count, Failed> {
+    tools::programs(workspace)?;
+    let mut command = nextest(workspace)?;
+    command.arg("--all-features").args(workspace.selected());
+    at_least(workspace, FEWEST_TESTS, counted(&workspace.target, command)?)
+}
+
+fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
+    tools::postgres()?;
+    let mut command = nextest(workspace)?;
+    // Naming the fast test programs saves building the slow ones. `--exclude` would change the features, and so build the dependencies again.
+    command.args(["--all-features", "--workspace", "--lib", "--bins"]);
+    let metadata = metadata(&workspace.root, &["--no-deps"])?;
+    let fast = packages(&metadata).filter(|package| SLOW_PACKAGES.iter().all(|slow| package["name"] != *slow));
+    let tests = fast.flat_map(targets).filter(|target| target["kind"][0] == "test" && target["name"] != BROWSER);
+    command.args(tests.filter_map(|test| test["name"].as_str()).flat_map(|name| ["--test", name]));
+    // A slow package may have a test program of the same name.
+    let slow: Vec<String> = SLOW_PACKAGES.iter().map(|package| format!("package({package})")).collect();
+    command.args(["-E", &format!("not (kind(test) & ({}))", slow.join(" | "))]);
+    at_least(workspace, FEWEST_QUICK_TESTS, counted(&workspace.target, command)?)
+}
+
+/// Any build of the whole workspace has `tls`, because the command asks for it.
+fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
+    tools::postgres()?;
+    let mut command = nextest(workspace)?;
+    // The profile `dev` optimises nothing. The filter makes nextest fail if the feature is on after all.
+    command.args([
+        "--cargo-profile",
+        "dev",
+        "--package",
+        "saga-postgres",
+        "--test",
+        "encrypted",
+        "without_the_feature",
+    ]);
+    counted(&workspace.target, command)
 }
 
 fn doctests(workspace: &Workspace) -> Result<Count, Failed> {
@@ -251,7 +316,11 @@ fn doctests(workspace: &Workspace) -> Result<Count, Failed> {
         println!("{line}");
     }
     let status = child.wait().map_err(cannot)?;
-    if status.success() { Ok(count) } else { Err(Failed { why: format!("`{shown}` ended with {status}"), count }) }
+    if status.success() {
+        at_least(workspace, FEWEST_DOCTESTS, count)
+    } else {
+        Err(Failed { why: format!("`{shown}` ended with {status}"), count })
+    }
 }
 
 fn main_job(workspace: &Workspace) -> Outcome<()> {

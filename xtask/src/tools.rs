@@ -3,6 +3,7 @@
 //! They are built from crates.io into the target folder: nothing outside the workspace is changed, and what is there is used.
 
 use crate::Outcome;
+use crate::files::read;
 use crate::stage::succeed;
 use crate::workspace::Workspace;
 use std::path::PathBuf;
@@ -53,13 +54,33 @@ pub(crate) fn mdbook_build_command(workspace: &Workspace) -> Option<Command> {
 }
 
 /// Makes sure that what the tests start for themselves is there: two servers, a pooler, wrong clocks, and a browser. On Debian, as root, it is installed.
-pub(crate) fn programs() -> Outcome<()> {
-    program("postgresql", has_postgres, ", or name the folder of its programs in SAGA_POSTGRES")?;
-    program("pgbouncer", || is_there("pgbouncer"), "")?;
-    program("nats-server", || is_there("nats-server"), "")?;
-    program("faketime", has_faketime, "")?;
-    program("chromium", || is_on_path("chromium"), "")?;
-    program("chromium-driver", || is_on_path("chromedriver"), "")
+///
+/// A check of one crate asks only for the programs of that crate.
+pub(crate) fn programs(workspace: &Workspace) -> Outcome<()> {
+    let is_checked = |package: &str| workspace.only.as_deref().is_none_or(|only| only == package);
+    let mut checked = workspace.members.iter().filter(|(name, _)| is_checked(name));
+    if checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster"))) {
+        postgres()?;
+    }
+    if is_checked("saga-postgres") {
+        program("pgbouncer", || is_there("pgbouncer"), "")?;
+    }
+    if is_checked("saga-nats") {
+        program("nats-server", || is_there("nats-server"), "")?;
+    }
+    if is_checked("saga-crash") {
+        program("faketime", has_faketime, "")?;
+    }
+    if is_checked("saga-console") {
+        program("chromium", || is_on_path("chromium"), "")?;
+        program("chromium-driver", || is_on_path("chromedriver"), "")?;
+    }
+    Ok(())
+}
+
+/// Makes sure that the programs of PostgreSQL are there.
+pub(crate) fn postgres() -> Outcome<()> {
+    program("postgresql", has_postgres, ", or name the folder of its programs in SAGA_POSTGRES")
 }
 
 /// A program, by the name of its package in Debian.
