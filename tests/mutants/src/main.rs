@@ -31,7 +31,11 @@ const WALKS: &[Walk] = &[
 
 fn main() -> ExitCode {
     let mut schedules = 0;
-    for (name, walk) in WALKS {
+    // The argument names the saga to begin with. All others still follow.
+    let first = std::env::args().nth(1);
+    let mut walks = WALKS.to_vec();
+    walks.sort_by_key(|(name, _)| first.as_deref() != Some(name));
+    for (name, walk) in walks {
         match walk() {
             Ok(summary) => schedules += summary.schedules,
             Err(found) => {

@@ -107,7 +107,8 @@ fn update(copy: &Path, texts: &BTreeMap<PathBuf, String>) -> Outcome<()> {
 mod tests {
     use super::*;
 
-    const MUTANT: Mutant = Mutant { name: "m", breaks: "b", file: "f.rs", right: "if a {", wrong: "if a && !MUTANT {" };
+    const MUTANT: Mutant =
+        Mutant { name: "m", saga: "s", breaks: "b", file: "f.rs", right: "if a {", wrong: "if a && !MUTANT {" };
 
     #[test]
     fn a_fault_is_put_in_behind_its_switch() {

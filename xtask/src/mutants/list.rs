@@ -7,6 +7,8 @@
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Mutant {
     pub(super) name: &'static str,
+    /// The saga of `tests/mutants` that is walked first, because it shows the fault. A wrong one only costs time.
+    pub(super) saga: &'static str,
     /// What goes wrong, in one sentence.
     pub(super) breaks: &'static str,
     /// The file, below `saga-core/src`.
@@ -20,6 +22,7 @@ pub(super) struct Mutant {
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant {
         name: "effect_before_intent",
+        saga: "undone",
         breaks: "a step is sent before its intent is durable",
         file: "engine/driver/perform.rs",
         right: "let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;",
@@ -27,6 +30,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "pivot_unguarded",
+        saga: "approval",
         breaks: "a cancel that comes just before an intent is not seen by it",
         file: "engine/driver/perform.rs",
         right: "any(|start| start.phase == Phase::Forward);",
@@ -34,6 +38,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "key_of_the_attempt",
+        saga: "undone",
         breaks: "a second attempt has another idempotency key",
         file: "engine/driver/perform.rs",
         right: "            key: own,",
@@ -41,6 +46,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "check_of_another_key",
+        saga: "undone",
         breaks: "a check and an undo are told another key than the effect's",
         file: "engine/driver/perform.rs",
         right: "            effect_key: sent,",
@@ -48,6 +54,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "stale_append_accepted",
+        saga: "approval",
         breaks: "a worker that lost a run goes on writing where it thinks that the journal ends",
         file: "store/rules.rs",
         right: "        self.held(append.fence)?;\n        if self.length != append.length {",
@@ -55,6 +62,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "append_forgets_relatives",
+        saga: "trip",
         breaks: "an append is written without what belongs to it in other runs",
         file: "store/memory/write.rs",
         right: "        let told = self.write_to(append.relatives, now)?;",
@@ -62,6 +70,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "message_taken_twice",
+        saga: "twice",
         breaks: "a message that was taken up stays in the inbox",
         file: "engine/codec.rs",
         right: "pub(crate) fn taken(entry: &Entry) -> Option<u64> {\n",
@@ -69,6 +78,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "undo_in_forward_order",
+        saga: "undone",
         breaks: "effects are undone in the order in which they came about",
         file: "decide/unwind.rs",
         right: "    for (call, step) in at.run.unsettled_steps().rev() {",
@@ -76,6 +86,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "consumed_effect_left",
+        saga: "held",
         breaks: "an effect stays although the step that consumed it was undone",
         file: "journal/undos.rs",
         right: "            if step.consumed_by == Some(call) {",
@@ -83,6 +94,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "consumed_effect_undone",
+        saga: "moved",
         breaks: "an effect whose obligation was consumed is undone all the same",
         file: "journal/state.rs",
         right: "self.undone.is_none() && self.consumed_by.is_none() && !self.kept,",
@@ -90,6 +102,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "lost_reply_is_a_refusal",
+        saga: "undone",
         breaks: "a lost reply raises no doubt about the effect",
         file: "journal/fold.rs",
         right: "        if phase == Phase::Forward && report.class == Class::Unknown {",
@@ -97,6 +110,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "doubt_forgotten",
+        saga: "undone",
         breaks: "a later failure takes back the doubt that an earlier lost reply raised",
         file: "journal/fold.rs",
         right: "            step.doubt_since(at, report.clone());\n        }\n        Ok(())",
@@ -104,6 +118,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "lost_worker_did_nothing",
+        saga: "undone",
         breaks: "the attempt of a worker that was lost raises no doubt about its effect",
         file: "journal/fold.rs",
         right: "                attempts.urge = Urge::Repeat;\n                if *phase == Phase::Forward {",
@@ -111,6 +126,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "lost_attempt_forgotten",
+        saga: "undone",
         breaks: "an attempt whose worker was lost counts as still under way",
         file: "decide/mod.rs",
         right: "run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {",
@@ -118,6 +134,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "not_found_is_not_there",
+        saga: "undone",
         breaks: "a lookup that finds nothing is believed before the settle window is over",
         file: "decide/outcome.rs",
         right: "    if asked >= settled_at {",
@@ -125,6 +142,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "possible_effect_left",
+        saga: "undone",
         breaks: "where evidence runs out, an effect that is possible is not neutralised",
         file: "decide/settle.rs",
         right: "    if contract.undo_is_safe_when_absent() && !must_go_on {\n",
@@ -132,6 +150,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "undo_before_it_can_have_landed",
+        saga: "undone",
         breaks: "an effect that may still be under way is neutralised at once",
         file: "decide/settle.rs",
         right: "        at.not_before(landed, ||",
@@ -139,6 +158,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "refused_undo_is_done",
+        saga: "undone",
         breaks: "an undo that is refused counts as done",
         file: "decide/undo.rs",
         right: "            at.review(Some(call), Reason::UndoRefused, report)\n",
@@ -146,6 +166,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "failing_undo_given_up",
+        saga: "undone",
         breaks: "an undo that fails too often counts as done",
         file: "decide/undo.rs",
         right: "        (Urge::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),",
@@ -153,6 +174,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "two_undos_at_a_time",
+        saga: "undone",
         breaks: "an undo begins while another attempt is under way",
         file: "decide/mod.rs",
         right: "        RunPhase::Unwinding(_) if run.is_attempting() =>",
@@ -160,6 +182,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "cancel_not_heeded",
+        saga: "held",
         breaks: "a cancel that was accepted stops nothing",
         file: "decide/mod.rs",
         right: "        if let Some((by, reason)) = self.run.cancel.as_deref() {",
@@ -167,6 +190,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "stop_past_the_pivot",
+        saga: "approval",
         breaks: "a cancel or the deadline begins an unwind although an irreversible effect is there",
         file: "decide/mod.rs",
         right: "        if self.run.past_pivot() {\n            return None;\n        }\n",
@@ -174,6 +198,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "pivot_not_remembered",
+        saga: "approval",
         breaks: "an irreversible step is journaled as one that can be undone",
         file: "decide/forward.rs",
         right: "                pivot: contract.is_irreversible(),",
@@ -181,6 +206,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "answers_in_the_order_of_asking",
+        saga: "pair",
         breaks: "a replay answers branches in another order than the first execution",
         file: "decide/forward.rs",
         right: "settled.min_by_key(|(settled, _)| *settled)",
@@ -188,6 +214,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "child_not_recalled",
+        saga: "trip",
         breaks: "the unwind of a parent leaves out its children",
         file: "decide/children.rs",
         right: "    let open = step.status == StepStatus::Open;\n    Some(if child.gone {",
@@ -195,6 +222,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "child_not_released",
+        saga: "trip",
         breaks: "a child is not told that its parent has ended",
         file: "decide/children.rs",
         right: "    let needed = |step: &&StepState| !step.pivot && step.undone.is_none();",
@@ -202,6 +230,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     },
     Mutant {
         name: "child_ends_too_soon",
+        saga: "trip",
         breaks: "a child ends when it completed, although its parent may still be undone",
         file: "decide/children.rs",
         right: "        Some(parent) if parent.holds && !run.released",

@@ -21,6 +21,9 @@ const PACKAGE: &str = "saga-mutants";
 /// it.
 const LONGEST: Duration = Duration::from_secs(120);
 
+/// The walks of the sound core play about 9,000 schedules. Far fewer mean that the simulator skips some.
+const FEWEST_SCHEDULES: u64 = 7_000;
+
 /// What the walks said of one core.
 #[derive(Debug, PartialEq, Eq)]
 enum Said {
@@ -48,16 +51,16 @@ pub(crate) fn check(workspace: &Workspace) -> Outcome<u64> {
     succeed(build_command(workspace)?)?;
     let program = workspace.built_apart().join("debug").join(PACKAGE);
     let cores: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
-    let said = side_by_side(&cores, |core| walked(&program, core.map(|mutant| mutant.name)));
+    let said = side_by_side(&cores, |core| walked(&program, *core));
     let mut survivors = Vec::new();
     for (core, said) in cores.iter().zip(said) {
         match (core, said?) {
-            (None, Said::Nothing { walks, schedules }) if walks > 0 && schedules > 1_000 => {
+            (None, Said::Nothing { walks, schedules }) if walks > 0 && schedules >= FEWEST_SCHEDULES => {
                 println!("  the core as it is: nothing found in {schedules} schedules of {walks} sagas\n");
                 println!("  {:<32}{:<12}{:>7}  found by", "fault", "saga", "choices");
             }
             (None, said) => {
-                return Err(format!("the walks find something in the core as it is, or are none: {said:?}"));
+                return Err(format!("the walks find something in the core as it is, or are too few: {said:?}"));
             }
             (Some(mutant), Said::Found { walk, choices, words }) => {
                 println!("  {:<32}{walk:<12}{choices:>7}  {words}", mutant.name);
@@ -92,11 +95,12 @@ fn side_by_side<T: Sync, A: Send>(all: &[T], one: impl Fn(&T) -> A + Sync) -> Ve
     answers.into_iter().map(|(_, answer)| answer).collect()
 }
 
-fn walked(program: &Path, mutant: Option<&str>) -> Outcome<Said> {
-    let name = mutant.unwrap_or("the core as it is");
+fn walked(program: &Path, mutant: Option<&Mutant>) -> Outcome<Said> {
+    let name = mutant.map_or("the core as it is", |mutant| mutant.name);
     let mut command = Command::new(program);
     command
-        .envs(mutant.map(|name| ("SAGA_MUTANT", name)))
+        .args(mutant.map(|mutant| mutant.saga))
+        .envs(mutant.map(|mutant| ("SAGA_MUTANT", mutant.name)))
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
