@@ -1,6 +1,7 @@
 //! A closed loop: so many at a time, each begins the next when it is done. Decides how long is measured and what counts.
 
 use crate::Outcome;
+use crate::disk::DiskWork;
 use crate::processes::used;
 use std::future::Future;
 use std::sync::Arc;
@@ -14,6 +15,8 @@ pub(crate) struct Measured {
     pub(crate) rate: f64,
     /// Seconds of processor time for a thousand, of this process and all that it began.
     pub(crate) processor: f64,
+    /// For one saga.
+    pub(crate) disk: DiskWork,
 }
 
 /// Does `one` with so many at a time: first for a tenth of the time, which does not count, then for `length`.
@@ -44,7 +47,7 @@ pub(crate) async fn as_long_as<F>(
 where
     F: Future<Output = Outcome<()>> + Send + 'static,
 {
-    let (began, before) = (Instant::now(), used(std::process::id()));
+    let (began, before, disk) = (Instant::now(), used(std::process::id()), DiskWork::so_far());
     let workers: Vec<_> = (0..at_once)
         .map(|_| {
             let one = one.clone();
@@ -64,5 +67,5 @@ where
     }
     let done = done as f64;
     let processor = (used(std::process::id()) - before) * 1_000.0 / done;
-    Ok(Measured { rate: done / began.elapsed().as_secs_f64(), processor })
+    Ok(Measured { rate: done / began.elapsed().as_secs_f64(), processor, disk: disk.since_for_each(done) })
 }

@@ -18,6 +18,11 @@ pub(crate) struct Compared {
     /// Seconds of processor time for a thousand sagas, that of databases, servers and services included.
     bound_processor: Spread,
     pub(crate) processor: Spread,
+    /// What the disks did for one saga.
+    bound_pages: Spread,
+    pages: Spread,
+    bound_syncs: Spread,
+    syncs: Spread,
 }
 
 impl Compared {
@@ -40,6 +45,10 @@ impl Compared {
             ratio: of(&|(bound, ours)| ours.rate / bound.rate),
             bound_processor: of(&|(bound, _)| bound.processor),
             processor: of(&|(_, ours)| ours.processor),
+            bound_pages: of(&|(bound, _)| bound.disk.pages),
+            pages: of(&|(_, ours)| ours.disk.pages),
+            bound_syncs: of(&|(bound, _)| bound.disk.syncs),
+            syncs: of(&|(_, ours)| ours.disk.syncs),
         })
     }
 
@@ -53,6 +62,8 @@ impl Compared {
             self.ratio.to_string(),
             goal,
             format!("{:.3} / {:.3}", self.processor.median, self.bound_processor.median),
+            format!("{:.2} / {:.2}", self.pages.median, self.bound_pages.median),
+            format!("{:.2} / {:.2}", self.syncs.median, self.bound_syncs.median),
         ]
     }
 }

@@ -7,6 +7,7 @@
 mod bare;
 mod closed_loop;
 mod compared;
+mod disk;
 mod lists;
 mod ours;
 mod peers;

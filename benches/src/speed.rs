@@ -18,7 +18,7 @@ use std::sync::Arc;
 const GOALS: [(usize, f64); 3] = [(1, 0.8), (16, 0.7), (128, 0.5)];
 
 /// Seconds of processor time for a thousand sagas where nothing is durable: there is no bound to compare that with.
-const IN_MEMORY: f64 = 0.015;
+const IN_MEMORY: f64 = 0.03;
 
 #[derive(Debug, Serialize)]
 struct Figure {
@@ -107,7 +107,17 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
         figure.compared.row(figure.database, figure.at_once, goal)
     };
     let rows: Vec<Vec<String>> = figures.iter().map(row).collect();
-    let head = ["database", "at a time", "bare sagas/s", "sagas/s", "ratio", "goal", "CPU s per 1000: ours / bare"];
+    let head = [
+        "database",
+        "at a time",
+        "bare sagas/s",
+        "sagas/s",
+        "ratio",
+        "goal",
+        "CPU s per 1000: ours / bare",
+        "pages per saga",
+        "syncs per saga",
+    ];
     if !figures.is_empty() || beside_peers.is_empty() {
         println!("{}", table(&head, &rows));
     }

@@ -6,6 +6,7 @@ use super::started::Started;
 use super::{WARM_UP, install};
 use crate::closed_loop::Measured;
 use crate::compared::{SETTINGS, in_turn};
+use crate::disk::DiskWork;
 use crate::processes::used;
 use crate::{Outcome, ours};
 use saga_cluster::Cluster;
@@ -48,10 +49,11 @@ impl Dbos {
         }
         // The server is a child of this process as the driver is: both are counted.
         let before = used(std::process::id());
+        let disk = DiskWork::so_far();
         let said = driver.line()?;
         let spent = used(std::process::id()) - before;
         let numbers: Vec<f64> = said.split(' ').map(str::parse).collect::<Result<_, _>>()?;
         let [sagas, seconds] = numbers[..] else { return Err(format!("DBOS said `{said}`").into()) };
-        Ok(Measured { rate: sagas / seconds, processor: spent * 1_000.0 / sagas })
+        Ok(Measured { rate: sagas / seconds, processor: spent * 1_000.0 / sagas, disk: disk.since_for_each(sagas) })
     }
 }

@@ -74,6 +74,16 @@ pub(crate) async fn figures(options: &Options) -> Outcome<Vec<Figure>> {
 /// The figures as a person reads them.
 pub(crate) fn printed(figures: &[Figure]) -> String {
     let row = |figure: &Figure| figure.compared.row(figure.peer, figure.at_once, figure.goal.to_string());
-    let head = ["peer", "at a time", "its sagas/s", "ours", "ratio", "goal", "CPU s per 1000: ours / its"];
+    let head = [
+        "peer",
+        "at a time",
+        "its sagas/s",
+        "ours",
+        "ratio",
+        "goal",
+        "CPU s per 1000: ours / its",
+        "pages per saga",
+        "syncs per saga",
+    ];
     table(&head, &figures.iter().map(row).collect::<Vec<_>>())
 }
