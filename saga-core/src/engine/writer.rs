@@ -1,129 +1,31 @@
-//! Group commit: what all runs have to write is gathered and committed at once. It adds no delay: a commit takes whatever has arrived while the
-//! one before it ran.
-//!
-//! Decides when a commit begins: at once where none is under way, and beside one that is as soon as many wait, so that the store has work while it
-//! waits for its disk.
+//! Decides how the writes of all runs reach the store: in groups, so that they share its wait for the disk. Knows no run.
 
+use crate::store::group_commit::{CommitQueue, Grouping, Turn};
 use crate::store::{Refused, Store, StoreError, Write, Written};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+use std::task::Poll;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// The most writes in one commit: beyond it latency grows and nothing is gained.
-const LARGEST_GROUP: usize = 512;
+/// So many writes are worth a commit of their own, also beside one that is under way. Each commit has a cost, however little it writes.
+const MANY: usize = 64;
 
-/// So many writes are worth a second commit at the same time. Each costs the store the same, however little it writes.
-const MANY: usize = 32;
+/// Beyond the largest group, latency grows and nothing is gained.
+const GROUPING: Grouping = Grouping { largest: 512, second_from: Some(MANY) };
 
-type Reply = oneshot::Sender<Result<Result<Written, Refused>, StoreError>>;
+/// How often a commit lets other tasks go first, at most.
+const MOST_YIELDS: usize = 4;
 
-/// Writes, and whom to tell what became of each.
-#[derive(Default)]
-struct Group {
-    writes: Vec<Write>,
-    replies: Vec<Reply>,
-}
+type Answer = Result<Result<Written, Refused>, StoreError>;
 
-/// What waits for a commit, and how many are under way.
-#[derive(Default)]
-struct Queue {
-    waiting: Group,
-    under_way: usize,
-}
-
-impl Queue {
-    /// What the next commit takes, if one is to begin now.
-    fn next(&mut self) -> Option<Group> {
-        let enough = match self.under_way {
-            0 => 1,
-            1 => MANY,
-            _ => return None,
-        };
-        let Group { writes, replies } = &mut self.waiting;
-        if writes.len() < enough {
-            return None;
-        }
-        self.under_way += 1;
-        let most = writes.len().min(LARGEST_GROUP);
-        let rest = Group { writes: writes.split_off(most), replies: replies.split_off(most) };
-        Some(std::mem::replace(&mut self.waiting, rest))
-    }
-}
-
-struct Shared {
-    store: Arc<dyn Store>,
-    queue: Mutex<Queue>,
-}
-
-impl Shared {
-    fn with<T>(&self, act: impl FnOnce(&mut Queue) -> T) -> T {
-        act(&mut self.queue.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    async fn commit(&self, Group { writes, replies }: Group) {
-        metrics::counter!("saga_commits_total").increment(1);
-        metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
-        match self.store.commit(writes).await {
-            Ok(answers) => {
-                let cut_off = || StoreError::Unavailable("it failed before this write".to_owned());
-                let answers = answers.into_iter().map(Ok).chain(std::iter::repeat_with(|| Err(cut_off())));
-                for (reply, answer) in replies.into_iter().zip(answers) {
-                    // Whoever asked may be gone: then nobody needs the answer.
-                    let _ = reply.send(answer);
-                }
-            }
-            Err(error) => {
-                tracing::warn!(%error, writes = replies.len(), "a commit failed");
-                for reply in replies {
-                    let _ = reply.send(Err(error.clone()));
-                }
-            }
-        }
-    }
-}
-
-/// What the queue counts as one commit under way.
-struct UnderWay {
-    shared: Arc<Shared>,
-    is_over: bool,
-}
-
-impl UnderWay {
-    /// Commits these, and then whatever has arrived.
-    async fn commit(mut self, mut group: Group) {
-        loop {
-            self.shared.commit(group).await;
-            let next = self.shared.with(|queue| {
-                queue.under_way -= 1;
-                queue.next()
-            });
-            match next {
-                Some(next) => group = next,
-                None => break,
-            }
-        }
-        self.is_over = true;
-    }
-}
-
-impl Drop for UnderWay {
-    /// Where it did not come to its end, the store panicked or the runtime is gone. Whoever waits must not do so for ever: without their requests
-    /// they are told that there was no answer.
-    fn drop(&mut self) {
-        if !self.is_over {
-            let forsaken = self.shared.with(|queue| {
-                queue.under_way -= 1;
-                if queue.under_way == 0 { std::mem::take(&mut queue.waiting) } else { Group::default() }
-            });
-            drop(forsaken);
-        }
-    }
-}
+/// A write, and whom to tell what became of it.
+type Job = (Write, oneshot::Sender<Answer>);
 
 /// The way to the store for all runs of a worker or a client.
 #[derive(Clone)]
 pub(crate) struct Writer {
-    shared: Arc<Shared>,
+    store: Arc<dyn Store>,
+    queue: Arc<CommitQueue<Job>>,
     /// Where it was made: whoever writes may be gone before the commit is over.
     runtime: Handle,
 }
@@ -137,22 +39,75 @@ impl std::fmt::Debug for Writer {
 impl Writer {
     /// A writer whose commits run in the runtime that calls this.
     pub(crate) fn start(store: Arc<dyn Store>) -> Writer {
-        Writer { shared: Arc::new(Shared { store, queue: Mutex::default() }), runtime: Handle::current() }
+        Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current() }
     }
 
-    /// Writes and waits until it is durable or refused.
-    pub(crate) async fn write(&self, write: Write) -> Result<Result<Written, Refused>, StoreError> {
+    /// Hands a write over at once. The future ends when the write is durable or refused.
+    pub(crate) fn write(&self, write: Write) -> impl Future<Output = Answer> + use<> {
         let (reply, answer) = oneshot::channel();
-        let next = self.shared.with(|queue| {
-            queue.waiting.writes.push(write);
-            queue.waiting.replies.push(reply);
-            queue.next()
-        });
-        if let Some(group) = next {
-            let under_way = UnderWay { shared: Arc::clone(&self.shared), is_over: false };
-            self.runtime.spawn(under_way.commit(group));
+        if let Some(turn) = self.queue.push((write, reply), 1) {
+            self.runtime.spawn(commit_all(Arc::clone(&self.store), turn));
         }
-        answer.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))?
+        async { answer.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
+    }
+}
+
+/// Commits what waits, and then whatever has arrived.
+async fn commit_all(store: Arc<dyn Store>, first: Turn<Job>) {
+    let mut next = Some(first);
+    while let Some(turn) = next {
+        let (writes, replies): (Vec<Write>, Vec<_>) = turn.group();
+        let is_alone = writes.len() == 1;
+        if !writes.is_empty() {
+            commit(&*store, writes, replies).await;
+        }
+        if !is_alone || turn.waiting() > 0 {
+            gather(&turn).await;
+        }
+        next = turn.again();
+    }
+}
+
+/// Lets the runs that were just answered hand in their next writes, as far as they need not wait for anything. Otherwise they would miss the next
+/// commit by a moment, and two halves of all runs would take turns at twice as many commits.
+async fn gather(turn: &Turn<Job>) {
+    let mut before = None;
+    for _ in 0..MOST_YIELDS {
+        let waiting = turn.waiting();
+        if waiting >= MANY || before.replace(waiting) == Some(waiting) {
+            break;
+        }
+        behind_ready_tasks().await;
+    }
+}
+
+/// Not tokio's `yield_now`: no other thread can take over a task that waits there, so a step that blocks this thread would hold up all commits.
+async fn behind_ready_tasks() {
+    let mut has_yielded = false;
+    let yielding = std::future::poll_fn(|context| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        context.waker().wake_by_ref();
+        Poll::Pending
+    });
+    yielding.await;
+}
+
+async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sender<Answer>>) {
+    metrics::counter!("saga_commits_total").increment(1);
+    metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
+    let mut answers = store.commit(writes).await.map(Vec::into_iter);
+    if let Err(error) = &answers {
+        tracing::warn!(%error, writes = replies.len(), "a commit failed");
+    }
+    let cut_off = || StoreError::Unavailable("it failed before this write".to_owned());
+    for reply in replies {
+        // Whoever asked may be gone: then nobody needs the answer.
+        let _ = reply.send(match &mut answers {
+            Ok(answers) => answers.next().ok_or_else(cut_off),
+            Err(error) => Err(error.clone()),
+        });
     }
 }
 
@@ -194,6 +149,23 @@ mod tests {
         assert!(matches!(answer, Ok(Err(Refused::NoSuchRun(_)))), "{answer:?}");
     }
 
+    #[tokio::test]
+    async fn a_commit_takes_the_writes_of_ready_tasks_and_waits_for_no_others() {
+        let queue = CommitQueue::new(GROUPING);
+        let turn = queue.push((post(), oneshot::channel().0), 1).unwrap();
+        for is_ready in [true, false, true] {
+            let queue = Arc::clone(&queue);
+            tokio::spawn(async move {
+                if !is_ready {
+                    std::future::pending::<()>().await;
+                }
+                assert!(queue.push((post(), oneshot::channel().0), 1).is_none());
+            });
+        }
+        gather(&turn).await;
+        assert_eq!(turn.waiting(), 3);
+    }
+
     #[test]
     fn whoever_writes_after_the_writers_runtime_is_gone_is_told_so() {
         let runtime = || tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_time().build().unwrap();
@@ -203,24 +175,5 @@ mod tests {
                 assert!(matches!(write(&writer).await, Err(StoreError::Unavailable(_))));
             }
         });
-    }
-
-    #[test]
-    fn a_second_commit_begins_where_many_wait_and_a_third_never() {
-        let ask = |queue: &mut Queue, many: usize| {
-            queue.waiting.writes.extend(std::iter::repeat_with(post).take(many));
-            queue.waiting.replies.extend(std::iter::repeat_with(|| oneshot::channel().0).take(many));
-            queue.next().map(|group| group.writes.len())
-        };
-        let mut queue = Queue::default();
-        assert_eq!(ask(&mut queue, 1), Some(1));
-        assert_eq!(ask(&mut queue, MANY - 1), None);
-        assert_eq!(ask(&mut queue, 1), Some(MANY));
-        assert_eq!(ask(&mut queue, LARGEST_GROUP + 1), None);
-        queue.under_way = 0;
-        assert_eq!(
-            [queue.next(), queue.next()].map(|group| group.map(|group| group.writes.len())),
-            [Some(LARGEST_GROUP), None]
-        );
     }
 }

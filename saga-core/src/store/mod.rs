@@ -22,6 +22,8 @@ mod after;
 pub mod audit;
 mod clock;
 mod error;
+#[doc(hidden)]
+pub mod group_commit;
 mod kinds;
 pub mod limits;
 mod memory;
