@@ -13,8 +13,11 @@ use std::path::Path;
 /// How many prepared statements a connection keeps.
 const STATEMENTS: usize = 64;
 
-/// How much of the file a connection keeps in memory: a batch should not have to read back its own pages.
-const CACHE_KIB: i64 = 16 * 1_024;
+/// How much of the file a reader keeps in memory.
+const READER_CACHE_KIB: i64 = 16 * 1_024;
+
+/// The same of a writer: room for the pages of a batch, and no more. After a commit that rebalanced a tree, SQLite may walk its whole cache.
+const WRITER_CACHE_KIB: i64 = 4 * 1_024;
 
 /// What a connection is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -94,7 +97,8 @@ fn settle(connection: &Connection, place: &Place, purpose: Purpose, patience: &P
         connection.pragma_update(None, "fullfsync", true)?;
         connection.pragma_update(None, "checkpoint_fullfsync", true)?;
         connection.pragma_update(None, "foreign_keys", true)?;
-        connection.pragma_update(None, "cache_size", -CACHE_KIB)?;
+        let cache = if purpose == Purpose::Read { READER_CACHE_KIB } else { WRITER_CACHE_KIB };
+        connection.pragma_update(None, "cache_size", -cache)?;
         // A plan is made once. Otherwise SQLite plans a statement with a range or a limit anew whenever it is given other values.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.pragma_update(None, "query_only", purpose == Purpose::Read)

@@ -6,6 +6,8 @@
 
 use crate::options::{Patience, Place};
 use rusqlite::Connection;
+use std::fs::File;
+use std::io::{Seek, SeekFrom};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -31,6 +33,8 @@ const REMIND: Duration = Duration::from_secs(60);
 /// Keeps the log short.
 pub(crate) struct Log {
     path: Option<PathBuf>,
+    /// SQLite holds no locks on this file, so closing it releases none.
+    file: Option<File>,
     /// How long the writer stops the next time, and when that is, after a try in vain.
     wait: Duration,
     again: Option<Instant>,
@@ -42,12 +46,12 @@ pub(crate) struct Log {
 
 impl Log {
     pub(crate) fn of(place: &Place) -> Log {
-        Log { path: path(place), wait: WAITS.0, again: None, copied: None, remind: None }
+        Log { path: path(place), file: None, wait: WAITS.0, again: None, copied: None, remind: None }
     }
 
     /// Call it between two transactions of the writer.
     pub(crate) fn keep_short(&mut self, connection: &Connection, patience: &Patience) {
-        let (size, now) = (size(self.path.as_ref()), Instant::now());
+        let (size, now) = (self.size(), Instant::now());
         metrics::gauge!("saga_sqlite_log_bytes").set(size as f64);
         let is_due = |at: Option<Instant>| at.is_none_or(|at| now >= at);
         if size <= LONG || (is_due(self.again) && self.begins_anew(connection, patience)) {
@@ -62,6 +66,20 @@ impl Log {
             tracing::warn!("{warning}");
             self.remind = Some(now + REMIND);
         }
+    }
+
+    /// Call it when the writer has closed its connection: SQLite may remove the log then, and make another.
+    pub(crate) fn close(&mut self) {
+        self.file = None;
+    }
+
+    /// By a seek, not from the metadata. Once somebody has read the times of a file, Linux stamps the next write anew, and its sync has to write the
+    /// inode too.
+    fn size(&mut self) -> u64 {
+        if self.file.is_none() {
+            self.file = self.path.as_ref().and_then(|path| File::open(path).ok());
+        }
+        self.file.as_mut().and_then(|file| file.seek(SeekFrom::End(0)).ok()).unwrap_or(0)
     }
 
     /// Whether the log begins anew.
@@ -97,14 +115,11 @@ fn path(place: &Place) -> Option<PathBuf> {
     Some(path.into())
 }
 
-fn size(path: Option<&PathBuf>) -> u64 {
-    path.and_then(|path| std::fs::metadata(path).ok()).map_or(0, |file| file.len())
-}
-
 /// What people should know about the log, if it is too long. Any process that has the file open can say it.
 pub(crate) fn warning(place: &Place) -> Option<String> {
-    let path = path(place);
-    warning_at(path.as_ref(), size(path.as_ref()))
+    let mut log = Log::of(place);
+    let size = log.size();
+    warning_at(log.path.as_ref(), size)
 }
 
 fn warning_at(path: Option<&PathBuf>, size: u64) -> Option<String> {

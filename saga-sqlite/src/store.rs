@@ -135,7 +135,15 @@ impl Store for SqliteStore {
         if writes.is_empty() {
             return Box::pin(std::future::ready(Ok(Vec::new())));
         }
-        self.write_guarded(Urgency::Next, move |connection, now, guard| write::batch(connection, &writes, now, guard))
+        Box::pin(async move {
+            // Kept until the answer, so that they are freed here: the writer's thread is the one for which everybody waits.
+            let kept = Arc::new(writes);
+            let writes = Arc::clone(&kept);
+            self.write_guarded(Urgency::Next, move |connection, now, guard| {
+                write::batch(connection, &writes, now, guard)
+            })
+            .await
+        })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {

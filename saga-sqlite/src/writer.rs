@@ -1,7 +1,6 @@
 //! The one connection that writes, on a thread of its own.
 //!
-//! Decides what travels in one commit: everything that arrived while the last one ran. Knows no saga. A job that fails leaves no
-//! trace, and spoils no other; answers are given only after the commit.
+//! Decides that a job which fails leaves no trace and spoils no other, and that answers are given only after the commit. Knows no saga.
 
 use crate::connection::{Purpose, connect};
 use crate::fault::{Fault, patiently, store};
@@ -10,11 +9,13 @@ use crate::options::{Patience, Place};
 use crate::watch::Watch;
 use rusqlite::Connection;
 use saga_core::store::StoreError;
+use saga_core::store::group_commit::{CommitQueue, Grouping, Turn};
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 
-/// The most jobs in one commit: one job's answer does not wait for too many others.
-const MOST_JOBS: usize = 128;
+/// SQLite has one writer.
+const GROUPING: Grouping = Grouping { largest: 128, second_from: None };
 
 /// How soon a job is done among those that wait.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,7 +63,9 @@ impl<T: Send, F: Fn(&Connection, Guard) -> Result<T, Fault> + Send> Job for Task
     }
 
     fn answer(self: Box<Self>, durable: Result<(), StoreError>) {
-        let Task { value, answer, .. } = *self;
+        let Task { value, answer, work, .. } = *self;
+        // Before the answer: see `SqliteStore::commit`.
+        drop(work);
         // Nobody may be waiting any more; the work is done all the same.
         drop(answer.send(durable.and_then(|()| value.ok_or_else(gone))));
     }
@@ -74,7 +77,10 @@ fn gone() -> StoreError {
 
 /// The way to the writer's thread. It ends when this is dropped and everything that was asked for is done.
 #[derive(Clone)]
-pub(crate) struct Writer(Sender<Box<dyn Job>>);
+pub(crate) struct Writer {
+    queue: Arc<CommitQueue<Box<dyn Job>>>,
+    thread: Sender<Turn<Box<dyn Job>>>,
+}
 
 impl Writer {
     /// Starts the thread with a connection that is ready.
@@ -84,15 +90,15 @@ impl Writer {
         watch: Watch,
         patience: Patience,
     ) -> Result<Writer, StoreError> {
-        let (sender, jobs) = channel();
+        let (thread, turns) = channel();
         std::thread::Builder::new()
             .name("saga-sqlite".to_owned())
             .spawn(move || {
                 let log = Log::of(&place);
-                Thread { connection: Some(connection), place, watch, patience, log }.run(&jobs);
+                Thread { connection: Some(connection), place, watch, patience, log }.run(&turns);
             })
             .map_err(|error| StoreError::Unavailable(format!("cannot start the writer thread: {error}")))?;
-        Ok(Writer(sender))
+        Ok(Writer { queue: CommitQueue::new(GROUPING), thread })
     }
 
     /// Does `work` in a transaction and answers when it is durable. It is done even if nobody waits for the answer.
@@ -103,7 +109,9 @@ impl Writer {
     ) -> Result<T, StoreError> {
         let (answer, answered) = oneshot::channel();
         let task = Task { urgency, work, value: None, answer };
-        self.0.send(Box::new(task)).map_err(|_| gone())?;
+        if let Some(turn) = self.queue.push(Box::new(task), 1) {
+            self.thread.send(turn).map_err(|_| gone())?;
+        }
         answered.await.map_err(|_| gone())?
     }
 }
@@ -118,10 +126,10 @@ struct Thread {
 }
 
 impl Thread {
-    fn run(mut self, jobs: &Receiver<Box<dyn Job>>) {
-        while let Ok(first) = jobs.recv() {
-            let mut batch = vec![first];
-            batch.extend(jobs.try_iter().take(MOST_JOBS - 1));
+    fn run(mut self, turns: &Receiver<Turn<Box<dyn Job>>>) {
+        let mut next = None;
+        while let Some(turn) = next.or_else(|| turns.recv().ok()) {
+            let mut batch: Vec<Box<dyn Job>> = turn.group();
             batch.sort_by_key(|job| job.urgency());
             let mut failures = Vec::new();
             let durable = self.transact(&mut batch, &mut failures);
@@ -129,9 +137,11 @@ impl Thread {
                 let own = failures.iter().find(|(failed, _)| *failed == place).map(|(_, error)| error.clone());
                 job.answer(durable.clone().and(own.map_or(Ok(()), Err)));
             }
-            if let Some(connection) = &self.connection {
-                self.log.keep_short(connection, &self.patience);
+            match &self.connection {
+                Some(connection) => self.log.keep_short(connection, &self.patience),
+                None => self.log.close(),
             }
+            next = turn.again();
         }
     }
 

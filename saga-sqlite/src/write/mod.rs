@@ -8,6 +8,7 @@ mod write_back;
 
 pub(crate) use write_back::keep_review;
 
+use self::fast_path::FastPath;
 use crate::fault::Fault;
 use crate::writer::{Guard, alone};
 use rusqlite::Connection;
@@ -27,8 +28,13 @@ pub(crate) fn batch(
     guard: Guard,
 ) -> Result<Vec<Result<Written, Refused>>, Fault> {
     let mut answers = Vec::with_capacity(writes.len());
+    let mut fast_path = FastPath::on(connection);
     for write in writes {
-        answers.push(match alone(connection, guard, || within(connection, write, now))? {
+        let work = || {
+            limits::check(write)?;
+            fast_path.write(write, now)?.map_or_else(|| within(connection, write, now), Ok)
+        };
+        answers.push(match alone(connection, guard, work)? {
             Ok(written) => Ok(written),
             Err(fault) => Err(fault.refusal().map_err(Fault::Store)?),
         });
@@ -39,9 +45,6 @@ pub(crate) fn batch(
 /// Does one write within the caller's [`alone`].
 pub(crate) fn within(connection: &Connection, write: &Write, now: Timestamp) -> Result<Written, Fault> {
     limits::check(write)?;
-    if let Some(written) = fast_path::write(connection, write, now)? {
-        return Ok(written);
-    }
     let mut touched = Touched::default();
     touched.add(write);
     change(connection, &touched, |set| set.write(write.clone(), now))
