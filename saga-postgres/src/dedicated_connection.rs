@@ -112,7 +112,7 @@ impl DedicatedConnection {
     pub(crate) async fn connection(&mut self) -> Result<&mut PgConnection, Fault> {
         let connection = match self.connection.take() {
             Some((connection, _)) => connection,
-            None => in_time(self.within, self.session.connect()).await?,
+            None => Box::pin(in_time(self.within, self.session.connect())).await?,
         };
         Ok(&mut self.connection.insert((connection, Instant::now())).0)
     }

@@ -40,6 +40,7 @@ mod statements;
 mod store;
 mod sweep;
 mod transaction;
+mod uncancellable;
 mod unit;
 mod words;
 mod work;

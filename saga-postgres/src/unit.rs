@@ -1,6 +1,7 @@
 //! What a commit is made of, and what becomes of it. Decides nothing.
 
 use saga_core::RunId;
+use saga_core::store::working::Touched;
 use saga_core::store::{Refused, SetAside, Write, Written};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,6 +16,21 @@ pub(crate) enum Unit {
 }
 
 impl Unit {
+    pub(crate) fn write(&self) -> Option<&Write> {
+        match self {
+            Unit::Write(write) => Some(write),
+            _ => None,
+        }
+    }
+
+    /// Adds what is needed to judge it.
+    pub(crate) fn touch(&self, touched: &mut Touched) {
+        match self {
+            Unit::Write(write) => touched.add(write),
+            Unit::Aside(SetAside { run, .. }, _) | Unit::Missing(run, _) => touched.add_aside(*run),
+        }
+    }
+
     pub(crate) fn missing(&self) -> Option<(RunId, Duration)> {
         match self {
             Unit::Missing(run, grace) => Some((*run, *grace)),

@@ -1,6 +1,6 @@
 //! The connections that write to runs. There are two: while one waits for the server's disk, the server works for the other.
 //!
-//! Decides what travels in one commit: everything that arrived while nobody was free to write it. Knows no saga. What the database will not have is
+//! Decides which of them commits a group. Knows no saga. What the database will not have is
 //! found by halving what was to be written, and refused alone; answers are given only after the commit.
 
 use crate::claim_cursor::ClaimCursor;
@@ -11,23 +11,22 @@ use crate::grants;
 use crate::load::load;
 use crate::statements::Statements;
 use crate::sweep;
+use crate::uncancellable::Uncancellable;
 use crate::unit::{Answer, Answers, Outcome, Unit};
 use crate::write_back::write_back;
+use saga_core::store::group_commit::{CommitQueue, Grouping, Turn};
 use saga_core::store::working::{LoadedRun, Touched};
-use saga_core::store::{Clock, Refused, StoreError, Write, Written};
+use saga_core::store::{Clock, StoreError, Write};
 use saga_core::{RunId, Timestamp};
 use sqlx::{Connection, PgConnection};
-use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::sync::oneshot;
-use tokio::task::JoinSet;
-use tokio::time::Instant;
+use tokio::runtime::Handle;
+use tokio::sync::{OwnedMutexGuard, oneshot};
 
-/// The most writes in one commit: one write's answer does not wait for too many others.
-const MOST_WRITES: usize = 1_024;
+/// A job weighs as much as it has writes. None waits for the first connection while the second is free: the first may be waiting for a lock.
+const GROUPING: Grouping = Grouping { largest: 1_024, second_from: Some(1) };
 
 /// A second connection that cannot be had is asked for again after this time.
 const REFUSED: Duration = Duration::from_secs(5);
@@ -37,9 +36,15 @@ struct Job {
     answer: oneshot::Sender<Result<Answers, StoreError>>,
 }
 
-/// The way to the writer's task. It ends when this is dropped and everything that was asked for is done.
+/// The way to the connections. They are closed when this is dropped and everything that was asked for is done.
 #[derive(Clone)]
-pub(crate) struct Writer(UnboundedSender<Job>);
+pub(crate) struct Writer {
+    queue: Arc<CommitQueue<Job>>,
+    committers: Committers,
+    runtime: Handle,
+}
+
+type Committers = [Arc<tokio::sync::Mutex<Committer>>; 2];
 
 impl Writer {
     pub(crate) fn start(
@@ -49,20 +54,28 @@ impl Writer {
         cursor: ClaimCursor,
         unfit: Arc<AtomicBool>,
     ) -> Writer {
-        let (sender, jobs) = unbounded_channel();
         let doubts = Arc::default();
-        let task = |dedicated| {
+        let committer = |dedicated| {
             let (statements, clock, cursor) = (Arc::clone(&statements), clock.clone(), cursor.clone());
-            Task { dedicated, statements, clock, cursor, doubts: Arc::clone(&doubts), unfit: Arc::clone(&unfit) }
+            Committer { dedicated, statements, clock, cursor, doubts: Arc::clone(&doubts), unfit: Arc::clone(&unfit) }
         };
-        tokio::spawn(serve(vec![task(dedicated.another()), task(dedicated)], jobs));
-        Writer(sender)
+        let second = dedicated.another();
+        let committers = [dedicated, second].map(committer).map(tokio::sync::Mutex::new).map(Arc::new);
+        Writer { queue: CommitQueue::new(GROUPING), committers, runtime: Handle::current() }
     }
 
     /// Answers when it is durable. It is done even if nobody waits for the answer.
     pub(crate) async fn perform(&self, units: Vec<Unit>) -> Result<Answers, StoreError> {
-        let (answer, answered) = oneshot::channel();
-        self.0.send(Job { units, answer }).map_err(|_| gone())?;
+        let (answer, mut answered) = oneshot::channel();
+        let weight = units.len();
+        if let Some(turn) = self.queue.push(Job { units, answer }, weight) {
+            // In the caller's task: a task of its own would make the runtime move every commit to another thread.
+            tokio::select! {
+                biased;
+                () = Uncancellable::new(serve(self.committers.clone(), turn), &self.runtime) => {}
+                answers = &mut answered => return answers.map_err(|_| gone())?,
+            }
+        }
         answered.await.map_err(|_| gone())?
     }
 }
@@ -71,82 +84,56 @@ fn gone() -> StoreError {
     StoreError::Unavailable("the store's writer has ended with its async runtime".to_owned())
 }
 
-/// Gives what arrives to whoever is free, rather to the one that was last used: the second is there for when the first is busy. Ends when nothing
-/// more can come and everything is done.
-///
-/// The second takes work only when it is connected, and is connected when work waits for it: a server that takes no more connections, or does not
-/// answer, must not fail what the first can do.
-async fn serve(mut free: Vec<Task>, mut jobs: UnboundedReceiver<Job>) {
-    let (mut busy, mut connecting) = (JoinSet::new(), JoinSet::new());
-    let (mut waiting, mut more) = (VecDeque::new(), true);
-    let mut try_again = Instant::now();
-    loop {
-        while let Ok(job) = jobs.try_recv() {
-            waiting.push_back(job);
-        }
-        let ready = free.iter().rposition(|task| task.dedicated.is_ready());
-        let next = if busy.is_empty() { ready.or(free.len().checked_sub(1)) } else { ready };
-        let is_stuck = !waiting.is_empty() && !free.is_empty() && next.is_none();
-        if let Some(next) = next.filter(|_| !waiting.is_empty()) {
-            busy.spawn(free.remove(next).commit_all(gathered(&mut waiting)));
-            continue;
-        }
-        if is_stuck && try_again <= Instant::now() {
-            connecting.spawn(free.remove(0).connected());
-            continue;
-        }
-        if !more && waiting.is_empty() && busy.is_empty() {
-            break;
-        }
-        // Where one panicked, whoever asks from now on is told that there is no writer.
-        tokio::select! {
-            job = jobs.recv(), if more => {
-                more = job.is_some();
-                waiting.extend(job);
-            }
-            Some(done) = busy.join_next() => {
-                let Ok((task, answers)) = done else { break };
-                free.push(task);
-                answer(answers);
-            }
-            Some(task) = connecting.join_next() => {
-                let Ok(task) = task else { break };
-                if !task.dedicated.is_ready() {
-                    try_again = Instant::now() + REFUSED;
-                }
-                free.insert(0, task);
-            }
-            () = tokio::time::sleep_until(try_again), if is_stuck => {}
+/// Commits what waits, and then whatever has arrived.
+async fn serve(committers: Committers, first: Turn<Job>) {
+    let mut next = Some(first);
+    while let Some(turn) = next {
+        let answered = free(&committers).await.commit_all(turn.group()).await;
+        // Before the answers: whoever gets one may ask again at once, and should find the first connection free.
+        next = turn.again();
+        for (asked, answers) in answered {
+            // Nobody may be waiting any more; the work is done all the same.
+            drop(asked.send(answers));
         }
     }
-    drop((jobs, waiting));
-    while let Some(done) = busy.join_next().await {
-        done.into_iter().for_each(|(_, answers)| answer(answers));
+}
+
+/// The first connection, or the second while the first is busy or has to connect.
+///
+/// The second takes work only when it is connected, and connects when work waits for it: a server that takes no more connections, or does not
+/// answer, must not fail what the first can do.
+async fn free([first, second]: &Committers) -> OwnedMutexGuard<Committer> {
+    let connected = async {
+        loop {
+            let second = Arc::clone(second).lock_owned().await;
+            if second.dedicated.is_ready() {
+                return second;
+            }
+            tokio::spawn(connect(second));
+        }
+    };
+    let free = tokio::select! {
+        biased;
+        first = Arc::clone(first).lock_owned() => first,
+        second = connected => second,
+    };
+    if free.dedicated.is_ready() {
+        return free;
+    }
+    Arc::clone(second).try_lock_owned().ok().filter(|second| second.dedicated.is_ready()).unwrap_or(free)
+}
+
+async fn connect(mut second: OwnedMutexGuard<Committer>) {
+    if let Err(fault) = second.dedicated.perform(work!(connection, [] ping(connection))).await {
+        tracing::debug!(error = %fault.store(), "there is no second connection for writes: the first one does them all");
+        tokio::time::sleep(REFUSED).await;
     }
 }
 
 type Answered = (oneshot::Sender<Result<Answers, StoreError>>, Result<Answers, StoreError>);
 
-fn answer(all: Vec<Answered>) {
-    for (asked, answers) in all {
-        // Nobody may be waiting any more; the work is done all the same.
-        drop(asked.send(answers));
-    }
-}
-
-/// What waits, as far as one commit takes it.
-fn gathered(waiting: &mut VecDeque<Job>) -> Vec<Job> {
-    let (mut count, mut batch) = (0, Vec::new());
-    while count < MOST_WRITES
-        && let Some(job) = waiting.pop_front()
-    {
-        count += job.units.len();
-        batch.push(job);
-    }
-    batch
-}
-
-struct Task {
+/// One of the two connections, and what it needs to commit.
+struct Committer {
     dedicated: DedicatedConnection,
     statements: Arc<Statements>,
     clock: Option<Arc<dyn Clock>>,
@@ -161,16 +148,8 @@ async fn ping(connection: &mut PgConnection) -> Result<(), Fault> {
     Ok(connection.ping().await?)
 }
 
-impl Task {
-    async fn connected(mut self) -> Task {
-        if let Err(fault) = self.dedicated.perform(work!(connection, [] ping(connection))).await {
-            tracing::debug!(error = %fault.store(), "there is no second connection for writes: the first one does them all");
-        }
-        self
-    }
-
-    /// Answers only when this can be given the next batch: whoever is answered may ask again at once.
-    async fn commit_all(mut self, batch: Vec<Job>) -> (Task, Vec<Answered>) {
+impl Committer {
+    async fn commit_all(&mut self, batch: Vec<Job>) -> Vec<Answered> {
         let units: Vec<Unit> = batch.iter().flat_map(|job| job.units.iter().cloned()).collect();
         let (answers, failure) = self.all(&units).await;
         let mut answers = answers.into_iter();
@@ -182,8 +161,7 @@ impl Task {
             };
             (answer, answers)
         });
-        let answered = answered.collect();
-        (self, answered)
+        answered.collect()
     }
 
     fn doubts(&self) -> MutexGuard<'_, Doubts> {
@@ -213,7 +191,11 @@ impl Task {
         let mut answers = self.plainly(units).await;
         let places: Vec<usize> = (0..units.len()).filter(|place| answers[*place].is_none()).collect();
         let rest: Vec<Unit> = places.iter().map(|place| units[*place].clone()).collect();
-        let (done, failure) = self.in_order(&rest).await;
+        if rest.is_empty() {
+            return (answers, None);
+        }
+        // Boxed: most commits do not come here, and each would have room for it.
+        let (done, failure) = Box::pin(self.in_order(&rest)).await;
         for (place, answer) in places.into_iter().zip(done) {
             answers[place] = Some(answer);
         }
@@ -221,7 +203,7 @@ impl Task {
     }
 
     async fn in_order(&mut self, units: &[Unit]) -> (Answers, Option<StoreError>) {
-        let mut open = if units.is_empty() { Vec::new() } else { vec![units] };
+        let mut open = vec![units];
         let mut answers = Answers::with_capacity(units.len());
         while let Some(part) = open.pop() {
             let fault = match self.commit(part).await {
@@ -296,14 +278,8 @@ impl Task {
         let work = work!(connection, [statements, all] fast_path::write(connection, &statements, &all, now));
         match self.dedicated.perform_once(work).await {
             Ok(written) => {
-                for (place, write) in places.into_iter().zip(&*sent) {
-                    answers[place] = match &**write {
-                        Write::Create(new) => {
-                            written.get(&new.run).map(|at| Ok(Outcome::Written(Written::Created { at: *at })))
-                        }
-                        Write::Append(append) => written.get(&append.run).map(|at| appended(*at)),
-                        Write::Post(_) => None,
-                    };
+                for (place, written) in places.into_iter().zip(written) {
+                    answers[place] = written.map(|written| Ok(Outcome::Written(written)));
                 }
             }
             Err(fault) if fault.is_lost() => sent.iter().for_each(|write| self.doubts().add(write)),
@@ -312,10 +288,6 @@ impl Task {
         }
         answers
     }
-}
-
-fn appended(at: Timestamp) -> Result<Outcome, Refused> {
-    Ok(Outcome::Written(Written::Appended { at, told: Vec::new() }))
 }
 
 /// What a transaction does that is not committed yet.
@@ -334,7 +306,7 @@ pub(crate) async fn batch(
 ) -> Result<Done, Fault> {
     let mut touched = Touched::default();
     for unit in units {
-        fast_path::touch(&mut touched, unit);
+        unit.touch(&mut touched);
     }
     let (mut set, now) = load(&mut *connection, statements, &touched, clock.map(Clock::reading)).await?;
     let asked: Vec<(RunId, Duration)> = units.iter().filter_map(Unit::missing).collect();

@@ -1,0 +1,37 @@
+//! Decides that work which has begun comes to its end, also if nobody waits for it any more. Does not know what the work is.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use tokio::runtime::Handle;
+
+/// Runs in the task that awaits it. If it is dropped before its end, it goes on as a task of its own.
+pub(crate) struct Uncancellable<'r> {
+    work: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
+    runtime: &'r Handle,
+}
+
+impl<'r> Uncancellable<'r> {
+    pub(crate) fn new(work: impl Future<Output = ()> + Send + 'static, runtime: &'r Handle) -> Self {
+        Uncancellable { work: Some(Box::pin(work)), runtime }
+    }
+}
+
+impl Future for Uncancellable<'_> {
+    type Output = ();
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        // Taken out, so that work which panics is not polled again.
+        let Some(mut work) = self.work.take() else { return Poll::Ready(()) };
+        let polled = work.as_mut().poll(context);
+        self.work = polled.is_pending().then_some(work);
+        polled
+    }
+}
+
+impl Drop for Uncancellable<'_> {
+    fn drop(&mut self) {
+        if let Some(work) = self.work.take() {
+            self.runtime.spawn(work);
+        }
+    }
+}
