@@ -1,12 +1,20 @@
 //! The slots of this worker: so many runs it works on at a time.
 //!
 //! Decides who may take which. One in eight is left to runs that are started here, as soon as there was one: without a place, it would wait behind
-//! everything that is due. All others are for whoever comes first.
+//! everything that is due. All others are for whoever comes first. While runs are started here, due runs come in small claims: they share each
+//! commit with the new ones, for which somebody waits.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 const LEFT_TO_STARTS: usize = 8;
+
+/// So many claims after a start are small.
+const SMALL_CLAIMS: usize = 16;
+
+/// No claim is cut down to fewer runs: each has a cost of its own.
+const SMALLEST_CLAIM: usize = 16;
 
 #[derive(Debug)]
 pub(crate) struct Slots {
@@ -14,6 +22,9 @@ pub(crate) struct Slots {
     for_starts: Arc<Semaphore>,
     /// How many are still to be left to starts.
     owed: Mutex<usize>,
+    /// How many runs a small claim brings, and how many claims are still to be small.
+    small_claim: usize,
+    small_claims_left: AtomicUsize,
 }
 
 impl Slots {
@@ -22,6 +33,8 @@ impl Slots {
             for_all: Arc::new(Semaphore::new(size)),
             for_starts: Arc::new(Semaphore::new(0)),
             owed: Mutex::new(size / LEFT_TO_STARTS),
+            small_claim: (size / LEFT_TO_STARTS).max(SMALLEST_CLAIM),
+            small_claims_left: AtomicUsize::new(0),
         }
     }
 
@@ -35,12 +48,22 @@ impl Slots {
                 *owed -= free;
             }
         }
-        self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.place())
+        let place = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.place());
+        // A start without a place waits behind the due runs, and gains nothing if they come slowly.
+        self.small_claims_left.store(if place.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
+        place
     }
 
     /// How many runs a claim may bring.
     pub(crate) fn for_a_claim(&self) -> usize {
         self.for_all.available_permits()
+    }
+
+    /// How many of these free places the claim that begins now asks for.
+    pub(crate) fn paced(&self, free: usize) -> usize {
+        let small =
+            self.small_claims_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        if small.is_ok() { free.min(self.small_claim) } else { free }
     }
 
     /// Whether there is none.
@@ -90,6 +113,15 @@ mod tests {
         claimed.pop();
         drop(slots.for_a_start());
         assert_eq!(slots.for_a_claim(), 0);
+    }
+
+    #[test]
+    fn claims_are_small_for_a_while_after_a_start() {
+        let slots = Slots::new(256);
+        assert_eq!(slots.paced(200), 200);
+        drop(slots.for_a_start());
+        let sizes: Vec<usize> = (0..17).map(|_| slots.paced(200)).collect();
+        assert_eq!(sizes, [&[32; 16][..], &[200]].concat());
     }
 
     #[test]

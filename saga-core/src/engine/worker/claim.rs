@@ -9,14 +9,14 @@ use crate::engine::leases::{HeldLease, LeaseGuard};
 use crate::engine::shared::Shared;
 use crate::engine::skipped::Clocks;
 use crate::journal::Reason;
-use crate::store::{Claim, Claimed, RunRow, StoredEntry};
+use crate::store::{Claim, Claimed, RunRow, StoredEntry, limits};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// The most runs in one claim.
-const LARGEST_CLAIM: usize = 256;
+const LARGEST_CLAIM: usize = limits::LONGEST_BATCH as usize;
 
 /// Claims due runs until a stop is asked for.
 pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Worker<P>) {
@@ -40,7 +40,7 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
                     // A start that fails gives its place back without a word.
                     () = tokio::time::sleep(shared.settings.poll) => {}
                 },
-                free => break free.min(LARGEST_CLAIM),
+                free => break shared.slots.paced(free).min(LARGEST_CLAIM),
             }
         };
         if shared.is_stopping() {
@@ -123,11 +123,18 @@ impl<P: Send + Sync + 'static> Taken<P> {
 const TOGETHER: usize = 64;
 const BEGINNING: u32 = 64;
 
+/// Whether the last worker of a run was lost before the run got any further.
+fn is_stuck(row: &RunRow) -> bool {
+    // The worker that creates a run counts as its first claim, although it has brought the run to its first step.
+    let was_with_its_creator = row.fence == 2 && row.length > 1;
+    row.claims > 1 && !was_with_its_creator
+}
+
 /// Goes on with the runs of a claim. Where there are several, their journals are read together: after a restart there are many.
 async fn take_up<P: Send + Sync + 'static>(worker: Worker<P>, mut taken: Vec<Taken<P>>) {
     let shared = &worker.shared;
     let begin = |taken| drop(tokio::spawn(work(worker.clone(), taken)));
-    let mut stuck: Vec<Taken<P>> = taken.extract_if(.., |taken| taken.row.claims > 1).collect();
+    let mut stuck: Vec<Taken<P>> = taken.extract_if(.., |taken| is_stuck(&taken.row)).collect();
     taken.extract_if(.., |taken| taken.kept.is_some()).for_each(begin);
     while !taken.is_empty() {
         let mut next: Vec<Taken<P>> = taken.drain(..taken.len().min(TOGETHER)).collect();
