@@ -68,6 +68,11 @@ impl<T: Serialize + DeserializeOwned> Journaled for T {
     }
 }
 
+/// Whether the type itself proves that each of its values is read back. If a compiler names one of these otherwise, its values are read back too.
+fn always_reads_back<T>() -> bool {
+    matches!(std::any::type_name::<T>(), "()" | "bool" | "u32" | "u64" | "i32" | "i64" | "alloc::string::String")
+}
+
 impl Payload {
     /// Writes a value.
     ///
@@ -83,7 +88,7 @@ impl Payload {
     /// As [`Payload::of`] and [`Payload::read`].
     pub(crate) fn proven<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;
-        if std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value) {
+        if !always_reads_back::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value) {
             let why =
                 "it is read back as another variant: its JSON has to tell them apart, as it does without `untagged`"
                     .to_owned();

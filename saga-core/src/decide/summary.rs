@@ -168,11 +168,10 @@ impl RunSummary {
         if let Some((report, _)) = last {
             self.error = Some(report.message.clone());
         }
-        let number = attempts.started.max(1);
-        self.why = Some(match last {
-            Some((report, _)) => format!("{doing} {} (attempt {number}): {}", step.step, report.message),
-            None => format!("{doing} {} (attempt {number})", step.step),
-        });
+        // Each commit has this text: it is allocated once, at its size.
+        let number = attempts.started.max(1).to_string();
+        let (colon, message) = last.map_or(("", ""), |(report, _)| (": ", &report.message));
+        self.why = Some([doing, " ", &step.step, " (attempt ", &number, ")", colon, message].concat());
     }
 }
 

@@ -27,7 +27,7 @@ use std::ops::Deref;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::sync::{Notify, OwnedSemaphorePermit, oneshot, watch};
+use tokio::sync::{Notify, OwnedSemaphorePermit, SetOnce, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
@@ -185,7 +185,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             worker,
             clock: StoreClock::new(now),
             leases: Arc::default(),
-            stopping: watch::Sender::new(None),
+            stopping: SetOnce::new(),
             due: Arc::default(),
             completions: Arc::default(),
             asked: Notify::new(),
@@ -341,8 +341,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// other workers run them.
     pub async fn stop(&self, grace: Duration) -> bool {
         let grace = grace.min(LONGEST);
-        self.worker.shared.stopping.send_replace(Some(Instant::now() + grace));
-        self.worker.shared.leases.say();
+        self.worker.shared.stop(Instant::now() + grace);
         let handed_over = drained(&self.worker.shared, Instant::now() + grace + Duration::from_secs(5)).await;
         if let Err(error) = self.worker.shared.store.leave(&self.worker.shared.worker).await {
             tracing::warn!(%error, "the worker could not sign off from the store: other workers take over when its leases end");
@@ -417,27 +416,31 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
             return StartRun { client, start, tenant, key }.into_future();
         };
         Box::pin(async move {
-            let now = shared.clock.now();
-            let beginning = StartRun::prepare(start, tenant, key, &client.seal, now)?;
-            let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
-            let (tenant, key) = (new.tenant.clone(), new.key.clone());
-            let handle = Handle { client, run: new.run, definition, tenant, key, saga: PhantomData };
-            match created(&engine.worker, beginning, registered, place).await? {
-                CreateResult::Created => Ok(handle),
-                CreateResult::Existing(row) => handle.client.there(Ok(row), &inputs).await,
-                CreateResult::Refused(refused) => handle.client.there(Err(refused), &inputs).await,
-            }
+            // In a block, so that the future has no room for the new run.
+            let (handle, inputs, created) = {
+                let beginning = StartRun::prepare(start, tenant, key, &client.seal, shared.clock.now())?;
+                let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
+                let (tenant, key) = (new.tenant.clone(), new.key.clone());
+                let handle = Handle { client, run: new.run, definition, tenant, key, saga: PhantomData };
+                (handle, inputs, created(&engine.worker, beginning, registered, place))
+            };
+            let there = match created.await? {
+                CreateResult::Created => return Ok(handle),
+                CreateResult::Existing(row) => Ok(row),
+                CreateResult::Refused(refused) => Err(refused),
+            };
+            Box::pin(handle.client.there(there, &inputs)).await
         })
     }
 }
 
 /// Has a run created by whoever drives it, together with its first step.
-async fn created<P: Send + Sync + 'static>(
+fn created<P: Send + Sync + 'static>(
     worker: &Worker<P>,
     beginning: Beginning,
     registered: Arc<Registered<P>>,
     place: OwnedSemaphorePermit,
-) -> Result<CreateResult, StoreError> {
+) -> impl Future<Output = Result<CreateResult, StoreError>> + use<P> {
     let Beginning { new, first, run } = beginning;
     let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
     let lease = leases.add(run.id, 1, 0, Instant::now(), length);
@@ -452,7 +455,7 @@ async fn created<P: Send + Sync + 'static>(
         drop(guard);
     });
     let gone = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());
-    created.await.map_err(gone)?
+    async move { created.await.map_err(gone)? }
 }
 
 /// The former name of [`EngineStart`].

@@ -9,6 +9,8 @@ use crate::saga::cut;
 use crate::store::{InboxItem, NewEntry, ReviewChange, ReviewRow, Store, StoreError, StoredEntry, limits};
 use serde::Deserialize;
 use std::collections::BTreeMap;
+use std::fmt;
+use std::io::Write as _;
 
 /// Why a run could not be read from its store.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -36,12 +38,12 @@ pub(crate) fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Resul
     match entry {
         Entry::Started { .. } => {
             write(entry)?;
-            beside(&mut body, &format!("\"rules\":{RULES}"));
+            beside(&mut body, format_args!("\"rules\":{RULES}"));
         }
         Entry::AttemptDeferred { call, phase, report, error, again_in } => {
             let (report, error, again_in) = (report.clone(), error.clone(), Some(*again_in));
             write(&Entry::AttemptFailed { call: *call, phase: *phase, report, error, again_in })?;
-            beside(&mut body, "\"deferred\":true");
+            beside(&mut body, format_args!("\"deferred\":true"));
         }
         _ => write(entry)?,
     }
@@ -49,9 +51,10 @@ pub(crate) fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Resul
 }
 
 /// Adds a field that only this module knows: earlier releases pass over it, and so does whoever writes out an entry.
-fn beside(body: &mut Vec<u8>, field: &str) {
+fn beside(body: &mut Vec<u8>, field: fmt::Arguments<'_>) {
     body.truncate(body.len() - 2);
-    body.extend_from_slice(format!(",{field}}}}}").as_bytes());
+    // Into memory nothing fails to be written.
+    let _ = write!(body, ",{field}}}}}");
 }
 
 /// What [`beside`] has added.

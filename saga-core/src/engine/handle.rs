@@ -18,7 +18,6 @@ use crate::store::{DefinitionRow, InboxKind, Refused, RunRow};
 use std::fmt;
 use std::marker::PhantomData;
 use std::pin::Pin;
-use std::time::Duration;
 
 impl Client {
     /// Returns a handle to the run with this ID.
@@ -192,27 +191,30 @@ impl<S: SagaType> Handle<S> {
     /// # Errors
     /// When the store does not answer, or the result cannot be read.
     pub async fn outcome(&self) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
-        let mut pause = Duration::from_millis(10);
-        let is_here = |run| self.client.leases.as_ref().is_some_and(|leases| leases.has(run));
+        let Client { store, leases, completions, .. } = &self.client;
+        let is_here = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
         loop {
-            let over = self.client.completions.of(self.run);
+            let over = completions.of(self.run);
             // Whoever works on the run in this process will tell; others have to look.
-            let is_elsewhere = !is_here(self.run);
-            if is_elsewhere {
-                let row = self.client.store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
+            let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.left(self.run)) {
+                tokio::select! {
+                    biased;
+                    over = over => over,
+                    () = left => None,
+                }
+            } else {
+                let row = store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
                 if row.state.is_terminal() {
                     return self.ended(row.length, row.error).await;
                 }
-            }
-            tokio::select! {
-                biased;
-                over = over => {
-                    if let Some(Completion { end, error }) = over {
-                        return Self::read(end, error);
-                    }
+                tokio::select! {
+                    biased;
+                    over = over => over,
+                    error = completions.look(&**store, is_here) => return Err(error.into()),
                 }
-                error = self.client.completions.look(&*self.client.store, is_here), if is_elsewhere => return Err(error.into()),
-                () = tokio::time::sleep(pause), if !is_elsewhere => pause = (pause * 2).min(Duration::from_millis(500)),
+            };
+            if let Some(Completion { end, error }) = over {
+                return Self::read(end, error);
             }
         }
     }

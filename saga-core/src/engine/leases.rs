@@ -7,30 +7,31 @@ use super::blocked::Polls;
 use crate::run::{RunId, Timestamp};
 use crate::store::Lease;
 use std::collections::{BTreeSet, HashMap};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Notify, OwnedSemaphorePermit};
+use tokio::sync::{Notify, OwnedSemaphorePermit, SetOnce};
 use tokio::time::Instant;
 
 /// The store's clock between two answers: the last reading plus what has passed since.
 #[derive(Debug)]
 pub(crate) struct StoreClock {
-    reading: Mutex<(Timestamp, Instant)>,
+    origin: Instant,
+    /// What the store's clock showed at the origin, judged by its last reading. No lock: every decision of every run asks for the time.
+    at_origin: AtomicI64,
 }
 
 impl StoreClock {
     pub(crate) fn new(at: Timestamp) -> Self {
-        StoreClock { reading: Mutex::new((at, Instant::now())) }
+        StoreClock { origin: Instant::now(), at_origin: AtomicI64::new(at.0) }
     }
 
     pub(crate) fn saw(&self, at: Timestamp) {
-        *self.reading.lock().unwrap_or_else(PoisonError::into_inner) = (at, Instant::now());
+        self.at_origin.store(at.minus(self.origin.elapsed()).0, Ordering::Release);
     }
 
     pub(crate) fn now(&self) -> Timestamp {
-        let (at, seen) = *self.reading.lock().unwrap_or_else(PoisonError::into_inner);
-        at.plus(seen.elapsed())
+        Timestamp(self.at_origin.load(Ordering::Acquire)).plus(self.origin.elapsed())
     }
 }
 
@@ -49,6 +50,8 @@ pub(crate) struct HeldLease {
     pub(crate) changed: Notify,
     /// This worker wrote something for the run.
     pub(crate) wrote: Notify,
+    /// Set when nothing works on the run under this lease any more.
+    left: SetOnce<()>,
 }
 
 impl HeldLease {
@@ -115,6 +118,7 @@ impl HeldLeases {
             place: Mutex::default(),
             changed: Notify::new(),
             wrote: Notify::new(),
+            left: SetOnce::new(),
         });
         self.with(|runs| runs.insert(run, lease.clone()));
         self.taken.notify_one();
@@ -124,6 +128,12 @@ impl HeldLeases {
     /// Whether this worker works on the run.
     pub(crate) fn has(&self, run: RunId) -> bool {
         self.with(|runs| runs.contains_key(&run))
+    }
+
+    /// If this worker works on the run: a future that ends when it no longer does.
+    pub(crate) fn left(&self, run: RunId) -> Option<impl Future<Output = ()> + use<>> {
+        let lease = self.with(|runs| runs.get(&run).cloned())?;
+        Some(async move { *lease.left.wait().await })
     }
 
     /// This worker works on the run no more, as far as this lease goes: it may have been claimed again meanwhile.
@@ -202,6 +212,8 @@ pub(crate) struct LeaseGuard {
 impl Drop for LeaseGuard {
     fn drop(&mut self) {
         self.leases.remove(self.run, &self.lease);
+        // A lease has one guard.
+        let _ = self.lease.left.set(());
     }
 }
 

@@ -19,7 +19,7 @@ use crate::store::{DefinitionRow, PausedRow, SetAside, Store, TenantLimits, Work
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
 /// How long a run that cannot be read rests before it is tried again, in case it was repaired.
@@ -69,8 +69,8 @@ impl Default for Settings {
     }
 }
 
-/// When a stop was asked for, and how long attempts may still take.
-pub(crate) type Stopping = Option<Instant>;
+/// Set when a stop was asked for: until when attempts may take. Before that, to ask takes no lock.
+pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
 
 pub(crate) struct Shared<P> {
     pub(crate) store: Arc<dyn Store>,
@@ -81,7 +81,7 @@ pub(crate) struct Shared<P> {
     pub(crate) settings: Settings,
     pub(crate) clock: StoreClock,
     pub(crate) leases: Arc<HeldLeases>,
-    pub(crate) stopping: watch::Sender<Stopping>,
+    pub(crate) stopping: Stopping,
     /// Something may be due: a run was created, or an item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
@@ -130,13 +130,20 @@ impl<P: Send + Sync + 'static> Shared<P> {
 
     /// Ends when a stop was asked for.
     pub(crate) async fn stop_asked(&self) {
-        // The sender lives in `self`: this cannot fail while it is borrowed.
-        let _ = self.stopping.subscribe().wait_for(Option::is_some).await;
+        self.stopping.wait().await;
     }
 
     /// Until when attempts may take, if a stop was asked for.
-    pub(crate) fn grace(&self) -> Stopping {
-        *self.stopping.borrow()
+    pub(crate) fn grace(&self) -> Option<Instant> {
+        self.stopping.get().map(|until| *until.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Asks for a stop. A later call replaces the time.
+    pub(crate) fn stop(&self, until: Instant) {
+        if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
+            *before.lock().unwrap_or_else(PoisonError::into_inner) = until;
+        }
+        self.leases.say();
     }
 
     /// A number between 0 and 1 for jitter.

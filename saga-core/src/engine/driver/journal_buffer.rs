@@ -37,11 +37,10 @@ impl JournalBuffer {
     }
 
     pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, relatives: impl IntoIterator<Item = Relative>) {
-        if self.entries.is_empty() {
-            // Most commits have an outcome and the next intent.
-            self.entries.reserve_exact(2);
-            self.encoded.reserve_exact(2);
-        }
+        // Most commits have an outcome and the next intent.
+        let missing = 2_usize.saturating_sub(self.entries.len());
+        self.entries.reserve_exact(missing);
+        self.encoded.reserve_exact(missing);
         self.entries.push(entry);
         self.encoded.push(encoded);
         self.relatives.extend(relatives);

@@ -27,9 +27,10 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let mut delay = Duration::from_millis(20);
         loop {
             let seen = guarded.then_some(self.inbox.seen);
-            let append = self.journal.append(&self.run, self.lease.fence, seen, then);
-            match shared.writer.write(Write::Append(append)).await {
-                Ok(Err(Refused::InboxMoved { last, .. })) if self.passes_by(shared, last).await? => {}
+            let written =
+                shared.writer.write(Write::Append(self.journal.append(&self.run, self.lease.fence, seen, then)));
+            match written.await {
+                Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
                 Ok(answer) => return self.answered(shared, answer),
                 // Nothing was written; an outcome in hand is worth waiting for as long as the run is ours.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
@@ -90,15 +91,19 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     async fn create(&mut self, shared: &Shared<P>, create: Box<PendingCreate>, then: LeaseAction) -> Result<(), Stop> {
-        let PendingCreate { mut run, answer } = *create;
-        (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
-        run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
-        let (created, result) = match shared.writer.write(Write::Create(run)).await {
+        // In a block, so that the future has no room for the new run.
+        let (written, answer) = {
+            let PendingCreate { mut run, answer } = *create;
+            (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
+            run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
+            (shared.writer.write(Write::Create(run)), answer)
+        };
+        let (created, result) = match written.await {
             Ok(Ok(Written::Created { at })) => {
                 shared.clock.saw(at);
                 self.lease.is_known();
                 self.journal.is_stored(&mut self.run, None);
-                metrics::counter!("saga_runs_started_total", "saga" => self.run.saga.clone()).increment(1);
+                metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))
             }
             Ok(Ok(Written::Existing(row))) => (Ok(CreateResult::Existing(row)), Err(Stop::Gone)),
