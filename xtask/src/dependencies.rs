@@ -29,6 +29,9 @@ pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
     let host = host(workspace)?;
     let metadata = metadata(&workspace.root, &["--all-features", "--filter-platform", &host])?;
     let count = packages(&metadata).count();
+    if count <= workspace.members.len() {
+        return Err(format!("cargo metadata lists {count} packages, and so no dependency"));
+    }
     let faults: Vec<String> = packages(&metadata).filter_map(fault).collect();
     if faults.is_empty() {
         println!("  {count} packages");

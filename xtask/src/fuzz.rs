@@ -32,7 +32,7 @@ const LONGEST: u32 = 1_024;
 const CHECK_SECONDS: u32 = 8;
 
 /// A run that tries less than this, or reaches less code, was not one.
-const FEWEST: (u64, u64) = (2_000, 300);
+const FEWEST: (u64, u64) = (2_000, 1_000);
 
 /// How a run by hand goes.
 #[derive(Debug, PartialEq, Eq)]

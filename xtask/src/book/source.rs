@@ -4,7 +4,7 @@ use super::page::Origin;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 
-/// Folders of a package whose Rust files are compiled: by cargo, or by trybuild (`ui`).
+/// Folders of a package whose Rust files are compiled: by cargo, or by trybuild (`ui`). `house/compiled.rs` checks that for each file.
 const COMPILED: &[&str] = &["src", "tests", "examples", "benches", "ui"];
 
 /// The lines that a snippet shows.

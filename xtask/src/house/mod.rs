@@ -2,6 +2,7 @@
 
 mod arrows;
 mod circles;
+mod compiled;
 mod files;
 mod paths;
 

@@ -1,0 +1,58 @@
+//! Every Rust file belongs to a target of cargo. A test or a snippet of the book that no `mod` line names would pass without being compiled.
+
+use crate::workspace::{metadata, packages, root, targets};
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Trybuild, the tests of the macros, or a command of xtask read the files in these folders.
+const ELSEWHERE: &[&str] =
+    &["tests/ui/fail", "saga-macros/expansions", "tests/bodies", "tests/compat", "benches/peers"];
+
+/// The files that the `mod` lines of `file` may mean, each with the folder of its own modules.
+fn modules(file: &Path, folder: &Path, text: &str) -> Vec<(PathBuf, PathBuf)> {
+    let (mut found, mut path) = (Vec::new(), None);
+    for line in text.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
+        if let Some(named) = line.strip_prefix("#[path = \"").and_then(|rest| rest.strip_suffix("\"]")) {
+            path = Some(file.with_file_name(named));
+        } else if let [.., "mod", name] = line.split(' ').collect::<Vec<_>>()[..]
+            && let Some(name) = name.strip_suffix(';')
+        {
+            let own = folder.join(name);
+            match path.take() {
+                Some(path) => found.push(with_folder(&path)),
+                None => found.extend([with_folder(&own.join("mod.rs")), (own.with_extension("rs"), own)]),
+            }
+        }
+    }
+    found
+}
+
+fn with_folder(file: &Path) -> (PathBuf, PathBuf) {
+    (file.to_owned(), file.parent().unwrap().to_owned())
+}
+
+#[test]
+fn every_rust_file_is_compiled() {
+    let root = root().unwrap().canonicalize().unwrap();
+    let metadata = metadata(&root, &["--no-deps"]).unwrap();
+    let roots = packages(&metadata).flat_map(targets).map(|target| target["src_path"].as_str().unwrap());
+    let mut open: Vec<_> = roots.map(Path::new).map(with_folder).collect();
+    let mut compiled = BTreeSet::new();
+    while let Some((file, folder)) = open.pop() {
+        if file.canonicalize().is_ok_and(|file| compiled.insert(file)) {
+            open.extend(modules(&file, &folder, &std::fs::read_to_string(&file).unwrap()));
+        }
+    }
+    let mut files = super::files_below(&root);
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "rs") && !compiled.contains(file));
+    files.retain(|file| !ELSEWHERE.iter().any(|folder| file.starts_with(root.join(folder))));
+    assert!(files.is_empty(), "no Cargo.toml and no `mod` line names these files: {files:#?}");
+}
+
+#[test]
+fn only_mod_lines_name_files() {
+    let text = "pub mod a;\n// mod b;\n#[path = \"x/y.rs\"]\nmod c;\nmod d {}\n";
+    let files: Vec<_> =
+        modules(Path::new("src/m.rs"), Path::new("src/m"), text).into_iter().map(|(file, _)| file).collect();
+    assert_eq!(files, ["src/m/a/mod.rs", "src/m/a.rs", "src/x/y.rs"].map(PathBuf::from));
+}
