@@ -22,6 +22,7 @@ mod after;
 pub mod audit;
 mod clock;
 mod error;
+mod fairness;
 #[doc(hidden)]
 pub mod group_commit;
 mod kinds;
@@ -31,7 +32,6 @@ mod operators;
 mod pace;
 mod rows;
 pub mod rules;
-mod turns;
 pub mod working;
 mod writes;
 
@@ -42,6 +42,7 @@ pub(crate) use after::after;
 pub use audit::Changed;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
 pub use error::{Refused, StoreError};
+pub use fairness::{TenantLimits, in_turn};
 pub use memory::MemoryStore;
 pub use operators::{
     BatchRow, Change, MachineRow, MessageAction, NewBatch, OperatorStore, PausedRow, QuestionFilter, QuestionRow,
@@ -52,7 +53,6 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
-pub use turns::{TenantLimits, in_turn};
 pub use writes::{
     Append, AsideDecision, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, Relative, ReviewChange,
     SetAside, Write, Written,

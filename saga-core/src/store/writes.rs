@@ -1,7 +1,7 @@
 //! What is written to a store.
 
+use super::fairness::TenantLimits;
 use super::rows::{DefinitionRow, ReviewRow, RunRow, WorkerId};
-use super::turns::TenantLimits;
 use crate::decide::RunSummary;
 use crate::journal::{Action, Reason};
 use crate::run::{CallNumber, RunId, Timestamp};

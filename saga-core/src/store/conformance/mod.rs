@@ -25,7 +25,6 @@ mod cancels;
 mod claims;
 mod creation;
 mod decisions;
-mod desk;
 mod due;
 mod exact;
 mod fencing;
@@ -34,6 +33,7 @@ mod leases;
 mod limits;
 mod lists;
 mod notices;
+mod operators;
 mod relatives;
 pub mod requests;
 mod tenants;
@@ -153,7 +153,7 @@ pub fn suite() -> Vec<Case> {
         time::cases(),
         lists::cases(),
         batches::cases(),
-        desk::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
+        operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
     ]
     .concat()
 }

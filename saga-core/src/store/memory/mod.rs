@@ -2,8 +2,8 @@
 //!
 //! Decides how runs lie in memory. Everything that it answers follows from [`super::rules`], as in the stores with a database.
 
-mod desk;
 mod notices;
+mod operators;
 mod read;
 pub(super) mod state;
 mod work;
