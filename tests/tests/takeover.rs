@@ -7,7 +7,7 @@ use saga_core::time::millis;
 use saga_core::{Engine, RunOutcome, Saga, Settings, StepCx, StepError, saga, step};
 use saga_faults::intercept::{InterceptedStore, Interceptor};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 #[step(irreversible, idempotent(key), timeout = "1h")]
 async fn ship(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
@@ -51,4 +51,36 @@ async fn a_run_is_taken_over_within_a_lease_and_a_poll() {
         assert_eq!(second.run::<shipping>(run).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(7));
     });
     metrics.await.assert(&[("saga_leases_lost_total", &[1.0]), ("saga_runs_taken_over_total", &[1.0])]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn runs_that_were_lost_in_their_first_step_resume_in_common_commits() {
+    /// Counts the commits.
+    #[derive(Default)]
+    struct Commits(AtomicUsize);
+
+    impl Interceptor for Commits {
+        fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+            self.0.fetch_add(usize::from(name == "commit"), Ordering::SeqCst);
+            Box::pin(async { Ok(()) })
+        }
+    }
+
+    let (store, remote) = (virtual_store(), FakeRemote::default());
+    let (outage, commits) = (Arc::new(Outage::default()), Arc::new(Commits::default()));
+    let start =
+        |store: Arc<dyn Store>| Engine::builder(store, remote.clone()).saga::<shipping>().settings(settings()).start();
+    remote.script("ship", &[const { Act::Hang }; 40]);
+    let first = start(Arc::new(InterceptedStore::new(store.clone(), outage.clone()))).await.unwrap();
+    let mut runs = Vec::new();
+    for _ in 0..40 {
+        runs.push(first.start(shipping()).await.unwrap().run());
+    }
+    outage.0.store(true, Ordering::SeqCst);
+    let second = start(Arc::new(InterceptedStore::new(store, commits.clone()))).await.unwrap();
+    for run in runs {
+        assert_eq!(second.run::<shipping>(run).await.unwrap().outcome().await.unwrap(), RunOutcome::Completed(7));
+    }
+    let commits = commits.0.load(Ordering::SeqCst);
+    assert!((2..10).contains(&commits), "{commits} commits for 40 runs");
 }
