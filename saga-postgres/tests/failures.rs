@@ -386,3 +386,45 @@ async fn a_missing_run_is_reported_by_one_of_those_who_looked_together() {
     }
     assert_eq!((found, store.health().await.unwrap().open_reviews), (5, 5));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_write_goes_on_when_its_caller_has_gone() {
+    let cluster = Cluster::start().unwrap();
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let run = leased(&store, "order-1").await;
+    let mut console = PgConnection::connect(&cluster.url()).await.unwrap();
+    console.execute("BEGIN; SELECT 1 FROM saga.saga_runs FOR UPDATE").await.unwrap();
+    let asked = tokio::time::timeout(Duration::from_millis(50), store.commit(vec![signal(run)])).await;
+    assert!(asked.is_err(), "the write waits for the lock");
+    console.execute("ROLLBACK").await.unwrap();
+    wait_until!(store.run(run).await.unwrap().unwrap().inbox_last == 1);
+}
+
+/// The store answers a failure of that statement with a transaction, so only the count of transactions shows a mistake in it.
+#[tokio::test(flavor = "multi_thread")]
+async fn any_mix_of_appends_and_new_runs_is_one_statement_and_a_stale_append_fails_alone() {
+    let cluster = Cluster::start().unwrap();
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let fresh = || saga_core::RunId::fresh().to_string();
+    for with_stale in [false, true] {
+        for (appends, new) in (0..3).flat_map(|appends| (0..3).map(move |new| (appends, new))) {
+            let mut writes: Vec<Write> = (0..new).map(|_| Write::Create(new_run(&fresh()))).collect();
+            for _ in 0..appends {
+                writes.push(Write::Append(append(leased(&store, &fresh()).await, 1)));
+            }
+            if with_stale {
+                writes.push(Write::Append(Append { fence: 7, ..append(leased(&store, &fresh()).await, 1) }));
+            }
+            let answers = store.commit(writes).await.unwrap();
+            let (good, stale) = answers.split_at(appends + new);
+            assert!(good.iter().all(Result::is_ok), "{answers:?}");
+            assert_eq!(matches!(stale, [Err(Refused::StaleFence { .. })]), with_stale, "{answers:?}");
+        }
+        let transactions =
+            number(&cluster.url(), "SELECT coalesce(sum(commits), 0)::bigint FROM saga.saga_writers").await;
+        assert_eq!(transactions, if with_stale { 9 } else { 0 });
+    }
+    for entries in ["SELECT count(*) FROM saga.saga_journal", "SELECT sum(length)::bigint FROM saga.saga_runs"] {
+        assert_eq!(number(&cluster.url(), entries).await, 63, "45 runs, of which 18 went on");
+    }
+}
