@@ -56,7 +56,7 @@ pub(crate) async fn done_before(
             Ok(Some(Written::Created { at: there.created }))
         }
         (Write::Append(append), Err(_)) => {
-            let length = append.length + append.entries.len() as u64;
+            let length = append.length.saturating_add(append.entries.len() as u64);
             let query =
                 sqlx::query(statements.get(WRITTEN)).bind(append.run.0).bind(whole(append.fence)).bind(whole(length));
             let at = query.fetch_optional(connection).await?.map(|row| Columns::of(&row).instant()).transpose()?;

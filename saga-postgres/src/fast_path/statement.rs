@@ -120,7 +120,8 @@ pub(super) async fn execute(
     let appended = appends.iter().map(|append| (append.run, append.length, &append.entries));
     let mut entries: Vec<(RunId, u64, &NewEntry)> = Vec::with_capacity(2 * (appends.len() + new.len()));
     for (run, length, more) in appended.chain(new.iter().map(|new| (new.run, 0, &new.entries))) {
-        entries.extend((length + 1..).zip(more).map(|(sequence, entry)| (run, sequence, entry)));
+        // Only the statement checks the length: here it can be any number.
+        entries.extend((1..).zip(more).map(|(offset, entry)| (run, length.saturating_add(offset), entry)));
     }
     let query = sqlx::query(statements.get(&TEXTS[appends.len().min(2)][new.len().min(2)])).bind(clock.map(Instant));
     let query = bind_new_runs(bind_appends(query, appends), new)
