@@ -101,6 +101,8 @@ async fn go_on(place: &Place, kind: &str, folder: &Path) {
     let opened = place.open().await.unwrap();
 
     let last = opened.store().audit(AuditFilter { newest_first: true, ..AuditFilter::default() }, 0, 1).await.unwrap();
+    #[cfg(feature = "keys-expire")]
+    let opened = crate::open_an_hour_after(place, last[0].recorded.at).await;
     let now = opened.store().now().await.unwrap();
     assert!(now > last[0].recorded.at, "the clock stands at {now}, before the data was written: no lease ends");
     everything_is_there(&opened, &lines).await;
