@@ -8,7 +8,7 @@ use rusqlite::Connection;
 use rusqlite::types::ValueRef;
 use saga_core::decide::State;
 use saga_core::operator::{OperatorClient, Role};
-use saga_core::store::{Append, Due, LeaseAction, ReviewChange, SetAside, Store, Write};
+use saga_core::store::{Append, Due, LeaseAction, ReviewChange, SetAside, Store, WorkerId, Write};
 use saga_core::{journal::Reason, store::rules};
 use saga_faults::person;
 use std::sync::Arc;
@@ -112,6 +112,7 @@ async fn more_trouble(sagas: &Sagas) {
     let changes = "UPDATE saga_runs SET version = 2, claims = 3 WHERE key = 'order-4';
                    UPDATE saga_runs SET updated = 0 WHERE key = 'order-2'";
     sagas.sql().execute_batch(changes).unwrap();
+    sagas.store.enroll(&WorkerId("w0".to_owned()), vec![common::definition()], Duration::from_secs(60)).await.unwrap();
     let fence = common::claim(&sagas.store, "w0", 1).await[0].row.fence;
     let (head, then) = (head_in(State::Review), LeaseAction::Release(Due::Never));
     sagas

@@ -44,9 +44,9 @@ impl Server {
         let mut shell = as_user(Path::new("/bin/sh"));
         shell.args(["-c", HOLD, "sh"]).arg(program).args(arguments);
         shell.env("LOG", folder.join("log")).env("FOLDER", folder).current_dir(folder);
-        // It would say that the server was killed.
-        let mut shell =
-            shell.stdin(Stdio::piped()).stderr(Stdio::null()).spawn().map_err(|error| format!("/bin/sh: {error}"))?;
+        // It would say that the server was killed, and keep the output of a test open after its end.
+        shell.stdout(Stdio::null()).stderr(Stdio::null());
+        let mut shell = shell.stdin(Stdio::piped()).spawn().map_err(|error| format!("/bin/sh: {error}"))?;
         let held = shell.stdin.take();
         Ok(Server { shell, held })
     }

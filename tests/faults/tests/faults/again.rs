@@ -286,6 +286,8 @@ pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
         until_sent(&remote, "wire", 1).await;
         workers.into_iter().for_each(crate::harness::Worker::kill);
         at.manual().advance(Duration::from_secs(25 * 3_600));
+        // A renewal or a claim of a killed worker may reach the store only now. That lease must end too.
+        at.let_time_pass();
         for step in ["remit", "wire"] {
             remote.always(step, Act::Apply);
         }

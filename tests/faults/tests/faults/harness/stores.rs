@@ -124,6 +124,17 @@ impl TestStore {
         }
     }
 
+    /// Moves the manual clock along with the machine's, until the test ends.
+    pub(crate) fn let_time_pass(&self) {
+        let (clock, tick) = (self.manual().clone(), Duration::from_millis(50));
+        tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(tick).await;
+                clock.advance(tick);
+            }
+        });
+    }
+
     /// Lets the clock jump ahead.
     pub(crate) fn jump(&self, seconds: u64) {
         match &self.clock {
