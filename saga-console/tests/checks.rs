@@ -1,9 +1,7 @@
 //! What must never happen at a console, asked of its router directly: a page could hide what the server allows. The list is that of the
 //! consoles of neighbouring products, and what their users met.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{self, Act, get, path, payout, post, reminder, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
@@ -14,7 +12,6 @@ use saga_core::store::audit::{AuditEntry, AuditFilter};
 use saga_core::store::{OperatorStore, Page, TransactionalStore};
 use saga_faults::wait_until;
 use saga_sqlite::SqliteTransaction;
-use shop::{Act, get, path, payout, post, reminder, send, shop};
 use std::time::Duration;
 
 #[tokio::test]

@@ -1,12 +1,9 @@
 //! What a filter means on the pages of the console: what is not understood shows nothing, and no batch is about more than somebody has seen.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{get, post, reminder, shop};
 use axum::http::StatusCode;
 use saga_core::store::{OperatorStore, Page};
 use saga_faults::wait_until;
-use shop::{get, post, reminder, shop};
 
 #[tokio::test]
 async fn a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run() {

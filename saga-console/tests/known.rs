@@ -1,14 +1,11 @@
 //! What people know when they decide: the second person all that the first one did, and everybody what becomes of the run.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{self, Act, Got, TestShop, dinner, get, path, payout, post, reminder, shop};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use saga_core::decide::State;
 use saga_core::operator::{Principal, Question};
 use saga_faults::wait_until;
-use shop::{Act, Got, TestShop, dinner, get, path, payout, post, reminder, shop};
 
 /// A transfer about which nobody knows, and two people have to decide.
 async fn transfer(shop: &TestShop) -> Question {

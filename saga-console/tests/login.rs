@@ -1,14 +1,11 @@
 //! The console that asks for a token itself: who comes in, how long, and what the cookie promises.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{self, Got, send, shop};
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::operator::Role;
-use shop::{Got, send, shop};
 
 fn app(shop: &shop::TestShop, is_open: bool) -> (Router, String) {
     let (token, digest) = fresh_token();

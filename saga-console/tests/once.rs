@@ -1,12 +1,9 @@
 //! What becomes of a form that is sent twice, by one person or by two who had the same idea.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{self, Got, TestShop, get, path, payout, post, reminder, shop};
 use axum::http::StatusCode;
 use saga_core::RunId;
 use saga_core::store::{Page, RunFilter, Store};
-use shop::{Got, TestShop, get, path, payout, post, reminder, shop};
 
 /// The fields that a page gives its form along, with what somebody enters.
 fn filled<'a>(page: &'a Got, to: &str, entered: &[(&'a str, &'a str)]) -> Vec<(&'a str, &'a str)> {

@@ -1,11 +1,8 @@
 //! What finds a run: whatever somebody has in hand, also after the run has ended.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod shop;
-
+use crate::shop::{self, get, path, post, reminder, shop};
 use axum::http::StatusCode;
 use saga_core::decide::State;
-use shop::{get, path, post, reminder, shop};
 
 #[tokio::test]
 async fn a_run_that_ended_is_found_by_all_that_names_it() {

@@ -1,5 +1,4 @@
 //! PostgreSQL gives the answers of the memory store, case by case, whatever the server's defaults are.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
 use saga_cluster::Cluster;
 use saga_core::store::conformance::{Fresh, answers, run, run_part};

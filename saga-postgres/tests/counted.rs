@@ -1,9 +1,6 @@
 //! What the server does for claims and for those who wait, counted statement by statement by `pg_stat_statements`.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::{append, claim, head_in, new_run, number, say};
+use crate::common::{append, claim, head_in, new_run, number, say};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Store, Write};

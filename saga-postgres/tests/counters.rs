@@ -1,9 +1,6 @@
 //! What a saga costs the server, counted by the server itself: the design promises commits, and group commit.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{append, claim, definition, leased, number, say, signal, worker, written};
+use crate::common::{self, append, claim, definition, leased, number, say, signal, worker, written};
 use saga_cluster::Cluster;
 use saga_core::store::{Claim, Store, TenantLimits, Write};
 use saga_core::{Engine, Failure, RunId, Saga, Settings, StepCx, StepError, saga, step};

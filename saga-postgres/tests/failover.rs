@@ -1,9 +1,7 @@
 //! A fail-over under running workers: whoever still reaches the old server, which takes no writes, is not to blame, and neither is the step.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::number;
+use crate::common;
+use crate::common::number;
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::Store;
 use saga_core::{

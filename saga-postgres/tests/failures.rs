@@ -1,9 +1,6 @@
 //! What the store does while its server, or the way to it, fails: nothing that was acknowledged is lost, nothing is done twice.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{append, claim, head_in, leased, new_run, number, say, signal, worker, written};
+use crate::common::{self, append, claim, head_in, leased, new_run, number, say, signal, worker, written};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::store::{Append, NewRun, Refused, Store, Write, Written};

@@ -1,9 +1,6 @@
 //! An idle worker hears of runs that others made due. It looks by itself once in an hour here: what ends in these tests was heard of.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::{number, say};
+use crate::common::{number, say};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::decide::State;
 use saga_core::time::days;

@@ -1,9 +1,6 @@
 //! What people see who ask the database at night: the views say what happened, also where an entry is broken.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{append, definition, head_in, leased, new_run, number, say, worker, written};
+use crate::common::{self, append, definition, head_in, leased, new_run, number, say, worker, written};
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::journal::Reason;

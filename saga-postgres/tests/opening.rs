@@ -1,9 +1,6 @@
 //! What is opened: a schema of ours on a server that keeps its promises, and nothing else.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{LEASE, append, claim, leased, number, say, worker, written};
+use crate::common::{LEASE, append, claim, leased, number, say, worker, written};
 use saga_cluster::Cluster;
 use saga_core::RunId;
 use saga_core::operator::{OperatorClient, Role};

@@ -1,9 +1,7 @@
 //! Messages that steps write in their transactions: each is delivered if its step took place, at least once, in the order of its key.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::number;
+use crate::common;
+use crate::common::number;
 use saga_cluster::Cluster;
 use saga_core::outbox::{Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::TransactionalStore;

@@ -1,5 +1,4 @@
 //! A service that is called by sagas: duplicates, an undo that comes first, and an action that comes last, also all at once.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
 use saga_cluster::Cluster;
 use saga_core::participant::{Action, Undo};

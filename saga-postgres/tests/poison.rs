@@ -1,9 +1,6 @@
 //! What the database will not have, and what cannot be read: it stops nobody else.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{append, claim, leased, new_run, say, signal, written};
+use crate::common::{append, claim, leased, new_run, say, signal, written};
 use saga_cluster::Cluster;
 use saga_core::decide::RunSummary;
 use saga_core::journal::Reason;

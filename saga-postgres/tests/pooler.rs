@@ -1,9 +1,6 @@
 //! PgBouncer between the store and its server: sessions are set up behind it as without it, or the store says why it cannot work there.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{append, claim, leased, new_run, say, worker, written};
+use crate::common::{self, append, claim, leased, new_run, say, worker, written};
 use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::{NewRun, Store, StoreError, TransactionalStore, Write};
 use saga_postgres::{PgOptions, PgStore, PgTransaction};

@@ -1,8 +1,6 @@
 //! What a restore to an earlier point means: the runs are as they were then, and what they did since is still there.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
+use crate::common;
 use saga_cluster::Cluster;
 use saga_core::decide::State;
 use saga_core::time::days;

@@ -1,10 +1,7 @@
 //! A server, or the way to it, that vanishes without a word: no connection is closed, and none answers any more. The store gives each of them up by
 //! itself, and so does the server.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{LEASE, append, claim, leased, new_run, signal, worker, written};
+use crate::common::{LEASE, append, claim, leased, new_run, signal, worker, written};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::{NewRun, Store, TransactionalStore, Write};
 use saga_faults::wait_until;

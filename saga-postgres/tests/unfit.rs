@@ -1,9 +1,6 @@
 //! A schema that is not as it should be while workers run: a privilege or a table is gone. That is no run's fault: all of them wait for it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::{number, say};
+use crate::common::{number, say};
 use saga_cluster::Cluster;
 use saga_core::store::{Page, Store};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};

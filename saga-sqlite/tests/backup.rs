@@ -1,5 +1,4 @@
 //! A backup is whole while somebody writes, and what is restored stays restored.
-#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
 use rusqlite::Connection;
 use saga_core::store::{Page, RunFilter, Store, StoreError, WorkerId};

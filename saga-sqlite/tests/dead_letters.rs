@@ -1,9 +1,6 @@
 //! What a relay makes of messages that their target refuses for good: a dead letter, which an operator sees and settles.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::Sagas;
+use crate::common::Sagas;
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Role};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings, Undeliverable};
 use saga_core::store::audit::AuditFilter;

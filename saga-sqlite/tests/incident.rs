@@ -1,9 +1,6 @@
 //! The schema document is run: every query in it works on a file with runs of every kind, and finds what it should.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{Sagas, appended, head_in, new_run};
+use crate::common::{self, Sagas, appended, head_in, new_run};
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
 use saga_core::decide::State;

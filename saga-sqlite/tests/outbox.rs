@@ -1,9 +1,6 @@
 //! The outbox of a file, and what a relay makes of it: a message that does not arrive is nobody else's trouble.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::Sagas;
+use crate::common::Sagas;
 use saga_core::outbox::{Delivery, Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::{StoreError, StoreFuture, TransactionalStore};
 use saga_sqlite::{SqliteStore, SqliteTransaction};

@@ -1,9 +1,6 @@
 //! Rows that cannot be read, written directly into the file: they are set aside, and stop no other run.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{Sagas, append, claim, new_run};
+use crate::common::{self, Sagas, append, claim, new_run};
 use saga_core::journal::Reason;
 use saga_core::store::{
     Append, AsideDecision, InboxKind, InboxPost, ManualClock, Page, Quarantined, RunFilter, SetAside, Store, Write,

@@ -1,10 +1,7 @@
 //! A file that is removed or replaced under an open store: nothing is acknowledged into it, and nothing read from it.
 #![cfg(unix)]
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::new_run;
+use crate::common::new_run;
 use saga_core::store::{Page, RunFilter, Store, StoreError, Write};
 use saga_sqlite::SqliteStore;
 use std::path::{Path, PathBuf};

@@ -9,7 +9,7 @@ use saga_crash::ledger::Ledger;
 use saga_crash::ledger_client::LedgerClient;
 use saga_crash::sagas::{Plan, begin, register};
 use saga_faults::intercept::InterceptedStore;
-use saga_postgres::PgStore;
+use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
 use std::error::Error;
 use std::path::PathBuf;
@@ -19,6 +19,7 @@ use std::time::Duration;
 struct Options {
     /// A file, or the address of a PostgreSQL database.
     store: String,
+    schema: String,
     ledger: PathBuf,
     deaths: Deaths,
     lease: Duration,
@@ -34,12 +35,13 @@ struct Options {
 fn options() -> Result<Options, Box<dyn Error>> {
     use lexopt::prelude::{Long, ValueExt};
     let (mut store, mut ledger, mut deaths, mut slow) = (None, None, Vec::new(), Vec::new());
-    let (mut undo_down, mut begin) = (Vec::new(), None);
+    let (mut undo_down, mut begin, mut schema) = (Vec::new(), None, "saga".to_owned());
     let (mut lease, mut grace, mut concurrency) = (400, 0, 16);
     let mut parser = lexopt::Parser::from_env();
     while let Some(argument) = parser.next()? {
         match argument {
             Long("store") => store = Some(parser.value()?.string()?),
+            Long("schema") => schema = parser.value()?.string()?,
             Long("ledger") => ledger = Some(PathBuf::from(parser.value()?)),
             Long("die") => deaths.push(parser.value()?.parse()?),
             Long("lease") => lease = parser.value()?.parse()?,
@@ -57,6 +59,7 @@ fn options() -> Result<Options, Box<dyn Error>> {
     }
     Ok(Options {
         store: store.ok_or("--store FILE or ADDRESS is missing")?,
+        schema,
         ledger: ledger.ok_or("--ledger FILE is missing")?,
         deaths: Deaths::new(deaths),
         lease: Duration::from_millis(lease),
@@ -73,7 +76,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let options = options()?;
     let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
     let inner: Arc<dyn Store> = if options.store.starts_with("postgres://") {
-        Arc::new(PgStore::open(&options.store).await?)
+        Arc::new(PgOptions::url(&options.store).schema(&options.schema).open().await?)
     } else {
         Arc::new(SqliteStore::open(&options.store)?)
     };

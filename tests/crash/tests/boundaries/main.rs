@@ -67,10 +67,7 @@ async fn between(case: &Case, client: &Client, run: RunId) -> Result<(), String>
 
 /// What is wrong, if anything, with the run's journal.
 async fn play(case: &Case, server: Option<&Cluster>) -> Result<(), String> {
-    let files = match server {
-        Some(server) => Files::in_database_of(server).await,
-        None => Files::new(),
-    };
+    let files = server.map_or_else(Files::new, Files::in_schema_of);
     let client = files.any_client().await;
     let plan = Plan { item: "item".to_owned(), refuse: case.then == Then::Refuse };
     let run = begin(&client, case.class, plan).await.unwrap();

@@ -5,8 +5,7 @@ use saga_cluster::{Cluster, Proxy};
 use saga_core::store::{Page, ReviewRow, StoredEntry};
 use saga_core::{Client, RunId};
 use saga_crash::ledger::Ledger;
-use saga_postgres::PgStore;
-use saga_postgres::sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
+use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
 use std::fmt;
 use std::os::unix::process::ExitStatusExt;
@@ -24,11 +23,12 @@ pub(crate) struct Files {
     pub(crate) server: Option<Cluster>,
     /// The address of the store, if it is not a file.
     address: Option<String>,
+    schema: String,
 }
 
 impl Files {
     pub(crate) fn new() -> Files {
-        Files { folder: tempfile::tempdir().unwrap(), server: None, address: None }
+        Files { folder: tempfile::tempdir().unwrap(), server: None, address: None, schema: "saga".to_owned() }
     }
 
     /// With the store in a PostgreSQL server of its own.
@@ -37,13 +37,9 @@ impl Files {
         Files { address: Some(server.url()), server: Some(server), ..Files::new() }
     }
 
-    /// With the store in a database of its own, of a server that others share.
-    pub(crate) async fn in_database_of(server: &Cluster) -> Files {
-        let name = format!("case_{}", Uuid::new_v4().simple());
-        let mut connection = PgConnection::connect(&server.url()).await.unwrap();
-        connection.execute(AssertSqlSafe(format!("CREATE DATABASE {name}"))).await.unwrap();
-        let address = format!("{}{name}", server.url().trim_end_matches("postgres"));
-        Files { address: Some(address), ..Files::new() }
+    /// With the store in a new schema of this server.
+    pub(crate) fn in_schema_of(server: &Cluster) -> Files {
+        Files { address: Some(server.url()), schema: format!("case_{}", Uuid::new_v4().simple()), ..Files::new() }
     }
 
     pub(crate) fn store(&self) -> PathBuf {
@@ -53,7 +49,7 @@ impl Files {
     /// A client of whatever the store is.
     pub(crate) async fn any_client(&self) -> Client {
         match &self.address {
-            Some(address) => Client::new(Arc::new(PgStore::open(address).await.unwrap())),
+            Some(address) => Client::new(Arc::new(PgOptions::url(address).schema(&self.schema).open().await.unwrap())),
             None => self.client(),
         }
     }
@@ -81,7 +77,7 @@ impl Files {
     fn start(&self, mut command: Command, wire: Option<&Proxy>, arguments: &[&str]) -> Worker {
         match (&self.address, wire) {
             (_, Some(wire)) => command.arg("--store").arg(wire.url()),
-            (Some(address), None) => command.arg("--store").arg(address),
+            (Some(address), None) => command.args(["--store", address, "--schema", &self.schema]),
             (None, None) => command.arg("--store").arg(self.store()),
         };
         command.arg("--ledger").arg(self.folder.path().join("ledger.db")).args(arguments);

@@ -1,0 +1,10 @@
+//! The tests of the console that need no browser, as one program: each further program would compile the shared code again.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
+
+mod checks;
+mod filters;
+mod known;
+mod login;
+mod once;
+mod search;
+mod shop;

@@ -1,0 +1,19 @@
+//! The tests of the PostgreSQL store, as one program: each further program would compile the shared code again.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
+
+mod common;
+mod conformance;
+mod counted;
+mod counters;
+mod failover;
+mod failures;
+mod hints;
+mod incident;
+mod opening;
+mod outbox;
+mod participant;
+mod poison;
+mod pooler;
+mod restore;
+mod silence;
+mod unfit;

@@ -1,0 +1,11 @@
+//! The tests of the SQLite store, as one program: each further program would compile the shared code again.
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
+
+mod backup;
+mod common;
+mod conformance;
+mod dead_letters;
+mod incident;
+mod outbox;
+mod poison;
+mod replaced;
