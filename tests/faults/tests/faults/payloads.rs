@@ -302,7 +302,7 @@ fn around(start: &str) -> usize {
 /// temporalio/temporal#6638: exactly the limit, a byte more, and ten times as much; of an input and of an output.
 #[test]
 pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelled() {
-    with_one_worker(|at, _| async move {
+    everywhere(|at, _| async move {
         // Ten mebibytes are written and read back without a pause: beside other tests that takes longer than a short lease.
         let (at, remote) = (at.long_leases(), FakeRemote::default());
         let client = at.client();
