@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+use tokio::sync::watch;
 
 /// A remote. Clones are the same one.
 #[derive(Clone, Default)]
@@ -28,6 +29,7 @@ struct Inside {
     looks: BTreeMap<&'static str, Vec<Look>>,
     counts_every_send: BTreeSet<&'static str>,
     shows_after: BTreeMap<&'static str, Duration>,
+    released: watch::Sender<BTreeSet<&'static str>>,
     barred: BTreeSet<String>,
     values: BTreeMap<String, String>,
     notes: Vec<String>,
@@ -76,6 +78,8 @@ pub enum Act {
     Panic,
     /// Applied and answered after this long.
     Slow(Duration),
+    /// Applied and answered when the test calls [`FakeRemote::release`]: for what has to happen while a step is under way.
+    Hold,
     /// Under way so long that the answer is lost; applied only then.
     Late(Duration),
 }
@@ -142,6 +146,11 @@ impl FakeRemote {
         self.inside().always.insert(step, act);
     }
 
+    /// Ends [`Act::Hold`] for this step, also for later requests.
+    pub fn release(&self, step: &'static str) {
+        self.inside().released.send_if_modified(|released| released.insert(step));
+    }
+
     /// What the next lookups of a step say; the last one is repeated.
     pub fn looks(&self, step: &'static str, looks: &[Look]) {
         self.inside().looks.insert(step, looks.iter().rev().copied().collect());
@@ -172,6 +181,11 @@ impl FakeRemote {
                 tokio::time::sleep(span).await;
                 self.apply(step, key, effect);
             }
+            Act::Hold => {
+                let mut released = self.inside().released.subscribe();
+                drop(released.wait_for(|released| released.contains(step)).await);
+                self.apply(step, key, effect);
+            }
             Act::Late(span) => {
                 let (remote, key) = (self.clone(), key.to_owned());
                 tokio::spawn(async move {
@@ -185,7 +199,7 @@ impl FakeRemote {
             self.inside().sent[number].ended = Some(Instant::now());
         }
         match act {
-            Act::Apply | Act::Slow(_) => Ok(MADE),
+            Act::Apply | Act::Slow(_) | Act::Hold => Ok(MADE),
             Act::Busy => Err(RemoteError::Busy),
             Act::Refuse => Err(RemoteError::Refused),
             Act::Conflict => Err(RemoteError::Conflict),

@@ -13,7 +13,6 @@ use saga_core::{
     StepError, UndoCx, all, child, saga, signal, step,
 };
 use serde::{Deserialize, Serialize};
-use std::time::Duration;
 
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Go;
@@ -135,7 +134,7 @@ fn undos(remote: &FakeRemote) -> Vec<&'static str> {
 #[test]
 fn a_child_runs_for_itself_and_ends_with_its_parent() {
     everywhere(|at, remote| async move {
-        remote.always("ship", Act::Slow(Duration::from_millis(300)));
+        remote.always("ship", Act::Hold);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(trip(what())).await.unwrap();
@@ -143,6 +142,7 @@ fn a_child_runs_for_itself_and_ends_with_its_parent() {
         let held = child_of(&client, run.run(), 0).await;
         assert_eq!((held.state.name(), held.owner.as_str()), ("waiting", "cashiers"));
         assert_eq!(held.why.unwrap(), format!("is completed, and ends with its parent (run {})", run.run()));
+        remote.release("ship");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
         let payment = client.run::<payment>(held.run).await.unwrap();
         assert_eq!(payment.outcome().await.unwrap(), RunOutcome::Completed(8));
@@ -215,11 +215,12 @@ fn a_child_that_somebody_cancels_is_an_err_to_its_parent_and_a_completed_one_is_
         }
         assert_eq!(child.outcome().await.unwrap(), RunOutcome::Cancelled(words));
 
-        remote.always("ship", Act::Slow(Duration::from_millis(500)));
+        remote.always("ship", Act::Hold);
         let run = client.start(trip(what())).await.unwrap();
         until_sent(&remote, "ship", 2).await;
         let child = client.run::<payment>(child_of(&client, run.run(), 0).await.run).await.unwrap();
         assert_eq!(child.cancel("ben", "sold out").await.unwrap(), CancelAnswer::PastPivot);
+        remote.release("ship");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(8));
     });
 }
@@ -292,12 +293,13 @@ fn a_parent_that_is_given_up_lets_its_child_end() {
 #[test]
 fn a_child_with_a_pivot_is_the_pivot_of_its_parent() {
     everywhere(|at, remote| async move {
-        remote.always("publish", Act::Slow(Duration::from_millis(300)));
+        remote.always("publish", Act::Hold);
         let _workers = at.workers(&remote, families).await;
         let client = at.client();
         let run = client.start(announcement(what())).await.unwrap();
         until_sent(&remote, "publish", 1).await;
         assert_eq!(run.cancel("anna", "no").await.unwrap(), CancelAnswer::PastPivot);
+        remote.release("publish");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         // Refused before its pivot, the child leaves nothing, and its parent is undone as ever.
         remote.always("book", Act::Refuse);

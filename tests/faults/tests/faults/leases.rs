@@ -233,7 +233,7 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
         let client = at.client();
         let run = client.start(freezing(what())).await.unwrap();
         until("the freeze", async || (!remote.notes().is_empty()).then_some(())).await;
-        remote.script("close", &[Act::Slow(Duration::from_millis(1_000))]);
+        remote.script("close", &[Act::Hold]);
         let other = at.worker(&remote, sagas).await;
         until_sent(&remote, "close", 1).await;
         // What the frozen one would still ask for, if it did not know better.
@@ -257,6 +257,7 @@ pub(crate) fn a_worker_that_was_frozen_past_its_lease_writes_nothing() {
             assert!(matches!(answer, Err(Refused::StaleFence { fence: 1, .. })), "{answer:?}");
         }
         assert_eq!(row(&client, run.run()).await.worker.as_ref(), Some(other.engine().worker()));
+        remote.release("close");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         let written = crate::harness::kinds(&client, run.run()).await;
         until_sent(&remote, "freeze", 2).await;
@@ -356,12 +357,13 @@ pub(crate) fn a_worker_without_its_store_begins_nothing_and_nothing_runs_twice_w
     everywhere(|at, remote| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
+        remote.script("book", &[Act::Hold]);
         let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let client = at.client();
         let run = client.start(four(what())).await.unwrap();
         until_sent(&remote, "book", 1).await;
         line.is_down.store(true, Ordering::SeqCst);
+        remote.release("book");
         tokio::time::sleep(Duration::from_millis(2_000)).await;
         assert_eq!(remote.sent(), ["book"], "an intent that is not durable is not acted on");
         line.is_down.store(false, Ordering::SeqCst);
@@ -380,12 +382,13 @@ pub(crate) fn a_run_that_its_worker_dropped_is_not_renewed_for_ever() {
     with_one_worker(|at, remote| async move {
         let at = at.short_leases();
         let line = Arc::new(Line::default());
-        remote.script("book", &[Act::Slow(Duration::from_millis(300))]);
+        remote.script("book", &[Act::Hold]);
         let _workers = at.clone().intercepted_by(&line).workers(&remote, sagas).await;
         let run = at.client().start(four(what())).await.unwrap();
         until_sent(&remote, "book", 1).await;
         line.is_down.store(true, Ordering::SeqCst);
         line.answers_no_claim.store(true, Ordering::SeqCst);
+        remote.release("book");
         tokio::time::sleep(Duration::from_millis(2_000)).await;
         line.is_down.store(false, Ordering::SeqCst);
         let renewed = line.renewed.load(Ordering::SeqCst);

@@ -10,7 +10,6 @@ use saga_faults::intercept::{CommitFuture, Interceptor};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[
     Fault {
@@ -256,11 +255,12 @@ pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
         };
         let ClientError::Refused(Refused::AlreadyRequested { by, .. }) = error else { panic!("{error}") };
         assert_eq!(by, first);
-        remote.always("publish", Act::Slow(Duration::from_millis(500)));
+        remote.always("publish", Act::Hold);
         let _workers = at.workers(&remote, all).await;
         until_sent(&remote, "publish", 4).await;
         let error = decide("clara").await.unwrap_err();
         assert!(matches!(error, ClientError::Refused(Refused::ReviewNotOpen { .. })), "{error}");
+        remote.release("publish");
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(remote.count("publish"), 4, "one new attempt");
         let settled = until("the record of the decision", async || {
