@@ -16,6 +16,7 @@ pub mod kept;
 pub mod notifying;
 pub mod numbers;
 pub mod operators;
+pub mod pacing;
 pub mod panics;
 pub mod redaction;
 pub mod relay;

@@ -12,11 +12,19 @@ use crate::journal::Reason;
 use crate::store::{Claim, Claimed, RunRow, StoredEntry, limits};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// The most runs in one claim.
 const LARGEST_CLAIM: usize = limits::LONGEST_BATCH as usize;
+
+/// After a claim that was made small for the sake of new runs, the worker leaves the store to them for so many times the claim's duration.
+const PAUSE_FACTOR: u32 = 3;
+const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+
+/// Due runs give way to new ones only until they are this late. Otherwise a steady stream of starts could let a backlog grow without end.
+const LONGEST_DELAY: Duration = Duration::from_secs(10);
 
 /// Claims due runs until a stop is asked for.
 pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Worker<P>) {
@@ -25,13 +33,14 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
     // The tenant that was served last.
     let mut after = String::new();
     let mut clocks = Clocks::new();
+    let mut is_behind = false;
     loop {
         if !shared.random.is_counted() {
             clocks.keep_up(&*shared.store, &shared.skipping, shared.settings.poll).await;
         }
         // No claim without room for what it brings. It takes no place while it waits: a run that is started here meanwhile would find none, and
         // become work for the next claim.
-        let limit = loop {
+        let free = loop {
             match if shared.can_renew() { shared.slots.for_a_claim() } else { 0 } {
                 0 => tokio::select! {
                     biased;
@@ -40,9 +49,10 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
                     // A start that fails gives its place back without a word.
                     () = tokio::time::sleep(shared.settings.poll) => {}
                 },
-                free => break shared.slots.paced(free).min(LARGEST_CLAIM),
+                free => break free.min(LARGEST_CLAIM),
             }
         };
+        let limit = if is_behind { free } else { shared.slots.paced(free) };
         if shared.is_stopping() {
             return;
         }
@@ -62,6 +72,7 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
             Vec::new()
         });
         let full = claimed.len() == limit;
+        is_behind = claimed.iter().any(|claimed| claimed.due.plus(LONGEST_DELAY) < claimed.at);
         after = last_served(&claimed).unwrap_or(after);
         let taken: Vec<Taken<P>> = claimed.into_iter().map(|claimed| Taken::of(&worker, claimed, asked)).collect();
         if !taken.is_empty() {
@@ -83,6 +94,8 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
                 () = changed => {}
                 () = shared.stop_asked() => return,
             }
+        } else if limit < free {
+            tokio::time::sleep((asked.elapsed() * PAUSE_FACTOR).min(LONGEST_PAUSE)).await;
         }
     }
 }
