@@ -130,3 +130,25 @@ fn warning_at(path: Option<&PathBuf>, size: u64) -> Option<String> {
         size >> 20
     ))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_log_begins_anew_as_soon_as_it_exceeds_16_mib() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("sagas.db");
+        let connection = Connection::open(&path).unwrap();
+        // Without SQLite's own checkpoints the log grows as it does among readers that overlap.
+        let setup = "PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; CREATE TABLE blobs (blob)";
+        connection.execute_batch(setup).unwrap();
+        let mut log = Log::of(&Place::File(path));
+        let mebibytes: [u64; 7] = std::array::from_fn(|_| {
+            connection.execute("INSERT INTO blobs VALUES (zeroblob(6 << 20))", []).unwrap();
+            log.keep_short(&connection, &Patience { busy: TRY, bound: TRY });
+            log.size() >> 20
+        });
+        assert_eq!(mebibytes, [6, 12, 0, 6, 12, 0, 6]);
+    }
+}
