@@ -1,7 +1,6 @@
 //! A fail-over under running workers: whoever still reaches the old server, which takes no writes, is not to blame, and neither is the step.
 
-use crate::common;
-use crate::common::number;
+use crate::common::{self, number};
 use saga_cluster::{Cluster, Cut, Proxy};
 use saga_core::store::Store;
 use saga_core::{

@@ -1,7 +1,6 @@
 //! Messages that steps write in their transactions: each is delivered if its step took place, at least once, in the order of its key.
 
-use crate::common;
-use crate::common::number;
+use crate::common::{self, number};
 use saga_cluster::Cluster;
 use saga_core::outbox::{Message, Outbox, Publish, PublishError, Relay, RelaySettings, conformance};
 use saga_core::store::TransactionalStore;

@@ -76,7 +76,7 @@ impl Files {
 
     fn start(&self, mut command: Command, wire: Option<&Proxy>, arguments: &[&str]) -> Worker {
         match (&self.address, wire) {
-            (_, Some(wire)) => command.arg("--store").arg(wire.url()),
+            (_, Some(wire)) => command.args(["--store", &wire.url(), "--schema", &self.schema]),
             (Some(address), None) => command.args(["--store", address, "--schema", &self.schema]),
             (None, None) => command.arg("--store").arg(self.store()),
         };
