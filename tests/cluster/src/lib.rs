@@ -73,8 +73,8 @@ impl Server {
     }
 }
 
-/// Runs the server until nothing can be read any more: then whoever started it is gone, and so is the folder. The words `stop` and `kill`
-/// end it and leave the folder.
+/// Runs the server until nothing can be read any more: then whoever started it is gone, and so is the folder. The words `stop`, `quit`
+/// and `kill` end it and leave the folder.
 const HOLD: &str = r#""$@" >>"$LOG" 2>&1 & server=$!
 held=no
 while read -r word; do
@@ -91,6 +91,7 @@ while read -r word; do
             done
         done
         break ;;
+    quit) kill -QUIT "$server"; break ;;
     stop) break ;;
     esac
 done
@@ -282,7 +283,8 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        self.end("kill");
+        // After SIGKILL its shared memory would stay until the machine restarts, and the kernel allows only 4,096 such segments by default.
+        self.end("quit");
     }
 }
 
@@ -333,4 +335,24 @@ fn as_user(program: &Path) -> Command {
     command.arg(format!("--reuid={user}")).arg(format!("--regid={group}")).arg("--clear-groups");
     command.arg(OsString::from(program));
     command
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_is_dropped_leaves_no_shared_memory() {
+        let cluster = Cluster::start().unwrap();
+        // Its seventh line has the key and the ID of the segment.
+        let lock = fs::read_to_string(cluster.data().join("postmaster.pid")).unwrap();
+        let segment = lock.lines().nth(6).unwrap().split_whitespace();
+        let exists = || {
+            let segments = fs::read_to_string("/proc/sysvipc/shm").unwrap();
+            segments.lines().any(|line| line.split_whitespace().nth(1) == segment.clone().nth(1))
+        };
+        assert!(exists());
+        drop(cluster);
+        assert!(!exists());
+    }
 }
