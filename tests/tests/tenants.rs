@@ -1,5 +1,6 @@
 //! Tenants on the real engine: their keys are their own, and none of them takes the workers from the others.
 
+use crate::fixtures::virtual_store;
 use saga_core::store::{MemoryStore, Refused, Store, TenantLimits};
 use saga_core::{
     BuildError, Client, ClientError, Engine, EngineStart, RunOutcome, Saga, Settings, StepCx, StepError, child, saga,
@@ -159,9 +160,9 @@ async fn a_run_that_is_started_here_does_not_wait_behind_all_that_is_due() {
     assert_eq!(desk.most("slow"), 7);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn no_tenant_has_more_runs_at_once_than_it_may() {
-    let (store, desk) = (MemoryStore::new(), Desk::default());
+    let (store, desk) = (virtual_store(), Desk::default());
     let limits = TenantLimits::each(2).and("big", 5);
     let workers = [engine(&store, &desk, 16, limits.clone()).await, engine(&store, &desk, 16, limits).await];
     for number in 0..40 {
