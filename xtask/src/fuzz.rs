@@ -18,6 +18,7 @@ const TARGETS: [&str; 4] = ["journal_decode", "decide", "definition", "policy"];
 const INSTRUMENTED: &[&str] = &[
     "--cfg fuzzing",
     "-Ccodegen-units=1",
+    "-Cdebug-assertions",
     "-Cpasses=sancov-module",
     "-Cllvm-args=-sanitizer-coverage-level=4",
     "-Cllvm-args=-sanitizer-coverage-inline-8bit-counters",

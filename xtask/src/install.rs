@@ -23,8 +23,17 @@ const PACKAGES: &[&str] = &[
 /// What each package brings beside its code.
 const PAPERS: &[&str] = &["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 
+/// Which installations are tried. Each builds the library anew.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Installations {
+    /// The program and the command, each from both sources.
+    All,
+    /// The program from the packages, and the command from git.
+    OneFromEachSource,
+}
+
 /// Builds the packages, and tries them and the repository as a stranger would.
-pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
+pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Outcome<()> {
     let readme = std::fs::read_to_string(workspace.root.join("README.md")).map_err(|error| error.to_string())?;
     let program = block(&readme, "```rust\n").ok_or("README.md shows no Rust program")?;
     let prints = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
@@ -43,9 +52,9 @@ pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
         settings: None,
         command: vec!["--git".into(), address, "--locked".into(), "saga-cli".into()],
     };
-    for from in [from_packages, from_git] {
-        println!("  from {}", from.name);
-        place.tried(&from, program, prints)?;
+    place.tried(&from_packages, &from_git, program, prints)?;
+    if installations == Installations::All {
+        place.tried(&from_git, &from_packages, program, prints)?;
     }
     std::fs::remove_dir_all(&place.folder).map_err(|error| format!("{}: {error}", place.folder.display()))
 }
@@ -81,13 +90,15 @@ impl Place<'_> {
             cargo.arg("--config").arg(file);
         });
         // The folder and the profile of the other stages: cargo reuses each dependency that has the same version and features.
-        cargo.env("CARGO_TARGET_DIR", &self.workspace.target).env("CARGO_PROFILE_DEV_DEBUG", "0");
+        cargo.env("CARGO_TARGET_DIR", &self.workspace.target);
+        cargo.arg("--config").arg(self.workspace.root.join(".cargo/config.toml"));
         cargo
     }
 
     /// Runs the README's program and the command.
-    fn tried(&self, from: &From, program: &str, prints: &str) -> Outcome<()> {
-        let project = self.folder.join(from.name);
+    fn tried(&self, library: &From, command: &From, program: &str, prints: &str) -> Outcome<()> {
+        println!("  the program from {}, the command from {}", library.name, command.name);
+        let project = self.folder.join(library.name);
         let write = |path: &str, text: &str| {
             let path = project.join(path);
             std::fs::create_dir_all(path.parent().unwrap_or(&project))
@@ -95,15 +106,15 @@ impl Place<'_> {
                 .map_err(|error| format!("{}: {error}", path.display()))
         };
         let manifest = "[package]\nname = \"trips\"\nedition = \"2024\"\n\n[dependencies]\ntyped-sagas = ";
-        write("Cargo.toml", &format!("{manifest}{}\n", from.dependency))?;
+        write("Cargo.toml", &format!("{manifest}{}\n", library.dependency))?;
         write("src/main.rs", program)?;
-        let said = output(self.cargo(&project, from, &["run", "--quiet"]))?;
+        let said = output(self.cargo(&project, library, &["run", "--quiet"]))?;
         if masked(&said) != masked(prints) {
             return Err(format!("the README's program printed\n{said}\nand the README says\n{prints}"));
         }
-        let root = self.folder.join(format!("{}-command", from.name));
-        let mut install = self.cargo(&self.folder, from, &["install", "--quiet", "--debug"]);
-        install.arg("--root").arg(&root).args(&from.command);
+        let root = self.folder.join(format!("{}-command", command.name));
+        let mut install = self.cargo(&self.folder, command, &["install", "--quiet", "--debug"]);
+        install.arg("--root").arg(&root).args(&command.command);
         succeed(install)?;
         let mut list = Command::new(root.join("bin/saga"));
         list.current_dir(&project).args(["--store", "trips.db", "--as", "check", "run", "list", "--state", "refused"]);

@@ -60,7 +60,7 @@ fn perform(chore: &Chore) -> Outcome<()> {
         Chore::Mutants => mutants::check(&Workspace::find()?).map(drop),
         Chore::Compat => compat::run(&Workspace::find()?),
         Chore::Book => book::write(&Workspace::find()?),
-        Chore::InstallCheck => install::check(&Workspace::find()?),
+        Chore::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
         Chore::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
         Chore::BenchCompile(options) => bench::run(&Workspace::find()?, options),
         Chore::Bench(words) => {

@@ -118,7 +118,7 @@ const INSTALL: Stage = Stage {
     about: "a stranger installs the library and runs the README's program",
     remedy: "run `cargo xtask install-check` and mend what it says; it leaves its folder in the temporary one",
     prebuild: None,
-    run: |workspace| one(install::check(workspace)),
+    run: |workspace| one(install::check(workspace, install::Installations::OneFromEachSource)),
 };
 
 const FUZZ: Stage = Stage {

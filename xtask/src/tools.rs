@@ -152,7 +152,7 @@ impl Tool {
         install.args(["--features", &self.features.join(","), self.program]);
         install.arg("--root").arg(workspace.tools()).arg("--target-dir").arg(self.build_folder(workspace));
         // They wait for others most of their time: a third of the build is worth more than their own speed.
-        install.arg("--debug").env("CARGO_PROFILE_DEV_DEBUG", "0");
+        install.arg("--debug").arg("--config").arg(workspace.root.join(".cargo/config.toml"));
         install
     }
 

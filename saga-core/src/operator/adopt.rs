@@ -179,7 +179,10 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
                 Entry::StepIntended { step, key, child: None, worker, .. } => {
                     // Nothing is known of it: the workers begin there.
                     let Some(known) = told.next() else { break };
-                    debug_assert_eq!(known.step, step.as_str());
+                    // The tests of this workspace have all features, and no debug assertions.
+                    if cfg!(any(debug_assertions, feature = "fuzzing")) {
+                        assert_eq!(known.step, step.as_str());
+                    }
                     (*key, *worker) = (Some(known.key.clone()), None);
                 }
                 Entry::StepIntended { .. } => break,
