@@ -24,7 +24,7 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show it all: gateway and worker as processes, kills, lost replies, and the reckoning (the default)
+    /// Show it all: gateway and worker as processes, kills, lost replies, and a comparison of both sides (the default)
     Show(show::Arguments),
     /// Work on runs until stopped (SIGTERM or Ctrl-C)
     Work {
@@ -84,9 +84,9 @@ enum Command {
         #[arg(long, default_value = "author")]
         by: String,
     },
-    /// The questions that wait for a person
+    /// The reviews that wait for a person
     Reviews,
-    /// Settle a question
+    /// Settle a review
     Settle {
         /// The run
         run: RunId,

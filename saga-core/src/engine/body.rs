@@ -1,10 +1,11 @@
 //! A body in memory: builds it, polls it, and says where it is. Nothing wakes a body but its driver.
 
 use crate::decide::BodyState;
+use crate::exchange::{Answer, BodyFault, DecodeError, Exchange, Request, Saga, cut, shown, unpanicked};
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
-use crate::saga::{Answer, Begun, BodyFault, DecodeError, Exchange, Request, Saga, SagaType, cut, shown, unpanicked};
+use crate::saga::{Begun, SagaType};
 use std::fmt::Display;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};

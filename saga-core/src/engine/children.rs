@@ -88,10 +88,10 @@ pub(super) fn beginning(
 pub(super) fn relative(
     definition: &Definition,
     tenant: &str,
-    kin: ChildEffect,
+    effect: ChildEffect,
     seal: &Seal,
 ) -> Result<Relative, String> {
-    Ok(match kin {
+    Ok(match effect {
         ChildEffect::Begin { child, saga, inputs, parent } => {
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             // Its key says where it is from; it is never started by it.
@@ -107,7 +107,7 @@ pub(super) fn relative(
 
 /// What an end of `run` tells others.
 pub(super) fn of_an_end(run: &Run, end: &Entry, seal: &Seal) -> Result<Vec<Relative>, ClientError> {
-    let words = crate::decide::child_effects(run, end).into_iter().filter_map(|kin| match kin {
+    let words = crate::decide::child_effects(run, end).into_iter().filter_map(|effect| match effect {
         ChildEffect::TellChild(to, command) => Some(word(to, InboxKind::Parent, command, seal)),
         ChildEffect::TellParent(to, command) => Some(word(to, InboxKind::Child, command, seal)),
         ChildEffect::Begin { .. } => None,

@@ -2,10 +2,10 @@
 
 use super::seal::Seal;
 use crate::decide::{Command, Item};
+use crate::exchange::cut;
 use crate::journal::{Broken, Entry, RULES, Run};
 use crate::payload::{self, PayloadError, unwritable};
 use crate::run::RunId;
-use crate::saga::cut;
 use crate::store::{InboxItem, NewEntry, ReviewChange, ReviewRow, Store, StoreError, StoredEntry, limits};
 use serde::Deserialize;
 use std::collections::BTreeMap;

@@ -44,8 +44,8 @@ pub(crate) struct HeldLease {
     known: Mutex<Option<Instant>>,
     lost: AtomicBool,
     inbox_last: AtomicU64,
-    /// Its place among the runs that this worker may have at a time.
-    place: Mutex<Option<OwnedSemaphorePermit>>,
+    /// Its slot among the runs that this worker may have at a time.
+    slot: Mutex<Option<OwnedSemaphorePermit>>,
     /// Something changed: the inbox, the lease, or whether the worker goes on. Only what drives the run listens.
     pub(crate) changed: Notify,
     /// This worker wrote something for the run.
@@ -73,9 +73,9 @@ impl HeldLease {
         self.known.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Instant::now);
     }
 
-    /// The run has a place until this worker works on it no more.
-    pub(crate) fn takes(&self, place: OwnedSemaphorePermit) {
-        *self.place.lock().unwrap_or_else(PoisonError::into_inner) = Some(place);
+    /// The run has a slot until this worker works on it no more.
+    pub(crate) fn takes(&self, slot: OwnedSemaphorePermit) {
+        *self.slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(slot);
     }
 
     fn known_before(&self, asked: Instant) -> bool {
@@ -87,7 +87,7 @@ impl HeldLease {
 #[derive(Debug, Default)]
 pub(crate) struct HeldLeases {
     runs: Mutex<HashMap<RunId, Arc<HeldLease>>>,
-    /// A place became free.
+    /// A slot became free.
     pub(crate) freed: Notify,
     /// A run was taken up.
     pub(crate) taken: Notify,
@@ -115,7 +115,7 @@ impl HeldLeases {
             known: Mutex::default(),
             lost: AtomicBool::new(false),
             inbox_last: AtomicU64::new(inbox_last),
-            place: Mutex::default(),
+            slot: Mutex::default(),
             changed: Notify::new(),
             wrote: Notify::new(),
             left: SetOnce::new(),
@@ -144,8 +144,8 @@ impl HeldLeases {
             }
         });
         // Now: whoever hears that it has ended may start the next one at once.
-        if let Some(place) = lease.place.lock().unwrap_or_else(PoisonError::into_inner).take() {
-            drop(place);
+        if let Some(slot) = lease.slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
+            drop(slot);
             self.freed.notify_one();
         }
     }
@@ -223,7 +223,7 @@ mod tests {
     use tokio::sync::Semaphore;
 
     #[test]
-    fn a_stay_gives_its_place_back_also_where_the_run_has_been_claimed_again() {
+    fn a_stay_gives_its_slot_back_also_where_the_run_has_been_claimed_again() {
         let (leases, room, run) = (Arc::new(HeldLeases::default()), Arc::new(Semaphore::new(2)), RunId::fresh());
         let claimed = |fence| {
             let lease = leases.add(run, fence, 0, Instant::now(), Duration::from_secs(9));
@@ -235,7 +235,7 @@ mod tests {
         drop(first);
         assert!(
             room.available_permits() == 1 && leases.has(run),
-            "the first one's place, and not the second one's lease"
+            "the first one's slot, and not the second one's lease"
         );
         drop(second);
         assert!(room.available_permits() == 2 && !leases.has(run));

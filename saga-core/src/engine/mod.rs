@@ -18,12 +18,14 @@ mod error;
 mod expected;
 mod handle;
 mod leases;
+mod local_start;
 mod notify;
 pub(crate) mod quarantine;
 mod random;
 mod registry;
 mod rest;
 pub(crate) mod seal;
+mod settings;
 mod shared;
 mod skipped;
 mod slots;
@@ -36,9 +38,7 @@ mod worker;
 mod writer;
 
 pub(crate) use attempt::key_of;
-#[allow(deprecated, reason = "former names stay")]
-pub use build::StartHere;
-pub use build::{BuildError, Engine, EngineBuilder, EngineStart};
+pub use build::{BuildError, Engine, EngineBuilder};
 #[cfg(feature = "simulate")]
 pub(crate) use children::Beginning;
 pub use client::Client;
@@ -46,10 +46,13 @@ pub use client::Client;
 pub(crate) use driver::CreateResult;
 pub use error::ClientError;
 pub use handle::{CancelAnswer, Handle, RunOutcome, Sending};
+pub use local_start::EngineStart;
+#[allow(deprecated, reason = "former names stay")]
+pub use local_start::StartHere;
 pub use notify::{Notifier, NotifyError};
 pub use rest::OutcomeOrReview;
 pub use seal::{CodecError, PayloadCodec};
-pub use shared::Settings;
+pub use settings::Settings;
 pub use start::StartRun;
 pub use status::Status;
 pub use view::StepView;

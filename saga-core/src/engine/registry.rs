@@ -3,11 +3,12 @@
 use super::body::Body;
 use crate::contract::KeyMemory;
 use crate::definition::{Blueprint, Definition, Values};
+use crate::exchange::DecodeError;
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::RunId;
 use crate::saga::table::{AnyStep, StepTable};
-use crate::saga::{self, DecodeError, RunsOn, SagaType, can_begin};
+use crate::saga::{self, RunsOn, SagaType, can_begin};
 use crate::shape::JsonShape;
 use crate::store::DefinitionRow;
 use std::any::TypeId;

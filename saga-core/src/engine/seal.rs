@@ -3,8 +3,8 @@
 //! Decides that every payload passes here on its way to the store and back, and that its size counts as it is stored. Knows
 //! nothing of what payloads mean.
 
+use crate::exchange::cut;
 use crate::payload::{LARGEST_PAYLOAD, Payload, PayloadError};
-use crate::saga::cut;
 use std::fmt;
 use std::sync::Arc;
 

@@ -6,16 +6,17 @@ use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::random::Random;
 use super::registry::Registry;
 use super::seal::Seal;
+use super::settings::Settings;
 use super::skipped::Skipping;
 use super::slots::Slots;
 use super::suspects::Suspects;
 use super::unsent::Unsent;
 use super::writer::Writer;
 use crate::decide::RunSummary;
+use crate::exchange::cut;
 use crate::journal::{Reason, Run};
 use crate::run::RunId;
-use crate::saga::cut;
-use crate::store::{DefinitionRow, PausedRow, SetAside, Store, TenantLimits, WorkerId};
+use crate::store::{DefinitionRow, PausedRow, SetAside, Store, WorkerId};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -23,55 +24,12 @@ use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
 /// How long a run that cannot be read rests before it is tried again, in case it was repaired.
-const ASIDE: Duration = Duration::from_secs(30);
-
-/// The settings of a worker. The defaults suit a service with one process.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct Settings {
-    /// The name of the worker, for people. Each start adds a unique ID to it.
-    pub name: String,
-    /// How long the worker keeps a run without renewing its lease. After a crash, another worker takes over its runs after at most this
-    /// time and one `poll`.
-    pub lease: Duration,
-    /// How often the worker renews its leases: at most half of `lease`.
-    pub renew: Duration,
-    /// How often the worker looks for due runs in the store. It learns at once of those that become due in its own process.
-    pub poll: Duration,
-    /// How many runs the worker works on at once. If you start runs on this engine and the number is 8 or more, it keeps one place in eight for
-    /// them, so that a new run does not wait behind all due ones.
-    pub concurrency: usize,
-    /// How many runs of one tenant all workers of the store together work on at once. By default there is no limit.
-    pub tenants: TenantLimits,
-    /// How long a run may be due while no running worker has its saga. Then the run is quarantined, and a review asks its owner. Set it longer
-    /// than a deployment takes.
-    pub missing_after: Duration,
-    /// How long a notifier may take for one notice. After a failure or a crash, the engine tries again after this time, which doubles with
-    /// each try up to an hour.
-    pub notify_within: Duration,
-    /// How many bytes of resting runs the worker keeps in memory, so that it need not read their journals again when they go on.
-    pub keep_in_memory: usize,
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Settings {
-            name: "worker".to_owned(),
-            lease: Duration::from_secs(15),
-            renew: Duration::from_secs(2),
-            poll: Duration::from_millis(200),
-            concurrency: 128,
-            tenants: TenantLimits::none(),
-            missing_after: Duration::from_secs(60),
-            notify_within: Duration::from_secs(30),
-            keep_in_memory: 64 << 20,
-        }
-    }
-}
+const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 
 /// Set when a stop was asked for: until when attempts may take. Before that, to ask takes no lock.
 pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
 
+/// The services of one worker. Each guards its own state; the state of a run is in its driver.
 pub(crate) struct Shared<P> {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) writer: Writer,
@@ -162,7 +120,7 @@ impl<P: Send + Sync + 'static> Shared<P> {
     }
 
     /// The owner of a run that was quarantined is asked.
-    pub(crate) fn asked_aside(&self, run: RunId, reason: Reason) {
+    pub(crate) fn report_quarantine(&self, run: RunId, reason: Reason) {
         metrics::counter!("saga_quarantined_total", "reason" => reason.name()).increment(1);
         tracing::warn!(%run, reason = reason.name(), "the run is quarantined: a person must decide");
         super::aloud::waits_for("a person", run, reason.name());
@@ -173,10 +131,10 @@ impl<P: Send + Sync + 'static> Shared<P> {
     pub(crate) async fn quarantine(&self, run: RunId, fence: Option<u64>, reason: Reason, cause: String) {
         // Kept from 0.1.0: alerts look for these words.
         tracing::error!(%run, reason = reason.name(), cause, "run set aside");
-        let retry_in = if reason == Reason::CrashLoop { ASIDE * 120 } else { ASIDE };
+        let retry_in = if reason == Reason::CrashLoop { QUARANTINE_RETRY * 120 } else { QUARANTINE_RETRY };
         let aside = SetAside { run, fence, reason, cause: cut(&cause) };
         match self.store.quarantine(aside, retry_in).await {
-            Ok(Ok(())) => self.asked_aside(run, reason),
+            Ok(Ok(())) => self.report_quarantine(run, reason),
             Ok(Err(refused)) => tracing::warn!(%run, %refused, "could not quarantine the run"),
             Err(error) => tracing::warn!(%run, %error, "could not quarantine the run"),
         }

@@ -1,6 +1,6 @@
 //! The slots of this worker: so many runs it works on at a time.
 //!
-//! Decides who may take which. One in eight is left to runs that are started here, as soon as there was one: without a place, it would wait behind
+//! Decides who may take which. One in eight is left to runs that are started here, as soon as there was one: without a slot, it would wait behind
 //! everything that is due. All others are for whoever comes first. While runs are started here, due runs come in small claims: they share each
 //! commit with the new ones, for which somebody waits.
 
@@ -38,7 +38,7 @@ impl Slots {
         }
     }
 
-    /// A place for a run that is started here, if there is one.
+    /// A slot for a run that is started here, if there is one.
     pub(crate) fn for_a_start(&self) -> Option<OwnedSemaphorePermit> {
         {
             let mut owed = self.owed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -48,10 +48,10 @@ impl Slots {
                 *owed -= free;
             }
         }
-        let place = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.place());
-        // A start without a place waits behind the due runs, and gains nothing if they come slowly.
-        self.small_claims_left.store(if place.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
-        place
+        let slot = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.slot());
+        // A start without a slot waits behind the due runs, and gains nothing if they come slowly.
+        self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
+        slot
     }
 
     /// How many runs a claim may bring.
@@ -59,7 +59,7 @@ impl Slots {
         self.for_all.available_permits()
     }
 
-    /// How many of these free places the claim that begins now asks for.
+    /// How many of these free slots the claim that begins now asks for.
     pub(crate) fn paced(&self, free: usize) -> usize {
         let small =
             self.small_claims_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
@@ -71,13 +71,13 @@ impl Slots {
         self.for_a_claim() == 0
     }
 
-    /// A place for a run that was claimed, if there is one.
-    pub(crate) fn place(&self) -> Option<OwnedSemaphorePermit> {
+    /// A slot for a run that was claimed, if there is one.
+    pub(crate) fn slot(&self) -> Option<OwnedSemaphorePermit> {
         self.for_all.clone().try_acquire_owned().ok()
     }
 
-    /// The next place for a run that was claimed.
-    pub(crate) async fn next_place(&self) -> Option<OwnedSemaphorePermit> {
+    /// The next slot for a run that was claimed.
+    pub(crate) async fn next_slot(&self) -> Option<OwnedSemaphorePermit> {
         // It is never closed.
         self.for_all.clone().acquire_owned().await.ok()
     }
@@ -88,11 +88,11 @@ mod tests {
     use super::Slots;
 
     #[test]
-    fn a_claim_leaves_places_to_starts_where_there_are_any() {
+    fn a_claim_leaves_slots_to_starts_where_there_are_any() {
         let slots = Slots::new(16);
         assert_eq!(slots.for_a_claim(), 16);
         drop(slots.for_a_start());
-        let claimed: Vec<_> = (0..16).filter_map(|_| slots.place()).collect();
+        let claimed: Vec<_> = (0..16).filter_map(|_| slots.slot()).collect();
         assert_eq!((claimed.len(), slots.for_a_claim()), (14, 0));
         let started: Vec<_> = (0..16).filter_map(|_| slots.for_a_start()).collect();
         assert_eq!(started.len(), 2);
@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn a_worker_that_is_full_at_the_first_start_leaves_what_is_free_later() {
         let slots = Slots::new(8);
-        let mut claimed: Vec<_> = (0..8).filter_map(|_| slots.place()).collect();
+        let mut claimed: Vec<_> = (0..8).filter_map(|_| slots.slot()).collect();
         assert!(slots.for_a_start().is_none());
         claimed.pop();
         drop(slots.for_a_start());
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_place_is_for_both() {
+    fn the_only_slot_is_for_both() {
         let slots = Slots::new(1);
         drop(slots.for_a_start());
         assert_eq!(slots.for_a_claim(), 1);

@@ -1,10 +1,10 @@
 //! The steps of a run as a person may see them: inputs and outputs as text, with what was declared `redact` masked.
 
 use crate::definition::{Blueprint, Promise};
+use crate::exchange::FailureReport;
 use crate::journal::{By, Run, StepState, StepStatus};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
-use crate::saga::FailureReport;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;

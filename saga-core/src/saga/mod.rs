@@ -44,7 +44,6 @@ pub use step::{Attempt, Step};
 pub use table::StepTable;
 pub use waits::{SignalWait, child, new_uuid, now, signal, sleep, undo};
 
-pub(crate) use crate::exchange::{Answer, BodyFault, Exchange, Request, RequestKind, cut, shown, unpanicked};
 pub use crate::exchange::{
     DecodeError, EncodeError, Failure, FailureReport, Found, Saga, StepError, StepErrorRecord, Unanswered,
 };

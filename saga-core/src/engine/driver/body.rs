@@ -1,13 +1,11 @@
-//! The user's body of one run, and where it is.
-//!
-//! Decides what stands for a value that cannot be journaled.
+//! The driver's part for the user's body. Decides what stands for a value that cannot be journaled; `engine/body.rs` polls the future.
 
 use crate::decide::BodyState;
 use crate::engine::body::{Body, NO_ERROR};
 use crate::engine::seal::Seal;
+use crate::exchange::{Answer, cut};
 use crate::payload::Payload;
 use crate::run::CallNumber;
-use crate::saga::{Answer, cut};
 
 pub(super) struct BodyDriver {
     body: Option<Body>,

@@ -3,8 +3,8 @@
 //! Decides that a message which the body cannot read stops nothing: it is left where it is, and the next one is taken.
 
 use crate::decide::{BodyState, Command, Item};
+use crate::exchange::RequestKind;
 use crate::run::{RunId, Timestamp};
-use crate::saga::RequestKind;
 
 #[derive(Debug, Default)]
 pub(super) struct Inbox {

@@ -270,9 +270,10 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.seal).map_err(broken)?;
-        let kin = child_effects(&self.run, &entry).into_iter();
-        let relative = |kin| super::children::relative(self.registered.definition, &self.run.tenant, kin, &shared.seal);
-        let relatives: Vec<_> = kin.map(relative).collect::<Result<_, _>>().map_err(broken)?;
+        let effects = child_effects(&self.run, &entry).into_iter();
+        let relative =
+            |effect| super::children::relative(self.registered.definition, &self.run.tenant, effect, &shared.seal);
+        let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.tell(&entry);
         if matches!(entry, Entry::ReviewSettled { .. }) {
             // Whatever it was stuck on may be over.

@@ -44,7 +44,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let fits = shared.seal.seal("the output", output);
         match fits.and_then(|()| readable(output)) {
             Err(error) => {
-                let why = crate::saga::cut(&error.to_string());
+                let why = crate::exchange::cut(&error.to_string());
                 vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }]
             }
             Ok(()) => entries,

@@ -38,7 +38,7 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
         if !shared.random.is_counted() {
             clocks.keep_up(&*shared.store, &shared.skipping, shared.settings.poll).await;
         }
-        // No claim without room for what it brings. It takes no place while it waits: a run that is started here meanwhile would find none, and
+        // No claim without room for what it brings. It takes no slot while it waits: a run that is started here meanwhile would find none, and
         // become work for the next claim.
         let free = loop {
             match if shared.can_renew() { shared.slots.for_a_claim() } else { 0 } {
@@ -46,7 +46,7 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
                     biased;
                     () = shared.stop_asked() => return,
                     () = shared.leases.freed.notified() => {}
-                    // A start that fails gives its place back without a word.
+                    // A start that fails gives its slot back without a word.
                     () = tokio::time::sleep(shared.settings.poll) => {}
                 },
                 free => break free.min(LARGEST_CLAIM),
@@ -111,7 +111,7 @@ struct Taken<P> {
     row: RunRow,
     lease: Arc<HeldLease>,
     guard: LeaseGuard,
-    place: Option<OwnedSemaphorePermit>,
+    slot: Option<OwnedSemaphorePermit>,
     /// Its memory, where that was kept.
     kept: Option<Box<RunDriver<P>>>,
     /// What was read of its journal.
@@ -126,9 +126,9 @@ impl<P: Send + Sync + 'static> Taken<P> {
         let lease = shared.leases.add(row.run, row.fence, row.inbox_last, asked, shared.settings.lease);
         lease.is_known();
         let guard = shared.leases.guard(row.run, &lease);
-        let place = shared.slots.place();
+        let slot = shared.slots.slot();
         let kept = parked.take(row.run).filter(|kept| kept.is_beginning_of(&row));
-        Taken { row, lease, guard, place, kept, beginning: Vec::new() }
+        Taken { row, lease, guard, slot, kept, beginning: Vec::new() }
     }
 }
 
@@ -188,18 +188,18 @@ async fn work<P: Send + Sync + 'static>(worker: Worker<P>, taken: Taken<P>) {
     }
 }
 
-/// The run in memory, with its place; nothing if it had to be quarantined or left.
+/// The run in memory, with its slot; nothing if it had to be quarantined or left.
 async fn ready<P: Send + Sync + 'static>(
     shared: &Shared<P>,
     taken: Taken<P>,
 ) -> Option<(Box<RunDriver<P>>, LeaseGuard)> {
-    let Taken { row, lease, guard, place, kept, beginning } = taken;
-    let place = match place {
-        Some(place) => Some(place),
-        // Others were quicker. It has its lease, and waits for the next place.
-        None => shared.slots.next_place().await,
+    let Taken { row, lease, guard, slot, kept, beginning } = taken;
+    let slot = match slot {
+        Some(slot) => Some(slot),
+        // Others were quicker. It has its lease, and waits for the next slot.
+        None => shared.slots.next_slot().await,
     };
-    place.into_iter().for_each(|place| lease.takes(place));
+    slot.into_iter().for_each(|slot| lease.takes(slot));
     let loaded = match (shared.registry.get(&row.definition).cloned(), kept) {
         (None, _) => {
             let cause = format!("this worker does not have {} v{}", row.definition.saga, row.definition.version);

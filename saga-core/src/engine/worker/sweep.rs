@@ -20,7 +20,7 @@ pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<
             () = shared.stop_asked() => return,
         }
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
-            Ok(missing) => missing.into_iter().for_each(|run| shared.asked_aside(run, Reason::DefinitionMissing)),
+            Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
             Err(error) => tracing::warn!(%error, "could not look for runs without a worker"),
         }
     }

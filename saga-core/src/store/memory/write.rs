@@ -1,4 +1,4 @@
-//! Writes to the memory store: each one is accepted whole, or refused without a trace.
+//! Decides what a write changes, for the memory store and for the working sets of the databases. Each write is accepted whole, or refused without a trace.
 
 use super::super::kinds::ItemKind;
 use super::super::rules::{self, Ownership};
@@ -75,7 +75,7 @@ impl Runs {
             aside: None,
             reach: 0,
         };
-        held.set_head(new.head);
+        held.set_summary(new.head);
         held.push(new.entries, at);
         self.keys.insert(which, run);
         self.created.insert((at, run));
@@ -118,7 +118,7 @@ impl Runs {
             item.taken.is_none() && rules::wants(item.kind.is_message(), item.stored.number, append.inbox_seen)
         });
         let ownership = rules::ownership(append.head.state, append.then, now, wanted);
-        held.set_head(append.head);
+        held.set_summary(append.head);
         let saga = held.row.definition.saga.clone();
         let repaired = progress && held.row.quarantined.take().is_some();
         if repaired {
@@ -232,14 +232,14 @@ impl Runs {
             taken: matches!(post.kind, InboxKind::Aside(_)).then_some(at),
         });
         match post.kind {
-            InboxKind::Aside(decision) => self.decide_aside(run, decision, &post.by, at, now),
+            InboxKind::Aside(decision) => self.settle_quarantine(run, decision, &post.by, at, now),
             _ if held.row.worker.is_none() => self.hand(run, None, Some(now)),
             _ => {}
         }
         Ok(Written::Posted { number, at })
     }
 
-    fn decide_aside(&mut self, run: RunId, decision: AsideDecision, by: &str, at: Timestamp, now: Timestamp) {
+    fn settle_quarantine(&mut self, run: RunId, decision: AsideDecision, by: &str, at: Timestamp, now: Timestamp) {
         let Some(held) = self.runs.get_mut(&run) else { return };
         let action = decision.action().name();
         match decision {
@@ -258,7 +258,7 @@ impl Runs {
                 (held.row.quarantined, held.aside, held.row.updated) = (None, None, at);
                 held.row.length = held.row.length.max(held.reach);
                 held.push(entries, at);
-                held.set_head(head);
+                held.set_summary(head);
                 self.hand(run, None, None);
                 let open: Vec<u32> =
                     self.reviews.range((run, 0)..=(run, u32::MAX)).map(|((_, number), _)| *number).collect();
@@ -273,7 +273,7 @@ impl Runs {
 }
 
 impl Held {
-    fn set_head(&mut self, head: RunSummary) {
+    fn set_summary(&mut self, head: RunSummary) {
         self.row.state = head.state;
         self.row.step = head.step;
         self.row.why = head.why;

@@ -1,0 +1,135 @@
+//! Decides whether the worker on which a run is started keeps it. If so, the run and its first step are stored in one commit.
+
+use super::build::Engine;
+use super::children::Beginning;
+use super::client::Client;
+use super::driver::{CreateResult, PendingCreate, RunDriver};
+use super::error::ClientError;
+use super::handle::Handle;
+use super::registry::Registered;
+use super::start::StartRun;
+use super::worker::{Worker, stay};
+use crate::saga::{RunsOn, SagaType, Start};
+use crate::store::StoreError;
+use std::fmt;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::time::Instant;
+
+impl<P: Send + Sync + 'static> Engine<P> {
+    /// Starts a run: `engine.start(order(cart)).key("order-42").await`. This worker runs it at once if it has room, and then stores the new run
+    /// and its first step in one commit.
+    pub fn start<S: RunsOn<P>>(&self, start: Start<S>) -> EngineStart<'_, P, S> {
+        EngineStart { engine: self, start, tenant: None, key: None }
+    }
+
+    /// Begins a run here, as it was prepared.
+    #[cfg(feature = "simulate")]
+    pub(crate) async fn begin(&self, beginning: Beginning) -> Result<CreateResult, StoreError> {
+        let missing = || StoreError::Unavailable("this worker has no room, or does not know the saga".to_owned());
+        let registered = self.worker.shared.registry.get(&beginning.new.definition).cloned().ok_or_else(missing)?;
+        let slot = self.worker.shared.slots.for_a_start().ok_or_else(missing)?;
+        created(&self.worker, beginning, registered, slot).await
+    }
+}
+
+/// The start of a run on an engine, with its options. Nothing starts until you await it.
+#[must_use = "a start does nothing until it is awaited"]
+pub struct EngineStart<'a, P, S> {
+    engine: &'a Engine<P>,
+    start: Start<S>,
+    tenant: Option<String>,
+    key: Option<String>,
+}
+
+impl<P, S> fmt::Debug for EngineStart<'_, P, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EngineStart").field("tenant", &self.tenant).field("key", &self.key).finish_non_exhaustive()
+    }
+}
+
+impl<P, S: SagaType> EngineStart<'_, P, S> {
+    /// Sets the tenant of the run; see [`StartRun::tenant`].
+    pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
+        self.tenant = Some(tenant.into());
+        self
+    }
+
+    /// Sets the idempotency key of the start; see [`StartRun::key`].
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = Some(key.into());
+        self
+    }
+}
+
+impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, P, S> {
+    type Output = Result<Handle<S>, ClientError>;
+    type IntoFuture = std::pin::Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        let EngineStart { engine, start, tenant, key } = self;
+        let shared = &engine.worker.shared;
+        let client = Client::clone(engine);
+        // How many runs a limited tenant has already is known to the store alone.
+        let is_limited = shared.settings.tenants.of(tenant.as_deref().unwrap_or_default()).is_some();
+        let definition = super::registry::row_of::<S>();
+        let is_for_others = is_limited || shared.is_stopping() || !shared.can_renew() || shared.paused.has(&definition);
+        let slot = if is_for_others { None } else { shared.slots.for_a_start() };
+        let registered = shared.registry.get(&definition).cloned();
+        if registered.is_none() {
+            tracing::info!(
+                saga = definition.saga,
+                "this engine does not run the saga: the run waits for a worker that does"
+            );
+            super::aloud::waits_for_a_worker(&definition.saga);
+        }
+        let (Some(slot), Some(registered)) = (slot, registered) else {
+            return StartRun { client, start, tenant, key }.into_future();
+        };
+        Box::pin(async move {
+            // In a block, so that the future has no room for the new run.
+            let (handle, inputs, created) = {
+                let beginning = StartRun::prepare(start, tenant, key, &client.seal, shared.clock.now())?;
+                let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
+                let (tenant, key) = (new.tenant.clone(), new.key.clone());
+                let handle = Handle { client, run: new.run, definition, tenant, key, saga: PhantomData };
+                (handle, inputs, created(&engine.worker, beginning, registered, slot))
+            };
+            let there = match created.await? {
+                CreateResult::Created => return Ok(handle),
+                CreateResult::Existing(row) => Ok(row),
+                CreateResult::Refused(refused) => Err(refused),
+            };
+            Box::pin(handle.client.there(there, &inputs)).await
+        })
+    }
+}
+
+/// Has a run created by whoever drives it, together with its first step.
+fn created<P: Send + Sync + 'static>(
+    worker: &Worker<P>,
+    beginning: Beginning,
+    registered: Arc<Registered<P>>,
+    slot: OwnedSemaphorePermit,
+) -> impl Future<Output = Result<CreateResult, StoreError>> + use<P> {
+    let Beginning { new, first, run } = beginning;
+    let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
+    let lease = leases.add(run.id, 1, 0, Instant::now(), length);
+    lease.takes(slot);
+    let guard = leases.guard(run.id, &lease);
+    let (answer, created) = oneshot::channel();
+    let create = Box::new(PendingCreate { run: new, answer });
+    let driver = RunDriver::of_new_run(create, run, first, registered, lease);
+    let worker = worker.clone();
+    tokio::spawn(async move {
+        stay(&worker, driver).await;
+        drop(guard);
+    });
+    let gone = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());
+    async move { created.await.map_err(gone)? }
+}
+
+/// The former name of [`EngineStart`].
+#[deprecated(since = "0.1.1", note = "renamed to `EngineStart`")]
+pub type StartHere<'a, P, S> = EngineStart<'a, P, S>;
