@@ -71,6 +71,8 @@ impl Workspace {
     pub(crate) fn cargo_optimised(&self, arguments: &[&str]) -> Command {
         let mut command = self.cargo(arguments);
         command.env("CARGO_TARGET_DIR", self.built_apart()).env("CARGO_PROFILE_DEV_OPT_LEVEL", "1");
+        // By default rustc optimises each crate a second time, across its codegen units.
+        command.env("CARGO_PROFILE_DEV_LTO", "off");
         command
     }
 
