@@ -43,7 +43,7 @@ pub use engine::StartHere;
 pub use engine::aloud::speak_up;
 pub use engine::{
     BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
-    NotifyError, OutcomeOrReview, PayloadCodec, RunOutcome, Sending, Settings, StartRun, Status, StepView,
+    NotifyError, OutcomeOrReview, PayloadCodec, RunOutcome, Sending, Settings, StartRun, Status, StepView, Uncommitted,
 };
 pub use journaled::Journaled;
 pub use payload::{LARGEST_PAYLOAD, Payload, PayloadError};
@@ -66,6 +66,12 @@ pub use saga_macros::{Environment, Failure, Signal, saga, step};
 #[doc(hidden)]
 pub use shape::JsonShape;
 pub use store::Notice;
+
+/// For authors of stores: how a store writes in a transaction of the caller's. Programs use [`StartRun::inside`].
+pub mod inside {
+    pub use crate::engine::inside::Answer;
+    pub use crate::engine::inside::request::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+}
 
 /// What shares its name with something of another kind, without that: traits without their derives, functions without the types behind them. For the
 /// documentation of `typed-sagas`.

@@ -21,6 +21,7 @@ mod fast_path;
 mod fault;
 mod filter;
 mod grants;
+mod inside;
 mod instant;
 mod judge;
 mod listen_notify;

@@ -12,6 +12,14 @@ const MIGRATIONS: &[(&str, &str)] = &[
     ("cheaper_commits", include_str!("migrations/003_cheaper_commits.sql")),
     ("figures", include_str!("migrations/004_figures.sql")),
     ("dead_letters", include_str!("migrations/005_dead_letters.sql")),
+    (
+        "ways_to_start",
+        concat!(
+            include_str!("migrations/006/transactions.sql"),
+            include_str!("migrations/006/checks.sql"),
+            include_str!("migrations/006/functions.sql"),
+        ),
+    ),
 ];
 
 /// The name of a schema, as an identifier.

@@ -137,7 +137,7 @@ impl PgStore {
         Arc::clone(&self.statements)
     }
 
-    fn reading(&self) -> Option<Timestamp> {
+    pub(crate) fn reading(&self) -> Option<Timestamp> {
         self.clock.as_deref().map(Clock::reading)
     }
 }

@@ -9,6 +9,8 @@ mod failover;
 mod failures;
 mod hints;
 mod incident;
+mod inside;
+mod inside_sql;
 mod opening;
 mod outbox;
 mod participant;

@@ -24,9 +24,17 @@ const WRITER_CACHE_KIB: i64 = 4 * 1_024;
 pub(crate) enum Purpose {
     /// The first connection: the file is made if it is not there.
     Make,
+    /// The same in a file that may have an application's tables.
+    Share,
     /// A file that is there: one that was removed under a running store must not be replaced by an empty one.
     Write,
     Read,
+}
+
+impl Purpose {
+    fn makes(self) -> bool {
+        matches!(self, Purpose::Make | Purpose::Share)
+    }
 }
 
 /// Opens a connection to a place whose schema may still be missing.
@@ -38,7 +46,7 @@ pub(crate) fn connect(place: &Place, purpose: Purpose, patience: &Patience) -> R
 }
 
 fn opened(place: &Place, purpose: Purpose, patience: &Patience) -> Result<Connection, StoreError> {
-    let make = if purpose == Purpose::Make { OpenFlags::SQLITE_OPEN_CREATE } else { OpenFlags::empty() };
+    let make = if purpose.makes() { OpenFlags::SQLITE_OPEN_CREATE } else { OpenFlags::empty() };
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | make;
     let connection = match place {
         Place::File(path) => {
@@ -49,6 +57,9 @@ fn opened(place: &Place, purpose: Purpose, patience: &Patience) -> Result<Connec
     };
     connection.busy_timeout(patience.busy).map_err(|error| store(&error))?;
     connection.set_prepared_statement_cache_capacity(STATEMENTS);
+    if purpose == Purpose::Share {
+        patiently(patience, || schema::admit(&connection))?;
+    }
     // Before anything is written: the file may be somebody else's.
     schema::identify(&connection)?;
     if connection.is_readonly("main").map_err(|error| store(&error))? {
@@ -67,9 +78,7 @@ fn check(path: &Path, purpose: Purpose) -> Result<(), StoreError> {
         Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => {
             Err(StoreError::Unavailable(format!("there is no directory {}", parent.display())))
         }
-        _ if purpose != Purpose::Make && !path.exists() => {
-            Err(StoreError::Unavailable("there is no such file".to_owned()))
-        }
+        _ if !purpose.makes() && !path.exists() => Err(StoreError::Unavailable("there is no such file".to_owned())),
         _ => Ok(()),
     }
 }

@@ -72,7 +72,7 @@ fn is_of_the_row(error: &Error) -> bool {
     }
 }
 
-fn is_busy(error: &Error) -> bool {
+pub(crate) fn is_busy(error: &Error) -> bool {
     matches!(error.sqlite_error_code(), Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked))
 }
 

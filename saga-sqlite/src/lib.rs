@@ -22,6 +22,7 @@ mod disk;
 mod due;
 mod fault;
 mod filter;
+mod inside;
 mod log;
 mod notices;
 mod operator;

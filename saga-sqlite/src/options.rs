@@ -12,6 +12,7 @@ pub struct SqliteOptions {
     pub(crate) patience: Patience,
     pub(crate) readers: usize,
     pub(crate) existing: bool,
+    pub(crate) shared: bool,
     pub(crate) clock: Arc<dyn Clock>,
 }
 
@@ -73,6 +74,7 @@ impl SqliteOptions {
             patience: Patience { busy: Duration::from_secs(5), bound: Duration::from_secs(60) },
             readers: 4,
             existing: false,
+            shared: false,
             clock: Arc::new(SystemClock),
         }
     }
@@ -103,6 +105,15 @@ impl SqliteOptions {
     #[must_use]
     pub fn existing(mut self) -> SqliteOptions {
         self.existing = true;
+        self
+    }
+
+    /// Adds the store to your application's own database. Without this, the store refuses a file with other tables and no store in it.
+    ///
+    /// The names of the store's tables begin with `saga_`. It turns the write-ahead log on, and leaves `user_version` and `application_id` to you.
+    #[must_use]
+    pub fn beside_other_tables(mut self) -> SqliteOptions {
+        self.shared = true;
         self
     }
 

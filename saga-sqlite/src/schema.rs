@@ -42,6 +42,11 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
         Ok((number("application_id")?, number("user_version")?, objects))
     };
     let (application, version, objects) = read().map_err(|error| crate::fault::store(&error))?;
+    if application != APPLICATION
+        && let Some(found) = as_a_guest(connection).map_err(|error| crate::fault::store(&error))?
+    {
+        return if found > newest { Err(StoreError::NewerSchema { found, known: newest }) } else { Ok(found) };
+    }
     let Ok(version) = u32::try_from(version) else {
         return Err(StoreError::NotAStore(format!(
             "the SQLite database has user_version {version}, which is not a schema of this library"
@@ -58,9 +63,29 @@ fn identify_up_to(connection: &Connection, newest: u32) -> Result<u32, StoreErro
         (APPLICATION, version, _) => Ok(version),
         (0, 0, 0) => Ok(0),
         _ => Err(StoreError::NotAStore(format!(
-            "the SQLite database belongs to another application (application_id {application}, user_version {version})"
+            "the SQLite database belongs to another application (application_id {application}, user_version {version}). If it is yours, add \
+             the store to it with `SqliteOptions::beside_other_tables`"
         ))),
     }
+}
+
+/// The schema of a store in an application's file. The numbers in the file's header are the application's, so only the table tells.
+fn as_a_guest(connection: &Connection) -> rusqlite::Result<Option<u32>> {
+    if !connection.table_exists(None, "saga_migrations")? {
+        return Ok(None);
+    }
+    connection.query_row("SELECT coalesce(max(version), 0) FROM saga_migrations", [], |row| row.get(0))
+}
+
+/// Marks the file as one that may have a store, whatever else is in it.
+pub(crate) fn admit(connection: &Connection) -> rusqlite::Result<()> {
+    connection.execute_batch(
+        "CREATE TABLE IF NOT EXISTS saga_migrations (
+             version INTEGER NOT NULL PRIMARY KEY,
+             name    TEXT    NOT NULL,
+             applied INTEGER NOT NULL
+         ) STRICT",
+    )
 }
 
 /// Leaves the file as it is.
@@ -99,20 +124,20 @@ fn migrate_by(
 }
 
 fn apply(connection: &Connection, version: u32, now: Timestamp, migrations: Migrations) -> rusqlite::Result<()> {
-    connection.execute_batch(
-        "CREATE TABLE IF NOT EXISTS saga_migrations (
-             version INTEGER NOT NULL PRIMARY KEY, name TEXT NOT NULL, applied INTEGER NOT NULL
-         ) STRICT",
-    )?;
+    let application: i32 = connection.pragma_query_value(None, "application_id", |row| row.get(0))?;
+    if application == APPLICATION || as_a_guest(connection)?.is_none() {
+        connection.pragma_update(None, "application_id", APPLICATION)?;
+        connection.pragma_update(None, "user_version", u32::try_from(migrations.len()).unwrap_or(u32::MAX))?;
+    }
+    admit(connection)?;
     for (number, (name, sql)) in (1_u32..).zip(migrations).skip(version as usize) {
         connection.execute_batch(sql)?;
         connection.execute(
             "INSERT INTO saga_migrations (version, name, applied) VALUES (?1, ?2, ?3)",
             (number, name, now.0),
         )?;
-        connection.pragma_update(None, "user_version", number)?;
     }
-    connection.pragma_update(None, "application_id", APPLICATION)
+    Ok(())
 }
 
 /// A database in memory with the newest schema.

@@ -58,7 +58,7 @@ impl SqliteStore {
     }
 
     fn with(options: SqliteOptions) -> Result<SqliteStore, StoreError> {
-        let SqliteOptions { place, patience, readers, existing, clock } = options;
+        let SqliteOptions { place, patience, readers, existing, shared, clock } = options;
         if clock.is_virtual() {
             let words = "a `VirtualClock` works only with a `MemoryStore`: the threads of SQLite do not see the time of the runtime. Use a `ManualClock`";
             return Err(StoreError::Unsafe(words.to_owned()));
@@ -73,7 +73,8 @@ impl SqliteStore {
         if let Place::File(path) = &place {
             disk::is_local(path).map_err(|error| named(&place, error))?;
         }
-        let connection = connect(&place, if existing { Purpose::Write } else { Purpose::Make }, &patience)?;
+        let make = if shared { Purpose::Share } else { Purpose::Make };
+        let connection = connect(&place, if existing { Purpose::Write } else { make }, &patience)?;
         let watch = Watch::over(&place);
         let newest = if existing {
             schema::is_newest(&connection)

@@ -22,7 +22,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 #[derive(Clone)]
 pub(crate) struct Steps {
     pub(crate) place: Place,
-    watch: Watch,
+    pub(crate) watch: Watch,
     patience: Patience,
     /// SQLite has one writer: who waits here waits in order, and keeps no thread busy.
     turn: Arc<Mutex<()>>,

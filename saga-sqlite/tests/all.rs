@@ -6,6 +6,7 @@ mod common;
 mod conformance;
 mod dead_letters;
 mod incident;
+mod inside;
 mod outbox;
 mod poison;
 mod replaced;

@@ -19,6 +19,7 @@ const BY_RUSTC: &[&str] = &[
     "requires_what_does_not_exist",
     "step_does_not_exist",
     "step_does_not_exist_in_a_module",
+    "transaction_of_another_store",
     "undo_does_not_exist",
     "undo_not_async",
     "undo_of_wrong_shape",
@@ -39,6 +40,7 @@ const OUR_TRAITS: &[&str] = &[
     "a check cannot take",
     "evidence cannot be part of another type",
     "an undo has two keys",
+    "this would wait for ever",
 ];
 
 fn files(extension: &str) -> BTreeSet<String> {

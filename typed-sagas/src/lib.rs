@@ -49,8 +49,8 @@ pub use saga_core::{
     EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled, LARGEST_PAYLOAD,
     Made, Matching, Notice, Notifier, NotifyError, OutcomeOrReview, Payload, PayloadCodec, PayloadError, PlainFailure,
     Provides, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, SignalWait, Start, StartRun,
-    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, UndoCx, all, contract, decide,
-    definition, join, journal, operator, outbox, participant, store, time,
+    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, all,
+    contract, decide, definition, inside, join, journal, operator, outbox, participant, store, time,
 };
 
 #[cfg(feature = "console")]

@@ -20,6 +20,8 @@ pub mod first_saga;
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]
 pub mod outcomes;
+#[path = "../examples/own_transaction.rs"]
+pub mod own_transaction;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
 #[path = "../examples/reviews.rs"]

@@ -22,6 +22,9 @@ pub(crate) struct Values {
     /// How long the keys of its steps are remembered, by the step's name.
     #[serde(default)]
     pub(crate) keys: BTreeMap<String, KeyMemory>,
+    /// The fields of a run's first entry that follow from the definition, for a start in SQL.
+    #[serde(default)]
+    pub(crate) started: serde_json::Value,
 }
 
 /// A definition as a worker leaves it in the store.

@@ -98,28 +98,45 @@ impl Client {
 
     /// Puts a signal into a run's inbox whose type is known to whoever calls.
     pub(crate) async fn hand(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
-        let mut command = Command::Signal { name: name.to_owned(), payload };
-        self.post(run, InboxKind::Signal { name: name.to_owned() }, &mut command, "signal", "", None).await.map(drop)
+        self.post(self.signal_item(run, name, payload, None)?).await
     }
 
-    pub(super) async fn post(
+    pub(super) fn signal_item(
+        &self,
+        run: RunId,
+        name: &str,
+        payload: Payload,
+        once: Option<String>,
+    ) -> Result<InboxPost, ClientError> {
+        let command = Command::Signal { name: name.to_owned(), payload };
+        Ok(InboxPost { once, ..self.item(run, InboxKind::Signal { name: name.to_owned() }, command, "signal", "")? })
+    }
+
+    pub(super) fn cancel_item(&self, run: RunId, by: &str, reason: &str) -> Result<InboxPost, ClientError> {
+        self.item(run, InboxKind::Cancel, Command::Cancel { by: by.to_owned(), reason: reason.to_owned() }, by, reason)
+    }
+
+    pub(super) fn item(
         &self,
         run: RunId,
         kind: InboxKind,
-        command: &mut Command,
+        mut command: Command,
         by: &str,
         note: &str,
-        once: Option<String>,
-    ) -> Result<u64, ClientError> {
-        let body = codec::post(command, &self.seal)?;
-        let post = InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once };
+    ) -> Result<InboxPost, ClientError> {
+        let body = codec::post(&mut command, &self.seal)?;
+        Ok(InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once: None })
+    }
+
+    pub(super) async fn post(&self, post: InboxPost) -> Result<(), ClientError> {
+        let run = post.run;
         match self.writer.write(Write::Post(post)).await?? {
             Written::Posted { number, .. } => {
                 if let Some(leases) = &self.leases {
                     leases.arrived(run, number);
                 }
                 self.due.notify_one();
-                Ok(number)
+                Ok(())
             }
             _ => Err(StoreError::Unavailable("the store gave an unexpected answer to a post".to_owned()).into()),
         }

@@ -2,6 +2,7 @@
 
 use super::seal::Seal;
 use crate::decide::{Command, Item};
+use crate::definition::Definition;
 use crate::exchange::cut;
 use crate::journal::{Broken, Entry, RULES, Run};
 use crate::payload::{self, PayloadError, unwritable};
@@ -48,6 +49,17 @@ pub(crate) fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Resul
         _ => write(entry)?,
     }
     Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
+}
+
+/// The fields that [`encode`] writes into the first entry of every run of this definition.
+pub(crate) fn started_fields(definition: &Definition) -> serde_json::Value {
+    serde_json::json!({
+        "saga": definition.name,
+        "version": definition.version,
+        "fingerprint": definition.fingerprint(),
+        "deadline": definition.deadline.and_then(|deadline| u64::try_from(deadline.as_micros()).ok()),
+        "rules": RULES,
+    })
 }
 
 /// Adds a field that only this module knows: earlier releases pass over it, and so does whoever writes out an entry.

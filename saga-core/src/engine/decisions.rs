@@ -32,8 +32,7 @@ impl Client {
         if review == SET_ASIDE {
             return quarantine::decide(self, run, decision, by, note).await;
         }
-        let mut command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };
-        self.post(run, InboxKind::Decision { review }, &mut command, by, note, None).await?;
-        Ok(())
+        let command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };
+        self.post(self.item(run, InboxKind::Decision { review }, command, by, note)?).await
     }
 }

@@ -36,16 +36,31 @@ impl Expected {
         }
         // A store that does not answer refuses the signal itself.
         let text = store.described(definition).await.unwrap_or_default();
-        let signals = text.and_then(|text| Values::read(&text)?.signals).map(Arc::new);
-        let why = misfit(&signals, definition, signal, payload);
+        let signals = signals(text);
+        let answer = fits(&signals, definition, signal, payload);
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(definition.clone(), (Instant::now(), signals));
-        why.map_or(Ok(()), |why| Err(ClientError::Signal { signal: signal.to_owned(), why }))
+        answer
     }
 
     fn recent(&self, definition: &DefinitionRow) -> Option<Signals> {
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.get(definition).filter(|(at, _)| at.elapsed() < TRUSTED).map(|(_, signals)| signals.clone())
     }
+}
+
+/// The signals in the text of a definition.
+pub(super) fn signals(described: Option<String>) -> Signals {
+    Values::read(&described?)?.signals.map(Arc::new)
+}
+
+pub(super) fn fits(
+    signals: &Signals,
+    definition: &DefinitionRow,
+    signal: &str,
+    payload: &Payload,
+) -> Result<(), ClientError> {
+    misfit(signals, definition, signal, payload)
+        .map_or(Ok(()), |why| Err(ClientError::Signal { signal: signal.to_owned(), why }))
 }
 
 /// Why the workers cannot read it, as far as that is known.

@@ -8,13 +8,13 @@ use super::error::ClientError;
 use super::registry::definition_of;
 use super::status::Status;
 use super::view::StepView;
-use crate::decide::{Command, State};
+use crate::decide::State;
 use crate::definition::Blueprint;
 use crate::journal::{End, Entry};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 use crate::saga::{SagaType, SentTo, Signal};
-use crate::store::{DefinitionRow, InboxKind, Refused, RunRow};
+use crate::store::{DefinitionRow, Refused, RunRow};
 use std::fmt;
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -38,11 +38,20 @@ impl Client {
     }
 
     pub(super) fn handle<S: SagaType>(&self, row: RunRow) -> Result<Handle<S>, ClientError> {
-        let (run, expected) = (row.run, S::DEFINITION.name);
-        if row.definition.saga != expected {
-            return Err(ClientError::OtherSaga { run, found: row.definition.saga, expected });
+        self.handle_of(row.run, row.definition, row.tenant, row.key)
+    }
+
+    pub(super) fn handle_of<S: SagaType>(
+        &self,
+        run: RunId,
+        definition: DefinitionRow,
+        tenant: String,
+        key: String,
+    ) -> Result<Handle<S>, ClientError> {
+        let expected = S::DEFINITION.name;
+        if definition.saga != expected {
+            return Err(ClientError::OtherSaga { run, found: definition.saga, expected });
         }
-        let (definition, tenant, key) = (row.definition, row.tenant, row.key);
         Ok(Handle { client: self.clone(), run, definition, tenant, key, saga: PhantomData })
     }
 
@@ -74,9 +83,9 @@ impl Client {
 /// A search for a run by its key. Nothing is read until you await it.
 #[must_use = "nothing is looked for until this is awaited"]
 pub struct FindRun<'a, S> {
-    client: &'a Client,
-    tenant: &'a str,
-    key: &'a str,
+    pub(super) client: &'a Client,
+    pub(super) tenant: &'a str,
+    pub(super) key: &'a str,
     saga: PhantomData<fn() -> S>,
 }
 
@@ -167,6 +176,18 @@ pub enum CancelAnswer {
     PastPivot,
     /// The run had ended.
     AlreadyEnded(State),
+}
+
+impl CancelAnswer {
+    pub(super) fn of(posted: Result<(), ClientError>) -> Result<CancelAnswer, ClientError> {
+        match posted {
+            Ok(()) => Ok(CancelAnswer::Accepted),
+            Err(ClientError::Refused(Refused::AlreadyUnwinding(_))) => Ok(CancelAnswer::AlreadyUnwinding),
+            Err(ClientError::Refused(Refused::PastPivot(_))) => Ok(CancelAnswer::PastPivot),
+            Err(ClientError::Refused(Refused::AlreadyEnded { state, .. })) => Ok(CancelAnswer::AlreadyEnded(state)),
+            Err(error) => Err(error),
+        }
+    }
 }
 
 impl<S: SagaType> Handle<S> {
@@ -273,14 +294,7 @@ impl<S: SagaType> Handle<S> {
         if row.state == State::Review && self.client.inspect(self.run).await?.cause.is_some() {
             return Ok(CancelAnswer::AlreadyUnwinding);
         }
-        let mut command = Command::Cancel { by: by.to_owned(), reason: reason.to_owned() };
-        match self.client.post(self.run, InboxKind::Cancel, &mut command, by, reason, None).await {
-            Ok(_) => Ok(CancelAnswer::Accepted),
-            Err(ClientError::Refused(Refused::AlreadyUnwinding(_))) => Ok(CancelAnswer::AlreadyUnwinding),
-            Err(ClientError::Refused(Refused::PastPivot(_))) => Ok(CancelAnswer::PastPivot),
-            Err(ClientError::Refused(Refused::AlreadyEnded { state, .. })) => Ok(CancelAnswer::AlreadyEnded(state)),
-            Err(error) => Err(error),
-        }
+        CancelAnswer::of(self.client.post(self.client.cancel_item(self.run, by, reason)?).await)
     }
 
     /// Sends a signal to the run. The signal is stored when this returns, and the run gets it when it waits for one. Signals arrive in the
@@ -307,9 +321,6 @@ impl<S: SagaType> Handle<S> {
     async fn deliver<M: Signal>(&self, message: M, once: Option<String>) -> Result<(), ClientError> {
         let payload = Payload::proven(&message)?;
         self.client.expected.check(&*self.client.store, &self.definition, M::NAME, &payload).await?;
-        let mut command = Command::Signal { name: M::NAME.to_owned(), payload };
-        let kind = InboxKind::Signal { name: M::NAME.to_owned() };
-        self.client.post(self.run, kind, &mut command, "signal", "", once).await?;
-        Ok(())
+        self.client.post(self.client.signal_item(self.run, M::NAME, payload, once)?).await
     }
 }

@@ -7,7 +7,7 @@ use super::driver::{CreateResult, PendingCreate, RunDriver};
 use super::error::ClientError;
 use super::handle::Handle;
 use super::registry::Registered;
-use super::start::StartRun;
+use super::start::{StartOptions, StartRun};
 use super::worker::{Worker, stay};
 use crate::saga::{RunsOn, SagaType, Start};
 use crate::store::StoreError;
@@ -21,7 +21,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// Starts a run: `engine.start(order(cart)).key("order-42").await`. This worker runs it at once if it has room, and then stores the new run
     /// and its first step in one commit.
     pub fn start<S: RunsOn<P>>(&self, start: Start<S>) -> EngineStart<'_, P, S> {
-        EngineStart { engine: self, start, tenant: None, key: None }
+        EngineStart { engine: self, start, options: StartOptions::default() }
     }
 
     /// Begins a run here, as it was prepared.
@@ -39,27 +39,33 @@ impl<P: Send + Sync + 'static> Engine<P> {
 pub struct EngineStart<'a, P, S> {
     engine: &'a Engine<P>,
     start: Start<S>,
-    tenant: Option<String>,
-    key: Option<String>,
+    options: StartOptions,
 }
 
 impl<P, S> fmt::Debug for EngineStart<'_, P, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("EngineStart").field("tenant", &self.tenant).field("key", &self.key).finish_non_exhaustive()
+        f.debug_struct("EngineStart")
+            .field("tenant", &self.options.tenant)
+            .field("key", &self.options.key)
+            .finish_non_exhaustive()
     }
 }
 
 impl<P, S: SagaType> EngineStart<'_, P, S> {
     /// Sets the tenant of the run; see [`StartRun::tenant`].
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
-        self.tenant = Some(tenant.into());
+        self.options.tenant = Some(tenant.into());
         self
     }
 
     /// Sets the idempotency key of the start; see [`StartRun::key`].
     pub fn key(mut self, key: impl Into<String>) -> Self {
-        self.key = Some(key.into());
+        self.options.key = Some(key.into());
         self
+    }
+
+    pub(super) fn for_any_worker(self) -> StartRun<S> {
+        StartRun { client: Client::clone(self.engine), start: self.start, options: self.options }
     }
 }
 
@@ -68,11 +74,11 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
     type IntoFuture = std::pin::Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        let EngineStart { engine, start, tenant, key } = self;
+        let EngineStart { engine, start, options } = self;
         let shared = &engine.worker.shared;
         let client = Client::clone(engine);
         // How many runs a limited tenant has already is known to the store alone.
-        let is_limited = shared.settings.tenants.of(tenant.as_deref().unwrap_or_default()).is_some();
+        let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let definition = super::registry::row_of::<S>();
         let is_for_others = is_limited || shared.is_stopping() || !shared.can_renew() || shared.paused.has(&definition);
         let slot = if is_for_others { None } else { shared.slots.for_a_start() };
@@ -85,12 +91,12 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
             super::aloud::waits_for_a_worker(&definition.saga);
         }
         let (Some(slot), Some(registered)) = (slot, registered) else {
-            return StartRun { client, start, tenant, key }.into_future();
+            return StartRun { client, start, options }.into_future();
         };
         Box::pin(async move {
             // In a block, so that the future has no room for the new run.
             let (handle, inputs, created) = {
-                let beginning = StartRun::prepare(start, tenant, key, &client.seal, shared.clock.now())?;
+                let beginning = StartRun::prepare(start, options, &client.seal, shared.clock.now())?;
                 let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
                 let (tenant, key) = (new.tenant.clone(), new.key.clone());
                 let handle = Handle { client, run: new.run, definition, tenant, key, saga: PhantomData };

@@ -27,9 +27,9 @@ pub(super) async fn decide(
     let mut tries = 1;
     loop {
         let (row, aside) = prepare(client, run, &decision, by, note).await?;
-        let mut command =
+        let command =
             Command::Decide { review: SET_ASIDE, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
-        match client.post(run, InboxKind::Aside(aside), &mut command, by, note, None).await {
+        match client.post(client.item(run, InboxKind::Aside(aside), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
                 client.completions.ended(run, None);
                 metrics::counter!("saga_runs_ended_total", "saga" => row.definition.saga, "state" => "abandoned")

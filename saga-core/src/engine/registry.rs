@@ -149,6 +149,7 @@ impl<P> Registry<P> {
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),
+            started: super::codec::started_fields(saga.definition),
             keys: saga
                 .definition
                 .steps()

@@ -17,7 +17,7 @@ use std::pin::Pin;
 impl Client {
     /// Prepares the start of a run: `client.start(approval(submission)).key("sub-42").await`.
     pub fn start<S: SagaType>(&self, start: Start<S>) -> StartRun<S> {
-        StartRun { client: self.clone(), start, tenant: None, key: None }
+        StartRun { client: self.clone(), start, options: StartOptions::default() }
     }
 }
 
@@ -27,8 +27,14 @@ impl Client {
 pub struct StartRun<S> {
     pub(super) client: Client,
     pub(super) start: Start<S>,
-    pub(super) tenant: Option<String>,
-    pub(super) key: Option<String>,
+    pub(super) options: StartOptions,
+}
+
+/// What a caller says about a start besides its saga.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct StartOptions {
+    pub(crate) tenant: Option<String>,
+    pub(crate) key: Option<String>,
 }
 
 impl<S: SagaType> StartRun<S> {
@@ -36,25 +42,25 @@ impl<S: SagaType> StartRun<S> {
     /// tenants share the workers, see [`TenantLimits`](crate::store::TenantLimits). Steps read the tenant with
     /// [`StepCx::tenant`](crate::StepCx::tenant).
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
-        self.tenant = Some(tenant.into());
+        self.options.tenant = Some(tenant.into());
         self
     }
 
     /// Sets the idempotency key of the start. A second start with the same key and the same input returns the same run; with another input
     /// or another saga it fails with [`Refused::KeyTaken`](crate::store::Refused::KeyTaken). Without a key, every start makes a new run.
     pub fn key(mut self, key: impl Into<String>) -> Self {
-        self.key = Some(key.into());
+        self.options.key = Some(key.into());
         self
     }
 
     /// The run that is to be written; see [`children::beginning`] about `now`.
     pub(crate) fn prepare(
         start: Start<S>,
-        tenant: Option<String>,
-        key: Option<String>,
+        options: StartOptions,
         seal: &Seal,
         now: Timestamp,
     ) -> Result<Beginning, ClientError> {
+        let StartOptions { tenant, key } = options;
         // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = start.inputs()?;
@@ -73,8 +79,8 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        let StartRun { client, start, tenant, key } = self;
-        let prepared = Self::prepare(start, tenant, key, &client.seal, Timestamp(0));
+        let StartRun { client, start, options } = self;
+        let prepared = Self::prepare(start, options, &client.seal, Timestamp(0));
         let prepared = prepared.map(|Beginning { new, run, .. }| (new, run.inputs));
         Box::pin(async move {
             let (new, inputs) = prepared?;

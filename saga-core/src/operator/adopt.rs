@@ -7,7 +7,7 @@ use super::{Answer, Operator, Right};
 use crate::decide::{Outcome, RunSummary, State};
 use crate::definition::Blueprint;
 use crate::engine::view::{self, StepView};
-use crate::engine::{Client, ClientError, Engine, StartRun, codec};
+use crate::engine::{Client, ClientError, Engine, StartOptions, StartRun, codec};
 use crate::journal::{By, Entry, Phase, Run};
 use crate::payload::{Payload, PayloadError};
 use crate::run::{RunId, Timestamp};
@@ -29,15 +29,14 @@ const PATIENCE: Duration = Duration::from_secs(10);
 pub struct Adoption<'a, P, S> {
     engine: &'a Engine<P>,
     start: Start<S>,
-    tenant: Option<String>,
-    key: Option<String>,
+    options: StartOptions,
     known: Result<Vec<Known>, ClientError>,
     signals: Vec<(&'static str, Payload)>,
 }
 
 impl<P, S> fmt::Debug for Adoption<'_, P, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Adoption").field("key", &self.key).finish_non_exhaustive()
+        f.debug_struct("Adoption").field("key", &self.options.key).finish_non_exhaustive()
     }
 }
 
@@ -69,20 +68,20 @@ impl<P: Send + Sync + 'static> Engine<P> {
     ///
     /// Waits and the saga's deadline begin with the adoption.
     pub fn adopt<S: RunsOn<P>>(&self, start: Start<S>) -> Adoption<'_, P, S> {
-        Adoption { engine: self, start, tenant: None, key: None, known: Ok(Vec::new()), signals: Vec::new() }
+        Adoption { engine: self, start, options: StartOptions::default(), known: Ok(Vec::new()), signals: Vec::new() }
     }
 }
 
 impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// Sets the tenant of the run; see [`StartRun::tenant`].
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
-        self.tenant = Some(tenant.into());
+        self.options.tenant = Some(tenant.into());
         self
     }
 
     /// Sets the key of the run, so that you cannot adopt it twice. See [`StartRun::key`].
     pub fn key(mut self, key: impl Into<String>) -> Self {
-        self.key = Some(key.into());
+        self.options.key = Some(key.into());
         self
     }
 
@@ -126,8 +125,9 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// # Errors
     /// When the saga does not reach a step that you described, the evidence does not fit the saga, or the saga cannot start with this input.
     pub async fn dry_run(self) -> Result<Adopted, ClientError> {
-        if let Some(key) = &self.key
-            && let Some(there) = self.engine.store().find(self.tenant.as_deref().unwrap_or_default(), key).await?
+        if let Some(key) = &self.options.key
+            && let Some(there) =
+                self.engine.store().find(self.options.tenant.as_deref().unwrap_or_default(), key).await?
         {
             return Err(Refused::KeyTaken { key: key.clone(), run: there.run, other: "beginning" }.into());
         }
@@ -155,10 +155,10 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
 
     /// Plays the saga against what is known. What it would be stored as, the run as it then is, and the evidence in words.
     async fn played(self) -> Result<(NewRun, Run, String), ClientError> {
-        let Adoption { engine, start, tenant, key, known, signals } = self;
+        let Adoption { engine, start, options, known, signals } = self;
         let known = known?;
         let client: &Client = engine;
-        let begun = StartRun::prepare(start, tenant, key, &Default::default(), Timestamp(0))?;
+        let begun = StartRun::prepare(start, options, &Default::default(), Timestamp(0))?;
         let (new, inputs) = (begun.new, begun.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
         let told = Arc::new(Told { left: Mutex::new(known.iter().cloned().collect()) });

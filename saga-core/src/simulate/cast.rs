@@ -3,7 +3,7 @@
 use super::world::{KEY, World};
 use crate::definition::Definition;
 use crate::engine::seal::Seal;
-use crate::engine::{Beginning, ClientError, Engine, EngineBuilder, StartRun};
+use crate::engine::{Beginning, ClientError, Engine, EngineBuilder, StartOptions, StartRun};
 use crate::run::Timestamp;
 use crate::saga::table::AnyStep;
 use crate::saga::{RunsOn, SagaType, Start};
@@ -41,6 +41,7 @@ impl<S: RunsOn<P> + SagaType, P: Send + Sync + 'static> Cast for Troupe<S, P> {
     }
 
     fn beginning(&self, now: Timestamp) -> Result<Beginning, ClientError> {
-        StartRun::prepare((self.start)(), None, Some(KEY.to_owned()), &Seal::default(), now)
+        let options = StartOptions { key: Some(KEY.to_owned()), ..StartOptions::default() };
+        StartRun::prepare((self.start)(), options, &Seal::default(), now)
     }
 }

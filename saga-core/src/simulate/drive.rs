@@ -3,6 +3,7 @@
 //! Decides who is there: a worker that dies or stands still is followed by another. Virtual time passes by itself when nobody has
 //! anything to do.
 
+use super::caller::start_in_a_transaction;
 use super::cast::Cast;
 use super::choice::{Choice, Schedule};
 use super::director::{Beyond, Director};
@@ -126,6 +127,11 @@ impl<'a> Play<'a> {
     }
 
     async fn drive(mut self) -> PlayResult {
+        if self.setup.in_a_transaction
+            && let Err(fault) = start_in_a_transaction(&self.stage, self.cast).await
+        {
+            return PlayResult::Violation(fault);
+        }
         loop {
             let director = self.stage.director.clone();
             if let Some(fault) = director.found() {
@@ -256,11 +262,7 @@ impl<'a> Play<'a> {
             let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
             options.push(Choice::Nothing);
             let place = format!("the run waits for {name}");
-            let director = &self.stage.director;
-            let state = if director.asks_for_the_state() { self.stage.state(row.run, &place, &[]).await } else { 0 };
-            let at = director.at(place, options, state);
-            // Where the run need not be followed further, nobody answers.
-            if let Ok(Choice::Receive(message)) = tokio::time::timeout(Duration::ZERO, at).await {
+            if let Some(Choice::Receive(message)) = self.stage.choose(Some(row.run), place, options).await {
                 self.stage.send(row.run, message).await;
                 self.workers.iter().for_each(|worker| worker.poke());
             }

@@ -51,6 +51,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             messages: Vec::new(),
             checks: Vec::new(),
             form: None,
+            in_a_transaction: false,
             lease: Duration::from_secs(3_600),
             faults: 2,
             walks: 0,
@@ -119,6 +120,13 @@ impl<S: SagaType, P> Explore<S, P> {
             Ok(body) => self.setup.messages.push(Message { name: M::NAME, body, times: None }),
             Err(error) => self.wrong = Some(format!("signal `{}`: {error}", M::NAME)),
         }
+    }
+
+    /// Starts the run as [`StartRun::inside`](crate::StartRun::inside) does: alone, or in one commit with a signal or a cancel. The caller may die
+    /// before its commit, or miss the answer, and then repeats its transaction.
+    pub fn in_a_transaction(mut self) -> Self {
+        self.setup.in_a_transaction = true;
+        self
     }
 
     /// Sets the form in which the steps send their keys, for services that take no others: `.keys(|key| key.replace(':', "-"))`.

@@ -21,6 +21,7 @@
 //! This room asks all others and none may ask it.
 
 mod alike;
+mod caller;
 mod cast;
 mod choice;
 mod director;

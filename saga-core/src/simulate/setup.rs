@@ -16,6 +16,8 @@ pub(crate) struct Setup {
     pub(crate) checks: Vec<(String, Check)>,
     /// In which form the steps send their keys.
     pub(crate) form: Option<Form>,
+    /// Whether a caller starts the run in its transaction. Otherwise a worker starts it.
+    pub(crate) in_a_transaction: bool,
     pub(crate) lease: Duration,
     pub(crate) faults: usize,
     pub(crate) walks: u64,

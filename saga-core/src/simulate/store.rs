@@ -86,24 +86,46 @@ impl Stage {
         messages.filter(left).map(|(number, _)| number).collect()
     }
 
-    pub(crate) async fn post(&self, run: RunId, kind: InboxKind, body: Vec<u8>) {
-        let post = InboxPost { run, kind, body, by: "the test".to_owned(), note: "simulated".to_owned(), once: None };
+    /// The cancel or the signal that a choice stands for.
+    pub(crate) fn item(&self, run: RunId, choice: Choice) -> Option<InboxPost> {
+        let (by, note) = ("the test".to_owned(), "simulated".to_owned());
+        let (kind, body) = match choice {
+            Choice::Cancel => (
+                InboxKind::Cancel,
+                post(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Seal::default()).ok()?,
+            ),
+            Choice::Post(message) | Choice::Receive(message) => {
+                let Message { name, body, .. } = self.messages.get(message)?.clone();
+                (InboxKind::Signal { name: name.to_owned() }, body)
+            }
+            _ => return None,
+        };
+        Some(InboxPost { run, kind, body, by, note, once: None })
+    }
+
+    pub(crate) async fn post(&self, item: InboxPost) {
         // Refused where it comes too late: that too is an ordinary day.
-        let _ = self.store.commit(vec![Write::Post(post)]).await;
+        let _ = self.store.commit(vec![Write::Post(item)]).await;
         self.director.happened.notify_one();
     }
 
     pub(crate) async fn cancel(&self, run: RunId) {
-        let mut cancel = Command::Cancel { by: "the test".to_owned(), reason: "simulated".to_owned() };
-        if let Ok(body) = post(&mut cancel, &Seal::default()) {
-            self.post(run, InboxKind::Cancel, body).await;
+        if let Some(item) = self.item(run, Choice::Cancel) {
+            self.post(item).await;
         }
     }
 
     pub(crate) async fn send(&self, run: RunId, message: usize) {
-        if let Some(Message { name, body, .. }) = self.messages.get(message).cloned() {
-            self.post(run, InboxKind::Signal { name: name.to_owned() }, body).await;
+        if let Some(item) = self.item(run, Choice::Post(message)) {
+            self.post(item).await;
         }
+    }
+
+    /// What happens at a place outside of the workers; nothing if the play need not be followed further.
+    pub(crate) async fn choose(&self, run: Option<RunId>, place: String, options: Vec<Choice>) -> Option<Choice> {
+        let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
+        let state = if self.director.asks_for_the_state() { self.state(run, &place, &[]).await } else { 0 };
+        tokio::time::timeout(Duration::ZERO, self.director.at(place, options, state)).await.ok()
     }
 }
 

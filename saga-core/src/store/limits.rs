@@ -64,7 +64,7 @@ pub fn check(write: &Write) -> Result<(), Refused> {
     }
 }
 
-fn new(run: &NewRun) -> Result<(), Refused> {
+pub(crate) fn new(run: &NewRun) -> Result<(), Refused> {
     tenant(&run.tenant)?;
     name("a key", &run.key)?;
     name("a saga's name", &run.definition.saga)?;
@@ -73,7 +73,7 @@ fn new(run: &NewRun) -> Result<(), Refused> {
     entries(&run.entries)
 }
 
-fn post(post: &InboxPost) -> Result<(), Refused> {
+pub(crate) fn post(post: &InboxPost) -> Result<(), Refused> {
     name("the sender", &post.by)?;
     size("the note", post.note.len(), LONGEST_NOTE)?;
     post.once.as_deref().map_or(Ok(()), |once| name("the mark of what is sent once", once))?;

@@ -6,6 +6,7 @@
 mod beside;
 mod broken;
 mod children;
+mod starts;
 
 use saga_core::simulate::{World, explore};
 use saga_core::{Done, Failure, Found, Saga, Signal, StepCx, StepError, saga, signal, step};

@@ -5,6 +5,7 @@ pub mod intercept;
 pub mod kills;
 mod people;
 mod remote;
+pub mod shop;
 mod wait;
 mod writes;
 

@@ -1,0 +1,34 @@
+//! The ways in which a run is started, with faults at every point.
+
+use super::{Decision, Unhappy, reserve, walk};
+use saga_core::simulate::{World, explore};
+use saga_core::time::days;
+use saga_core::{Saga, saga, signal};
+use std::sync::atomic::{AtomicU32, Ordering};
+
+#[saga(version = 1, owner = "desk")]
+pub async fn numbered(cx: &mut Saga, number: u32) -> Result<u32, Unhappy> {
+    reserve(cx).await?;
+    signal::<Decision>(cx).within(days(1)).await.ok_or(Unhappy::No)?;
+    Ok(number)
+}
+
+#[test]
+fn a_caller_that_repeats_its_transaction_starts_one_run() {
+    let one_run = || walk().in_a_transaction().check("there is one run", |end| end.children.is_empty());
+    assert!(one_run().faults(1).prove().schedules > walk().faults(1).prove().schedules);
+    for (schedule, end) in [
+        ("0=receive-0 1=reply-lost 2=die-before", "completed, there: reserve, publish"),
+        ("0=cancel 1=reply-lost", "cancelled, there: nothing"),
+    ] {
+        assert_eq!(one_run().replay(schedule).unwrap().ends.into_keys().collect::<Vec<_>>(), [end]);
+    }
+}
+
+#[test]
+fn an_input_that_changes_when_the_caller_repeats_its_transaction_is_found() {
+    let count = AtomicU32::new(0);
+    let changing = explore(move || numbered(count.fetch_add(1, Ordering::Relaxed))).environment(World::clone);
+    let found = changing.in_a_transaction().faults(1).run().unwrap_err().to_string();
+    assert!(found.contains("cannot repeat its start") && found.contains("another input"), "{found}");
+}

@@ -1,0 +1,151 @@
+//! Writes in a transaction of the caller's, through the functions of `migrations/006/transactions.sql`. Decides what their answers mean.
+
+use crate::PgStore;
+use crate::fault::{Fault, code};
+use crate::instant::Instant;
+use crate::operator::read::described;
+use crate::rows::Columns;
+use crate::statements::Statements;
+use crate::words::kept;
+use crate::work::span;
+use crate::write_back::{column, maybe};
+use saga_core::decide::State;
+use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
+use saga_core::store::working::ItemKind;
+use saga_core::store::{DefinitionRow, Due, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry};
+use saga_core::{ClientError, Timestamp};
+use sqlx::{Connection, PgConnection, Postgres, Row, Transaction};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+const FIND: &str = "SELECT run, saga, version, fingerprint FROM {schema}.saga_find($1, $2)";
+
+const FIRST_ENTRY: &str = "
+    SELECT kinds[1], bodies[1] FROM {schema}.saga_pending_runs WHERE tenant = $1 AND key = $2
+    UNION ALL
+    SELECT e.kind, e.body FROM {schema}.saga_runs r JOIN {schema}.saga_journal e USING (run) WHERE r.tenant = $1 AND r.key = $2 AND e.sequence = 1";
+
+const ADD_RUN: &str =
+    "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, NULL))";
+
+const ADD_ITEM: &str = "SELECT {schema}.saga_add_item($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+impl JoinsTransactions for PgStore {
+    type Connection<'a> = &'a mut PgConnection;
+    type Transaction<'a> = Transaction<'a, Postgres>;
+    type Error = sqlx::Error;
+    type Answer<'a, T: Send + 'static> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+    fn perform_inside<'a, T: Send + 'static>(
+        &self,
+        connection: Self::Connection<'a>,
+        request: Request<T>,
+    ) -> Self::Answer<'a, Result<T, ClientError>> {
+        let mut open = Open { connection, statements: Arc::clone(&self.statements), now: self.reading().map(Instant) };
+        Box::pin(async move {
+            if !open.connection.is_in_transaction() {
+                return Err(no_transaction("begin()"));
+            }
+            request.perform(&mut open).await
+        })
+    }
+
+    fn commit_then<'a, T: Send + 'static>(
+        &self,
+        transaction: Self::Transaction<'a>,
+        then: impl FnOnce() -> T + Send + 'static,
+    ) -> Self::Answer<'a, Result<T, sqlx::Error>> {
+        let hints = self.hints.clone();
+        Box::pin(async move {
+            let mut transaction = transaction;
+            // After a failed statement, the server answers a commit with a rollback and no error.
+            sqlx::query("SELECT").execute(&mut *transaction).await?;
+            transaction.commit().await?;
+            hints.inspect(|hints| hints.say());
+            Ok(then())
+        })
+    }
+}
+
+struct Open<'a> {
+    connection: &'a mut PgConnection,
+    statements: Arc<Statements>,
+    now: Option<Instant>,
+}
+
+fn failed(error: sqlx::Error) -> StoreError {
+    match &*code(&error) {
+        // No such schema, function or table.
+        "3F000" | "42883" | "42P01" => {
+            StoreError::NotAStore(format!("begin the transaction in the database of the store: {error}"))
+        }
+        _ => Fault::Sql(error).store(),
+    }
+}
+
+impl OpenTransaction for Open<'_> {
+    async fn find(&mut self, tenant: &str, key: &str) -> Result<Option<KnownRun>, StoreError> {
+        let query = sqlx::query(self.statements.get(FIND)).bind(kept(tenant)).bind(kept(key));
+        let known = query.try_map(|row| Ok((Columns::of(&row).run()?, Columns::from(&row, 1).definition()?)));
+        known.fetch_optional(&mut *self.connection).await.map_err(failed)
+    }
+
+    async fn first_entry(&mut self, tenant: &str, key: &str) -> Result<StoredEntry, StoreError> {
+        let query = sqlx::query_as(self.statements.get(FIRST_ENTRY)).bind(tenant).bind(key);
+        let (kind, body) = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
+        Ok(StoredEntry { sequence: 1, at: Timestamp(0), kind, call: None, step: None, body })
+    }
+
+    async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {
+        described(self.connection, &self.statements, definition).await.map_err(Fault::store)
+    }
+
+    async fn create(&mut self, new: NewRun) -> Result<KnownRun, ClientError> {
+        let (due_at, due_after) = match new.then {
+            LeaseAction::Release(Due::At(at)) => (Some(Instant(at)), Duration::ZERO),
+            LeaseAction::Release(Due::After(delay)) => (None, delay),
+            _ => (None, Duration::ZERO),
+        };
+        let query = sqlx::query(self.statements.get(ADD_RUN))
+            .bind(&new.tenant)
+            .bind(&new.key)
+            .bind(new.run.0)
+            .bind(&new.definition.saga)
+            .bind(i64::from(new.definition.version))
+            .bind(new.definition.fingerprint.to_string())
+            .bind(&new.input_digest)
+            .bind(&new.owner)
+            .bind(new.head.state.name())
+            .bind(maybe(new.head.why.as_ref()))
+            .bind(column(&new.entries, |entry| entry.kind))
+            .bind(column(&new.entries, |entry| entry.body.as_slice()))
+            .bind(due_at)
+            .bind(span(due_after))
+            .bind(self.now);
+        query.execute(&mut *self.connection).await.map_err(failed)?;
+        Ok(self.find(&new.tenant, &new.key).await?.ok_or(Refused::NoSuchRun(new.run))?)
+    }
+
+    async fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> Result<(), ClientError> {
+        let (run, kind) = (post.run, ItemKind::of(&post.kind));
+        let query = sqlx::query(self.statements.get(ADD_ITEM))
+            .bind(tenant)
+            .bind(key)
+            .bind(kind.name())
+            .bind(kind.signal().map(kept))
+            .bind(&post.body)
+            .bind(&post.by)
+            .bind(kept(&post.note))
+            .bind(&post.once)
+            .bind(self.now);
+        let row = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
+        let refused = match row.try_get(0).map_err(failed)? {
+            "accepted" => return Ok(()),
+            "already_unwinding" => Refused::AlreadyUnwinding(run),
+            "past_pivot" => Refused::PastPivot(run),
+            other => State::named(other).map_or(Refused::NoSuchRun(run), |state| Refused::AlreadyEnded { run, state }),
+        };
+        Err(refused.into())
+    }
+}

@@ -1,0 +1,149 @@
+//! Starts, signals and cancels in a transaction of the caller's.
+
+use crate::common::{number, say};
+use saga_cluster::Cluster;
+use saga_core::decide::State;
+use saga_core::store::Refused;
+use saga_core::{CancelAnswer, ClientError, Engine, Handle, RunOutcome, Uncommitted};
+use saga_faults::shop::{Paid, order, worker};
+use saga_faults::{Act, FakeRemote, wait_until};
+use saga_postgres::PgStore;
+use sqlx::{Executor, PgConnection, PgPool};
+
+pub(crate) struct Shop {
+    pub(crate) engine: Engine<FakeRemote>,
+    pub(crate) store: PgStore,
+    pub(crate) pool: PgPool,
+    remote: FakeRemote,
+    pub(crate) cluster: Cluster,
+}
+
+impl Shop {
+    pub(crate) async fn open() -> Shop {
+        let (cluster, remote) = (Cluster::start().unwrap(), FakeRemote::default());
+        let (store, pool) =
+            (PgStore::open(&cluster.url()).await.unwrap(), PgPool::connect(&cluster.url()).await.unwrap());
+        pool.execute("CREATE TABLE orders (number int)").await.unwrap();
+        Shop { engine: worker(store.clone(), &remote).await.unwrap(), store, pool, remote, cluster }
+    }
+
+    async fn place(&self, tx: &mut PgConnection, key: &str) -> Uncommitted<order, PgStore> {
+        tx.execute("INSERT INTO orders VALUES (1)").await.unwrap();
+        self.engine.start(order(1, vec![])).key(key).inside(&self.store, tx).await.unwrap()
+    }
+
+    async fn waiting(&self, key: &str) -> Handle<order> {
+        let run = self.engine.start(order(1, vec![])).key(key).await.unwrap();
+        wait_until!(run.status().await.unwrap().state == State::Waiting);
+        run
+    }
+
+    async fn count(&self, table: &str) -> i64 {
+        number(&self.cluster.url(), &format!("SELECT count(*) FROM {table}")).await
+    }
+
+    async fn cancel(&self, key: &str) -> CancelAnswer {
+        let mut tx = self.pool.begin().await.unwrap();
+        let run = self.engine.find::<order>(key).inside(&self.store, &mut tx).await.unwrap().unwrap();
+        let answer = run.cancel(&mut tx, "anna", "no\0more").await.unwrap();
+        tx.commit().await.unwrap();
+        answer
+    }
+}
+
+fn is_to_be_repeated(error: &sqlx::Error) -> bool {
+    error.as_database_error().unwrap().code().unwrap() == "40001"
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_row_the_run_and_the_signal_are_committed_together_or_not_at_all() {
+    let shop = Shop::open().await;
+    for end in ["SELECT pg_terminate_backend(pg_backend_pid())", "SELECT 1 / 0"] {
+        let mut tx = shop.pool.begin().await.unwrap();
+        let run = shop.place(&mut tx, "a").await;
+        run.send(&mut tx, Paid::Cash).await.unwrap();
+        tx.execute(end).await.unwrap_err();
+        run.commit(tx).await.unwrap_err();
+    }
+    let mut tx = shop.pool.begin_with("BEGIN ISOLATION LEVEL SERIALIZABLE").await.unwrap();
+    tx.execute("SAVEPOINT first").await.unwrap();
+    shop.place(&mut tx, "taken back").await;
+    tx.execute("ROLLBACK TO first").await.unwrap();
+    let run = shop.place(&mut tx, "a").await;
+    for cents in [5, 6] {
+        run.send_once(&mut tx, "payment 1", Paid::Card { cents }).await.unwrap();
+    }
+    let other = shop.engine.start(order(2, vec![])).key("a").inside(&shop.store, &mut tx).await;
+    assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
+    assert_eq!(shop.count("saga.saga_runs").await, 0);
+    let outcome = run.commit(tx).await.unwrap().outcome().await.unwrap();
+    assert_eq!(outcome, RunOutcome::Completed("1, 0 lines, Card { cents: 5 }".to_owned()));
+    for table in ["orders", "saga.saga_runs", "saga.saga_inbox"] {
+        assert_eq!(shop.count(table).await, 1, "{table}");
+    }
+    assert_eq!(shop.count("saga.saga_pending_runs").await + shop.count("saga.saga_pending_items").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_open_transaction_holds_up_no_run_and_fails_if_its_answer_no_longer_holds() {
+    let shop = Shop::open().await;
+    let run = shop.waiting("a").await;
+    let mut cancelling = shop.pool.begin().await.unwrap();
+    let answer = shop.place(&mut cancelling, "a").await.cancel(&mut cancelling, "anna", "").await.unwrap();
+    assert_eq!(answer, CancelAnswer::Accepted);
+    let mut starting = shop.pool.begin().await.unwrap();
+    shop.place(&mut starting, "b").await;
+
+    run.send(Paid::Cash).await.unwrap();
+    assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Completed(_)));
+    shop.waiting("b").await;
+
+    for tx in [cancelling, starting] {
+        assert!(is_to_be_repeated(&tx.commit().await.unwrap_err()));
+    }
+    assert_eq!(shop.count("orders").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_transactions_with_one_key_get_one_run() {
+    let shop = Shop::open().await;
+    let (mut first, mut second) = (shop.pool.begin().await.unwrap(), shop.pool.begin().await.unwrap());
+    let one = shop.place(&mut first, "a").await;
+    let (other, ()) = tokio::join!(shop.place(&mut second, "a"), async {
+        wait_until!(shop.count("pg_locks WHERE NOT granted").await > 0);
+        first.commit().await.unwrap();
+    });
+    second.commit().await.unwrap();
+    assert_eq!((other.run(), one.is_new(), other.is_new()), (one.run(), true, false));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cancel_gets_the_answers_that_it_gets_outside_of_a_transaction() {
+    let shop = Shop::open().await;
+    shop.remote.always("ship", Act::Hold);
+    shop.waiting("sent").await.send(Paid::Cash).await.unwrap();
+    wait_until!(shop.remote.count("ship") == 1);
+    assert_eq!(shop.cancel("sent").await, CancelAnswer::PastPivot);
+    for (key, state, again) in [
+        ("undone", State::Cancelled, CancelAnswer::AlreadyEnded(State::Cancelled)),
+        ("stuck", State::Review, CancelAnswer::AlreadyUnwinding),
+    ] {
+        let run = shop.waiting(key).await;
+        assert_eq!(shop.cancel(key).await, CancelAnswer::Accepted);
+        wait_until!(run.status().await.unwrap().state == state);
+        assert_eq!((shop.cancel(key).await, run.cancel("anna", "").await.unwrap()), (again, again));
+        shop.remote.always("unbook", Act::Refuse);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_connection_without_a_transaction_or_to_another_database_is_refused() {
+    let shop = Shop::open().await;
+    let refusal = async |tx: &mut PgConnection| {
+        shop.engine.start(order(1, vec![])).inside(&shop.store, tx).await.unwrap_err().to_string()
+    };
+    assert!(refusal(&mut shop.pool.acquire().await.unwrap()).await.contains("no open transaction"));
+    say(&shop.cluster.url(), "CREATE DATABASE other").await;
+    let other = PgPool::connect_with((*shop.pool.connect_options()).clone().database("other")).await.unwrap();
+    assert!(refusal(&mut other.begin().await.unwrap()).await.contains("in the database of the store"));
+}

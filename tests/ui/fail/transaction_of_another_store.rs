@@ -1,0 +1,11 @@
+use saga_tests::prelude::*;
+use typed_sagas::{Client, SqliteStore};
+
+/// Stands for the transaction of another database.
+pub struct PgTransaction;
+
+pub fn place(client: &Client, store: &SqliteStore, tx: &mut PgTransaction) {
+    let _ = client.start(reservation(1)).inside(store, tx);
+}
+
+fn main() {}
