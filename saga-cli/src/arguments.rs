@@ -2,9 +2,11 @@
 
 mod named;
 mod outbox;
+mod schedule;
 
 pub(crate) use named::{Asked, Deeds, Filter, Named, Wanted, Why};
 pub(crate) use outbox::OutboxCommand;
+pub(crate) use schedule::{OfSchedule, ScheduleCommand};
 
 use crate::screen::Form;
 use clap::{Parser, Subcommand, ValueEnum};
@@ -103,6 +105,9 @@ pub(crate) enum Command {
     /// Lists, retries and skips messages that could not be delivered
     #[command(subcommand)]
     Outbox(OutboxCommand),
+    /// Lists schedules with their next times; pauses, runs and backfills them
+    #[command(subcommand)]
+    Schedule(ScheduleCommand),
     /// Checks, migrates and purges the store
     #[command(subcommand)]
     Store(StoreCommand),

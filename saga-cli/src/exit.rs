@@ -52,6 +52,7 @@ impl From<ClientError> for Exit {
         match error {
             ClientError::Refused(refused) => Exit::Refused(refused.to_string()),
             ClientError::Payload(error) => Exit::Refused(error.to_string()),
+            ClientError::Schedule { .. } => Exit::Refused(error.to_string()),
             ClientError::Store(error) => error.into(),
             other => Exit::Failed(other.to_string()),
         }

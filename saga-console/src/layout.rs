@@ -13,11 +13,12 @@ const ICON: &str = include_str!("assets/icon.svg");
 /// A page changes its style and script with the version of this crate, and browsers ask again.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-const WAYS: [(&str, &str); 7] = [
+const WAYS: [(&str, &str); 8] = [
     ("/questions", "Reviews"),
     ("/runs", "Runs"),
     ("/batches", "Batches"),
     ("/sagas", "Sagas"),
+    ("/schedules", "Schedules"),
     ("/messages", "Messages"),
     ("/health", "Health"),
     ("/record", "Audit"),

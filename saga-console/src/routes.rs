@@ -2,7 +2,8 @@
 
 use crate::once::once;
 use crate::pages::{
-    again, batches, decide, health, messages, record, review, reviews, rights, run, run_acts, runs, sagas, search,
+    again, batches, decide, health, messages, record, review, reviews, rights, run, run_acts, runs, sagas, schedules,
+    search,
 };
 use crate::prepared::{InHand, Prepared};
 use crate::sent_forms::SentForms;
@@ -75,6 +76,8 @@ impl Console {
             .route("/sagas/resume", post(sagas::resume))
             .route("/sagas/{saga}/{version}", get(sagas::show))
             .route("/messages", get(messages::list).post(messages::settle))
+            .route("/schedules", get(schedules::list))
+            .route("/schedules/one", get(schedules::show).post(schedules::change))
             .route("/health", get(health::show))
             .route("/purge", post(health::purge))
             .route("/record", get(record::list))

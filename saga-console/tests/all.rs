@@ -6,5 +6,6 @@ mod filters;
 mod known;
 mod login;
 mod once;
+mod schedules;
 mod search;
 mod shop;

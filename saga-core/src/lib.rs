@@ -8,6 +8,7 @@
 //! - `exchange`: how a body asks and is answered, and what is known of a failure.
 //! - `journal`: what a journal says.
 //! - `decide`: what to do next. Pure: no clock, no store, no tokio.
+//! - `schedule` (feature `schedules`): at which times a schedule starts runs. Pure.
 //! - `store`: how a run is stored, as a contract; the memory store; the conformance suite.
 //! - `saga`: what a user's code touches.
 //! - `engine`: who owns a run, and the edge that acts.
@@ -31,6 +32,8 @@ pub mod participant;
 mod payload;
 mod run;
 mod saga;
+#[cfg(feature = "schedules")]
+pub mod schedule;
 mod shape;
 #[cfg(feature = "simulate")]
 pub mod simulate;
@@ -41,6 +44,8 @@ pub use contract::duration as time;
 pub use engine::StartHere;
 #[doc(hidden)]
 pub use engine::aloud::speak_up;
+#[cfg(feature = "schedules")]
+pub use engine::schedules::{NewSchedule, Schedule, ScheduleStatus};
 pub use engine::{
     BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
     NotifyError, OutcomeOrReview, PayloadCodec, RunOutcome, Sending, Settings, StartRun, Status, StepView, Uncommitted,
@@ -62,6 +67,9 @@ pub use saga::{
     StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, child, fallback, new_uuid, now, signal, sleep,
     undo,
 };
+#[cfg(feature = "schedules")]
+#[doc(hidden)]
+pub use saga_macros::checked_cron;
 pub use saga_macros::{Environment, Failure, Signal, saga, step};
 #[doc(hidden)]
 pub use shape::JsonShape;

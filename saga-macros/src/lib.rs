@@ -5,6 +5,8 @@
 //! crate through which the user has named the macro.
 
 mod check;
+#[cfg(feature = "schedules")]
+mod cron;
 mod derive;
 mod errors;
 mod expand;
@@ -126,4 +128,11 @@ pub fn typed_environment(item: proc_macro::TokenStream) -> proc_macro::TokenStre
 #[proc_macro_attribute]
 pub fn typed_main(arguments: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     expand::expand_main(Library::Typed, arguments.into(), item.into()).into()
+}
+
+/// Checks the arguments of `cron!`, which passes its crate first.
+#[cfg(feature = "schedules")]
+#[proc_macro]
+pub fn checked_cron(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    cron::expand(input.into()).into()
 }

@@ -35,6 +35,7 @@ mod pooled_connection;
 mod pooler;
 mod read;
 mod rows;
+mod schedules;
 mod schema;
 mod session;
 mod statements;

@@ -19,8 +19,8 @@ use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
     MachineRow, MessageAction, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
-    Refused, ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow,
-    WorkerId, WorkerRow, Write, Written,
+    Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry,
+    UndeliveredRow, WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use sqlx::PgPool;
@@ -53,7 +53,7 @@ pub struct PgStore {
     /// What a claim brought is read together: many journals, and whatever the server believes of its tables, not all of them.
     journals: Arc<Mutex<DedicatedConnection>>,
     /// What operators do: many at a time are none of their runs' business.
-    deeds: Arc<Mutex<DedicatedConnection>>,
+    pub(crate) deeds: Arc<Mutex<DedicatedConnection>>,
     pub(crate) statements: Arc<Statements>,
     /// Where the messages of steps go.
     pub(crate) targets: Targets,
@@ -133,7 +133,7 @@ impl PgStore {
         })
     }
 
-    fn statements(&self) -> Arc<Statements> {
+    pub(crate) fn statements(&self) -> Arc<Statements> {
         Arc::clone(&self.statements)
     }
 
@@ -386,6 +386,10 @@ impl Store for PgStore {
                 work!(connection, [statements, worker, clock] work::leave(connection, &statements, &worker, clock));
             self.leases.lock().await.transact(work).await.map_err(Fault::store)
         })
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {

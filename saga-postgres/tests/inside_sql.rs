@@ -27,6 +27,16 @@ async fn a_start_in_sql_is_the_same_as_one_in_rust() {
     let late = web.execute(r#"SELECT saga.saga_signal('order-42', 'Paid', '"Cash"')"#).await.unwrap_err();
     assert!(late.to_string().contains("is already completed"), "{late}");
 
+    web.execute(r#"SELECT saga.saga_start('order', 'later', '{"number": 1, "lines": []}', start_at => '2100-01-01Z')"#)
+        .await
+        .unwrap();
+    let later = shop.engine.find::<order>("later").await.unwrap().unwrap();
+    let until = "2100-01-01T00:00:00.000000Z".parse().ok();
+    assert_eq!(
+        (later.status().await.unwrap().until, shop.engine.inspect(later.run()).await.unwrap().delayed_until),
+        (until, until)
+    );
+
     let cancelled = r#"SELECT saga.saga_start('order', 'k', '{"number": 1, "lines": []}', 't'), saga.saga_cancel('k', 'anna', 'it''s "off"', 't')"#;
     web.execute(cancelled).await.unwrap();
     let run = shop.engine.find::<order>("k").tenant("t").await.unwrap().unwrap();

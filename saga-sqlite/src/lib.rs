@@ -32,6 +32,7 @@ mod participant;
 mod read;
 mod readers;
 mod rows;
+mod schedules;
 mod schema;
 mod store;
 mod sweep;

@@ -12,8 +12,8 @@ use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
     MachineRow, MessageAction, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
-    Refused, ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture, StoredEntry, TransactionalStore,
-    UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
+    Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry,
+    TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
 };
 use saga_core::{RunId, Timestamp};
 use std::fmt;
@@ -257,6 +257,10 @@ impl Store for SqliteStore {
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
         let worker = worker.clone();
         self.write(Urgency::Next, move |connection, now| work::leave(connection, &worker, now))
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {

@@ -20,6 +20,7 @@ pub mod pacing;
 pub mod panics;
 pub mod redaction;
 pub mod relay;
+pub mod schedules;
 pub mod sealed;
 pub mod stalls;
 pub mod takeover;

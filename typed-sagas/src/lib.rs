@@ -23,6 +23,7 @@
 //! | `sqlite` (default) | `SqliteStore`: runs in one file |
 //! | `postgres` | `PgStore`: runs that workers on many machines share |
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
+//! | `schedules` | `Client::schedule`, `cron!` and the module `schedule`: runs that start by the calendar |
 //! | `simulate` | the module `simulate`: a test plays every way in which a saga can go wrong |
 //! | `console` | the module `console`: web pages for operators |
 //! | `webhook` | the module `webhook`: tells people that a run needs their decision |
@@ -56,6 +57,9 @@ pub use saga_core::{
 #[cfg(feature = "console")]
 #[doc(inline)]
 pub use saga_console as console;
+#[cfg(feature = "schedules")]
+#[doc(inline)]
+pub use saga_core::{NewSchedule, Schedule, ScheduleStatus, cron, schedule};
 #[cfg(feature = "nats")]
 #[doc(inline)]
 pub use saga_nats as nats;

@@ -26,6 +26,8 @@ pub mod own_transaction;
 pub mod payloads;
 #[path = "../examples/reviews.rs"]
 pub mod reviews;
+#[path = "../examples/schedules.rs"]
+pub mod schedules;
 #[path = "../examples/stopping.rs"]
 pub mod stopping;
 #[path = "../examples/stores.rs"]

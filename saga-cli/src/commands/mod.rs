@@ -8,6 +8,7 @@ mod definition;
 pub(crate) mod outbox;
 mod review;
 mod run;
+mod schedule;
 mod store;
 
 use crate::arguments::{Arguments, Command, Filter, Wanted};
@@ -30,6 +31,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Audit(command) => audit::perform(&arguments, command, screen).await,
         Command::Definition(command) => definition::perform(&arguments, command, screen).await,
         Command::Outbox(command) => outbox::perform(&arguments, command, screen).await,
+        Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
         Command::Console { listen, people, proxy } => {
             console::serve(&arguments, *listen, people.as_deref(), proxy, screen).await

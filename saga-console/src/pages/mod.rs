@@ -17,6 +17,7 @@ pub(crate) mod run;
 pub(crate) mod run_acts;
 pub(crate) mod runs;
 pub(crate) mod sagas;
+pub(crate) mod schedules;
 pub(crate) mod search;
 mod steps;
 mod timeline;

@@ -22,6 +22,9 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     if attempting && at.cancel_waits() {
         return REST;
     }
+    if at.run.calls.is_empty() && at.run.delayed_until.is_some_and(|until| until > at.now) {
+        return Next::Rest { until: at.run.delayed_until };
+    }
     if let Some(output) = &at.run.held {
         return super::children::held(at.run, output);
     }

@@ -132,6 +132,9 @@ impl RunSummary {
                 WaitKind::Signal { name, .. } => format!("waits for the signal {name}"),
                 WaitKind::Sleep { .. } => "sleeps".to_owned(),
             });
+        } else if run.delayed_until.is_some() && run.calls.is_empty() && cause.is_none() {
+            (head.state, head.until) = (State::Waiting, run.delayed_until);
+            head.why = Some("starts later".to_owned());
         }
         head
     }

@@ -208,6 +208,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
         if !shared.random.is_counted() {
             shared.leases.polls.watch();
+            #[cfg(feature = "schedules")]
+            loops.push(tokio::spawn(super::worker::schedules::schedule_loop(shared.clone())));
         }
         // In a simulation, every definition is there.
         loops.extend((!shared.random.is_counted()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
@@ -307,6 +309,12 @@ impl<P: Send + Sync + 'static> Engine<P> {
     #[cfg(feature = "simulate")]
     pub(crate) fn poke(&self) {
         self.worker.shared.due.notify_one();
+    }
+
+    /// Starts the runs of the schedules that are due now.
+    #[cfg(all(feature = "simulate", feature = "schedules"))]
+    pub(crate) async fn start_scheduled(&self) -> bool {
+        super::worker::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
     }
 
     /// The ID of this worker.

@@ -6,9 +6,10 @@
 use super::codec;
 use super::error::ClientError;
 use super::seal::Seal;
+use crate::contract::duration::LONGEST;
 use crate::decide::{ChildEffect, Command, RunSummary};
 use crate::definition::Definition;
-use crate::journal::{Entry, Parent, Run};
+use crate::journal::{Delay, Entry, Parent, Run};
 use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
 use crate::store::{DefinitionRow, Due, InboxKind, InboxPost, LeaseAction, NewRun, Relative};
@@ -44,6 +45,28 @@ pub(crate) struct Beginning {
     /// Its first entry, and the run behind it.
     pub(crate) first: Entry,
     pub(crate) run: Run,
+}
+
+impl Beginning {
+    /// The same run, due when its body is to begin.
+    pub(super) fn delayed(mut self, delay: Option<Delay>, seal: &Seal) -> Result<Beginning, String> {
+        let (delay, due) = match delay {
+            None => return Ok(self),
+            Some(Delay::After(span)) => (Delay::After(span.min(LONGEST)), Due::After(span.min(LONGEST))),
+            Some(Delay::Until(until)) => (Delay::Until(until), Due::At(until.clamp(Timestamp(0), Timestamp::LATEST))),
+        };
+        self.add(Entry::StartDelayed { delay }, seal)?;
+        self.new.then = LeaseAction::Release(due);
+        Ok(self)
+    }
+
+    /// Adds an entry that is stored together with the first.
+    pub(super) fn add(&mut self, mut entry: Entry, seal: &Seal) -> Result<(), String> {
+        self.run.apply(&entry, self.run.started).map_err(|broken| broken.to_string())?;
+        self.new.entries.push(codec::encode(&mut entry, Some(&self.run), seal)?);
+        self.new.head = RunSummary::of(&self.run);
+        Ok(())
+    }
 }
 
 /// A run that begins at `now`, as far as that is known: its store says when. `inputs` are sealed.

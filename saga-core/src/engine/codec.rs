@@ -225,6 +225,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::StepFailed { .. }
         | Entry::Undone { .. }
         | Entry::Kept { .. }
+        | Entry::StartDelayed { .. }
         | Entry::ChildRecalled { .. }
         | Entry::Held { .. }
         | Entry::WaitStarted { .. }

@@ -47,6 +47,14 @@ pub enum ClientError {
         /// The reason, and what the workers read.
         why: String,
     },
+    /// There is no such schedule, or it cannot do what was asked.
+    #[error("schedule `{name}`: {why}")]
+    Schedule {
+        /// Its name.
+        name: String,
+        /// The reason.
+        why: String,
+    },
 }
 
 impl From<LoadError> for ClientError {

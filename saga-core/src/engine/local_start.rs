@@ -9,11 +9,14 @@ use super::handle::Handle;
 use super::registry::Registered;
 use super::start::{StartOptions, StartRun};
 use super::worker::{Worker, stay};
+use crate::journal::Delay;
+use crate::run::Timestamp;
 use crate::saga::{RunsOn, SagaType, Start};
 use crate::store::StoreError;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
@@ -64,6 +67,18 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
+    /// Begins the body this much later; see [`StartRun::after`].
+    pub fn after(mut self, delay: Duration) -> Self {
+        self.options.delay = Some(Delay::After(delay));
+        self
+    }
+
+    /// Begins the body at this instant; see [`StartRun::at`].
+    pub fn at(mut self, instant: impl Into<Timestamp>) -> Self {
+        self.options.delay = Some(Delay::Until(instant.into()));
+        self
+    }
+
     pub(super) fn for_any_worker(self) -> StartRun<S> {
         StartRun { client: Client::clone(self.engine), start: self.start, options: self.options }
     }
@@ -80,7 +95,11 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
         // How many runs a limited tenant has already is known to the store alone.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
         let definition = super::registry::row_of::<S>();
-        let is_for_others = is_limited || shared.is_stopping() || !shared.can_renew() || shared.paused.has(&definition);
+        let is_for_others = is_limited
+            || options.delay.is_some()
+            || shared.is_stopping()
+            || !shared.can_renew()
+            || shared.paused.has(&definition);
         let slot = if is_for_others { None } else { shared.slots.for_a_start() };
         let registered = shared.registry.get(&definition).cloned();
         if registered.is_none() {

@@ -25,6 +25,8 @@ pub(crate) mod quarantine;
 mod random;
 mod registry;
 mod rest;
+#[cfg(feature = "schedules")]
+pub(crate) mod schedules;
 pub(crate) mod seal;
 mod settings;
 mod shared;

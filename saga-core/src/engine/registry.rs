@@ -120,6 +120,21 @@ impl<P> Registry<P> {
         self.sagas.get(row)
     }
 
+    /// The highest version of a saga, from `least` on, that can read these inputs.
+    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered<P>, String> {
+        let mut versions: Vec<_> =
+            self.sagas.values().filter(|saga| saga.row.saga == name && saga.row.version >= least).collect();
+        versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
+        let mut why = format!("a worker has only versions of `{name}` before v{least}");
+        for saga in versions {
+            match saga.can_begin(RunId(uuid::Uuid::nil()), inputs) {
+                Ok(()) => return Ok(saga),
+                Err(error) => why = format!("`{name}` v{} cannot read the input: {error}", saga.row.version),
+            }
+        }
+        Err(why)
+    }
+
     /// A child that its parent, here first, will begin and that is not registered.
     pub(crate) fn missing_child(&self) -> Option<(&'static Definition, &'static Definition)> {
         let mut parents: Vec<&'static Definition> = self.sagas.values().map(|saga| saga.definition).collect();

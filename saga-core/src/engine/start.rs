@@ -7,12 +7,14 @@ use super::handle::Handle;
 use super::registry::{definition_of, row_of};
 use super::seal::Seal;
 use crate::exchange::EncodeError;
+use crate::journal::Delay;
 use crate::run::{RunId, Timestamp};
 use crate::saga::{SagaType, Start, can_begin};
 use crate::store::{Write, Written, limits};
 use std::future::IntoFuture;
 use std::marker::PhantomData;
 use std::pin::Pin;
+use std::time::Duration;
 
 impl Client {
     /// Prepares the start of a run: `client.start(approval(submission)).key("sub-42").await`.
@@ -35,6 +37,7 @@ pub struct StartRun<S> {
 pub(crate) struct StartOptions {
     pub(crate) tenant: Option<String>,
     pub(crate) key: Option<String>,
+    pub(crate) delay: Option<Delay>,
 }
 
 impl<S: SagaType> StartRun<S> {
@@ -53,6 +56,19 @@ impl<S: SagaType> StartRun<S> {
         self
     }
 
+    /// Stores the run now, and begins its body this much later by the store's clock. Until then the run keeps its signals and can be cancelled. The saga's
+    /// `deadline` counts from then. More than 36,500 days count as 36,500 days.
+    pub fn after(mut self, delay: Duration) -> Self {
+        self.options.delay = Some(Delay::After(delay));
+        self
+    }
+
+    /// As [`StartRun::after`], at this instant. If it has passed, the body begins at once.
+    pub fn at(mut self, instant: impl Into<Timestamp>) -> Self {
+        self.options.delay = Some(Delay::Until(instant.into()));
+        self
+    }
+
     /// The run that is to be written; see [`children::beginning`] about `now`.
     pub(crate) fn prepare(
         start: Start<S>,
@@ -60,7 +76,7 @@ impl<S: SagaType> StartRun<S> {
         seal: &Seal,
         now: Timestamp,
     ) -> Result<Beginning, ClientError> {
-        let StartOptions { tenant, key } = options;
+        let StartOptions { tenant, key, delay } = options;
         // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = start.inputs()?;
@@ -70,6 +86,7 @@ impl<S: SagaType> StartRun<S> {
         let key = key.unwrap_or_else(|| run.to_string());
         let known = Known { run, tenant: tenant.unwrap_or_default(), key };
         children::beginning(definition_of::<S>(), row_of::<S>(), known, &inputs, None, seal, now)
+            .and_then(|beginning| beginning.delayed(delay, seal))
             .map_err(ClientError::Journal)
     }
 }

@@ -3,6 +3,7 @@
 //! Instants are not in here: the store stamps each entry, and spans count from that stamp, so that no process's own clock is
 //! ever stored (MailFathom#1989).
 
+use super::micros;
 use super::review::{Action, Decision, Reason};
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
@@ -276,6 +277,21 @@ pub enum Entry {
         /// How.
         end: End,
     },
+    /// The body begins later. Only as the second entry. Since journal format 2.
+    StartDelayed {
+        /// How much later.
+        delay: Delay,
+    },
+}
+
+/// When the body of a run begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Delay {
+    /// This long after the run was stored.
+    After(#[serde(with = "micros")] Duration),
+    /// At this instant, which the caller chose.
+    Until(Timestamp),
 }
 
 /// The parent of a run.
@@ -475,6 +491,7 @@ impl Entry {
             Entry::ReviewSettled { .. } => "review_settled",
             Entry::DecisionRefused { .. } => "decision_refused",
             Entry::Ended { .. } => "ended",
+            Entry::StartDelayed { .. } => "start_delayed",
         }
     }
 
@@ -508,42 +525,6 @@ impl Entry {
             | Entry::ValueDrawn { call, .. } => Some(*call),
             Entry::ReviewOpened { call, .. } => *call,
             _ => None,
-        }
-    }
-}
-
-/// Spans as whole microseconds, rounded up: a wait never ends early.
-mod micros {
-    use serde::{Deserialize, Deserializer, Serializer};
-    use std::time::Duration;
-
-    pub(super) fn serialize<S: Serializer>(span: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
-        let micros = u64::try_from(span.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX);
-        serializer.serialize_u64(micros)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
-        u64::deserialize(deserializer).map(Duration::from_micros)
-    }
-
-    pub(super) mod option {
-        use serde::{Deserialize, Deserializer, Serializer};
-        use std::time::Duration;
-
-        pub(in super::super) fn serialize<S: Serializer>(
-            span: &Option<Duration>,
-            serializer: S,
-        ) -> Result<S::Ok, S::Error> {
-            match span {
-                Some(span) => super::serialize(span, serializer),
-                None => serializer.serialize_none(),
-            }
-        }
-
-        pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
-            deserializer: D,
-        ) -> Result<Option<Duration>, D::Error> {
-            Ok(Option::<u64>::deserialize(deserializer)?.map(Duration::from_micros))
         }
     }
 }

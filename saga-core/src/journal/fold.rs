@@ -1,7 +1,8 @@
 //! Folds entries into the state of a run. Accepts exactly what the engine can write; everything else is told apart and
 //! named, never guessed over.
 
-use super::entry::{By, End, Entry, Look, Phase};
+use super::broken::Broken;
+use super::entry::{By, Delay, End, Entry, Look, Phase};
 use super::review::{Action, Decision, Review, SET_ASIDE};
 use super::state::{
     Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState,
@@ -9,63 +10,8 @@ use super::state::{
 use super::undos::undone_by;
 use crate::contract::Class;
 use crate::exchange::FailureReport;
-use crate::payload::{Payload, PayloadError};
+use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
-
-/// A journal that the engine cannot have written.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum Broken {
-    /// It does not begin with `started`, or there is nothing at all.
-    #[error("the journal does not begin with `started`")]
-    NoBeginning,
-    /// A sequence number is missing.
-    #[error("the journal has a gap: entry {expected} is missing, the next one is {found}")]
-    Gap {
-        /// The number that is missing.
-        expected: u64,
-        /// The number that was found.
-        found: u64,
-    },
-    /// The run's head counts other entries than its journal has.
-    #[error("the run counts {counted} entries, and its journal has {found}")]
-    Miscounted {
-        /// How many the head of the run counts.
-        counted: u64,
-        /// How many there are.
-        found: u64,
-    },
-    /// An entry that cannot follow the ones before it.
-    #[error("entry {sequence} (`{kind}`) cannot follow the entries before it: {why}")]
-    Foreign {
-        /// Its number.
-        sequence: u64,
-        /// Its kind.
-        kind: &'static str,
-        /// Why not.
-        why: &'static str,
-    },
-    /// An entry that this version of the library cannot read.
-    #[error("entry {sequence} (`{kind}`) cannot be read: {why}")]
-    Unreadable {
-        /// Its number.
-        sequence: u64,
-        /// Its kind, as stored.
-        kind: String,
-        /// Why not.
-        why: String,
-    },
-    /// An entry whose payload cannot be decoded.
-    #[error("entry {sequence} (`{kind}`): {source}")]
-    Undecodable {
-        /// Its number.
-        sequence: u64,
-        /// Its kind.
-        kind: &'static str,
-        /// Why not.
-        source: PayloadError,
-    },
-}
 
 impl Run {
     /// The run after its first entry.
@@ -84,6 +30,7 @@ impl Run {
             tenant: tenant.clone(),
             inputs: inputs.clone(),
             started: at,
+            delayed_until: None,
             deadline: deadline.map(|span| at.plus(span)),
             parent: *parent,
             held: None,
@@ -162,6 +109,16 @@ impl Run {
         let forward = self.phase == RunPhase::Forward;
         match entry {
             Entry::Started { .. } => Err("the run has already started"),
+            Entry::StartDelayed { .. } if self.length > 1 => Err("only the start of a run can be delayed"),
+            Entry::StartDelayed { delay } => {
+                let until = match *delay {
+                    Delay::After(span) => at.plus(span),
+                    Delay::Until(until) => until.max(at).min(Timestamp::LATEST),
+                };
+                self.delayed_until = Some(until);
+                self.deadline = self.deadline.map(|deadline| deadline.plus(until.since(at)));
+                Ok(())
+            }
             Entry::StepIntended { call, step, inputs, needs, consumes, pivot, transactional, child, key, .. } => {
                 if !forward {
                     return Err("no forward work may begin during an unwind");

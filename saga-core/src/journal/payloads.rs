@@ -34,6 +34,7 @@ impl Entry {
             | Entry::Looked { .. }
             | Entry::Undone { .. }
             | Entry::Kept { .. }
+            | Entry::StartDelayed { .. }
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }

@@ -28,6 +28,8 @@ pub struct Run {
     pub inputs: Payload,
     /// When it started.
     pub started: Timestamp,
+    /// When its body begins, if its start was delayed.
+    pub delayed_until: Option<Timestamp>,
     /// Until when forward work may go on.
     pub deadline: Option<Timestamp>,
     /// Whose child it is.

@@ -6,7 +6,7 @@ use crate::definition::Blueprint;
 use crate::engine::codec;
 use crate::engine::seal::Seal;
 use crate::engine::view::{MASK, inputs};
-use crate::journal::{Cause, ChildReport, End, Entry, Look, Phase, WaitKind, undone_by};
+use crate::journal::{Cause, ChildReport, Delay, End, Entry, Look, Phase, WaitKind, undone_by};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use crate::saga::{FailureReport, StepErrorRecord};
@@ -208,6 +208,8 @@ fn failed(report: &FailureReport) -> String {
 fn words(entry: &Entry) -> String {
     match entry {
         Entry::Started { saga, version, .. } => format!("{saga} v{version} begins"),
+        Entry::StartDelayed { delay: Delay::After(span) } => format!("the start is delayed by {span:?}"),
+        Entry::StartDelayed { delay: Delay::Until(until) } => format!("the start is delayed until {until}"),
         Entry::StepIntended { child: Some(child), .. } => format!("a child begins: run {child}"),
         Entry::StepIntended { .. } => format!("is sent for the first time{}", by_worker(entry)),
         Entry::AttemptStarted { phase, attempt, .. } => {

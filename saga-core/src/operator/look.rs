@@ -185,7 +185,12 @@ impl Operator {
     /// When the store does not answer.
     pub async fn warnings(&self) -> Result<Vec<String>, ClientError> {
         let trouble = self.desk.store.trouble().await?;
-        Ok(trouble.into_iter().chain(self.desk.store.warnings().await?).collect())
+        let warnings = trouble.into_iter().chain(self.desk.store.warnings().await?);
+        #[cfg(feature = "schedules")]
+        let warnings = warnings.chain(
+            self.stuck_schedules().await.unwrap_or_else(|error| vec![format!("cannot read the schedules: {error}")]),
+        );
+        Ok(warnings.collect())
     }
 
     /// Lists the audit records after the one with this number, in order. Everybody who may see a run may read the records about it. All others need a

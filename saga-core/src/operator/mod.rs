@@ -33,6 +33,8 @@ mod offers;
 mod page;
 mod pages;
 mod role;
+#[cfg(feature = "schedules")]
+mod schedules;
 mod typed;
 
 pub use adopt::{Adopted, Adoption};

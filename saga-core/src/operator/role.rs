@@ -120,12 +120,14 @@ impl Right {
         match self {
             Right::Look => "see runs, reviews and definitions",
             Right::Arrange => "add notes, assign and escalate reviews",
-            Right::Act => "retry and verify steps, retry messages, cancel runs, start new runs with another input",
+            Right::Act => {
+                "retry and verify steps, retry messages, cancel runs, start new runs with another input, run schedules now"
+            }
             Right::Decide => "compensate, mark steps as applied, not applied or undone by hand, and skip messages",
             Right::Audit => "read the audit records of what everybody did",
             Right::Approve => "approve decisions that another person proposed",
             Right::Abandon => "abandon runs, and leave their effects",
-            Right::Pause => "pause and resume sagas",
+            Right::Pause => "pause and resume sagas; pause, resume, backfill and delete schedules",
             Right::Purge => "remove runs that ended long ago",
             Right::Adopt => "adopt runs that began in another system",
         }

@@ -11,7 +11,7 @@ use crate::journal::{Attempts, CallState, Cause, End, Entry, Phase, Run, RunPhas
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::saga::{FailureReport, Found, StepErrorRecord};
-use crate::store::{InboxItem, NewEntry, RunRow, Store};
+use crate::store::{InboxItem, NewEntry, RunRow, ScheduleStore, Store};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
@@ -25,6 +25,10 @@ impl Stage {
         place.hash(&mut alike.hasher);
         rows.iter().position(|row| row.run == run).hash(&mut alike.hasher);
         alike.world(&self.world);
+        for schedule in self.store.schedules_from("", 1).await.unwrap_or_default() {
+            alike.until(schedule.due);
+            alike.is(schedule.waits_for.is_some());
+        }
         self.director.held().hash(&mut alike.hasher);
         self.director.was_cancelled().hash(&mut alike.hasher);
         for (number, _) in self.messages.iter().enumerate().filter(|(_, message)| message.times.is_some()) {

@@ -4,9 +4,14 @@ use super::cast::Cast;
 use super::choice::Choice;
 use super::store::Stage;
 use crate::store::{Clock, InboxPost, Store, Write, Written};
+use std::time::Duration;
 
 /// Repeats the transaction until the caller knows that it is committed.
-pub(super) async fn start_in_a_transaction(stage: &Stage, cast: &dyn Cast) -> Result<(), String> {
+pub(super) async fn start_in_a_transaction(
+    stage: &Stage,
+    cast: &dyn Cast,
+    delay: Option<Duration>,
+) -> Result<(), String> {
     let signals = cast.definition().signals();
     let messages = stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Receive);
     let options = [Choice::Nothing, Choice::Cancel].into_iter().chain(messages).collect();
@@ -17,7 +22,7 @@ pub(super) async fn start_in_a_transaction(stage: &Stage, cast: &dyn Cast) -> Re
         let place = format!("the caller commits the start and {beside}, attempt {attempt}");
         let fate = stage.choose(None, place, vec![Choice::Go, Choice::DieBefore, Choice::ReplyLost]).await;
         if matches!(fate, Some(Choice::Go | Choice::ReplyLost)) {
-            commit(stage, cast, beside).await?;
+            commit(stage, cast, delay, beside).await?;
         }
         if matches!(fate, Some(Choice::Go) | None) {
             break;
@@ -27,9 +32,11 @@ pub(super) async fn start_in_a_transaction(stage: &Stage, cast: &dyn Cast) -> Re
 }
 
 /// The memory store never waits, so no worker comes between the two writes.
-async fn commit(stage: &Stage, cast: &dyn Cast, beside: Choice) -> Result<(), String> {
-    let new =
-        cast.beginning(stage.clock.reading()).map_err(|error| format!("the saga cannot be started: {error}"))?.new;
+async fn commit(stage: &Stage, cast: &dyn Cast, delay: Option<Duration>, beside: Choice) -> Result<(), String> {
+    let new = cast
+        .beginning(stage.clock.reading(), delay)
+        .map_err(|error| format!("the saga cannot be started: {error}"))?
+        .new;
     let fresh = new.run;
     let run = match stage.store.commit(vec![Write::Create(new)]).await.unwrap_or_default().pop() {
         Some(Ok(Written::Existing(row))) => row.run,

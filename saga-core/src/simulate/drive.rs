@@ -8,7 +8,7 @@ use super::cast::Cast;
 use super::choice::{Choice, Schedule};
 use super::director::{Beyond, Director};
 use super::fault_injector::{Declared, FaultInjector};
-use super::setup::Setup;
+use super::setup::{Setup, Starter};
 use super::store::{SimulatedStore, Stage};
 use super::verdict::{self, End};
 use super::walk::{Known, Visited};
@@ -127,9 +127,13 @@ impl<'a> Play<'a> {
     }
 
     async fn drive(mut self) -> PlayResult {
-        if self.setup.in_a_transaction
-            && let Err(fault) = start_in_a_transaction(&self.stage, self.cast).await
-        {
+        let prepared = match self.setup.starter {
+            Starter::Worker => Ok(()),
+            Starter::Caller(delay) => start_in_a_transaction(&self.stage, self.cast, delay).await,
+            #[cfg(feature = "schedules")]
+            Starter::Schedule(overlap) => super::scheduled::declare(&self.stage, self.cast, overlap).await,
+        };
+        if let Err(fault) = prepared {
             return PlayResult::Violation(fault);
         }
         loop {
@@ -149,6 +153,7 @@ impl<'a> Play<'a> {
             let rows = self.stage.family().await;
             if let Some(root) = rows.first().map(|root| root.run)
                 && self.rests(&rows).await
+                && self.stage.schedule_due().await.is_none()
             {
                 return self.judged(root).await;
             }
@@ -157,7 +162,7 @@ impl<'a> Play<'a> {
             }
             // Whoever is well renews what it has.
             let left = rows.iter().filter(|row| row.worker.as_ref().is_none_or(|worker| !self.is_at_work(worker)));
-            let due = left.filter_map(|row| row.due).min();
+            let due = left.filter_map(|row| row.due).chain(self.stage.schedule_due().await).min();
             let now = self.stage.store.now().await.ok();
             let until =
                 due.zip(now).map_or(self.setup.lease, |(due, now)| due.since(now).max(Duration::from_millis(1)));
@@ -184,12 +189,20 @@ impl<'a> Play<'a> {
         }
         let there = self.stage.store.find("", KEY).await.ok().flatten().is_some();
         let tried = self.starting.as_ref().is_some_and(|starting| !starting.is_finished());
+        #[cfg(feature = "schedules")]
+        if let Starter::Schedule(_) = self.setup.starter {
+            if let Some(worker) = self.workers.last().cloned().filter(|_| !tried) {
+                self.starting = Some(tokio::spawn(async move { worker.start_scheduled().await }));
+            }
+            return Ok(());
+        }
         if let Some(worker) = self.workers.last().cloned()
             && !there
             && !tried
         {
             let now = self.stage.store.now().await.map_err(|error| error.to_string())?;
-            let beginning = self.cast.beginning(now).map_err(|error| format!("the saga cannot be started: {error}"))?;
+            let beginning =
+                self.cast.beginning(now, None).map_err(|error| format!("the saga cannot be started: {error}"))?;
             let happened = self.stage.director.happened.clone();
             self.starting = Some(tokio::spawn(async move {
                 let started = worker.begin(beginning).await;
@@ -279,6 +292,11 @@ impl<'a> Play<'a> {
         };
         let wrong = verdict::after(&end, &self.stage.definitions)
             .or_else(|| verdict::unprovoked(&end, &self.stage.definitions, &self.stage.director));
+        #[cfg(feature = "schedules")]
+        let wrong = match self.setup.starter {
+            Starter::Schedule(overlap) => wrong.or_else(|| super::scheduled::verdict(&end, overlap)),
+            _ => wrong,
+        };
         let own =
             || self.setup.checks.iter().find(|(_, check)| !check(&end)).map(|(name, _)| format!("not so: {name}"));
         match self.stage.director.found().or(wrong).or_else(own) {

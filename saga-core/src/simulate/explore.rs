@@ -5,7 +5,7 @@
 use super::cast::Troupe;
 use super::exploration::Exploration;
 use super::report::{Counterexample, Summary};
-use super::setup::Setup;
+use super::setup::{Setup, Starter};
 use super::store::Message;
 use super::verdict::End;
 use super::world::World;
@@ -51,7 +51,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             messages: Vec::new(),
             checks: Vec::new(),
             form: None,
-            in_a_transaction: false,
+            starter: Starter::Worker,
             lease: Duration::from_secs(3_600),
             faults: 2,
             walks: 0,
@@ -125,7 +125,23 @@ impl<S: SagaType, P> Explore<S, P> {
     /// Starts the run as [`StartRun::inside`](crate::StartRun::inside) does: alone, or in one commit with a signal or a cancel. The caller may die
     /// before its commit, or miss the answer, and then repeats its transaction.
     pub fn in_a_transaction(mut self) -> Self {
-        self.setup.in_a_transaction = true;
+        if !matches!(self.setup.starter, Starter::Caller(_)) {
+            self.setup.starter = Starter::Caller(None);
+        }
+        self
+    }
+
+    /// As [`Explore::in_a_transaction`], with the delay of [`StartRun::after`](crate::StartRun::after). The signal or the cancel comes before the body begins.
+    pub fn after(mut self, delay: Duration) -> Self {
+        self.setup.starter = Starter::Caller(Some(delay));
+        self
+    }
+
+    /// Has a schedule start the saga at two times, a minute apart. Workers also die and stand still while they start its runs. The simulator checks that
+    /// each time gets its run as `overlap` says. Your own checks find the second run in [`End::children`].
+    #[cfg(feature = "schedules")]
+    pub fn on_a_schedule(mut self, overlap: crate::schedule::Overlap) -> Self {
+        self.setup.starter = Starter::Schedule(overlap);
         self
     }
 

@@ -30,6 +30,8 @@ mod exploration;
 mod explore;
 mod fault_injector;
 mod report;
+#[cfg(feature = "schedules")]
+mod scheduled;
 mod setup;
 mod store;
 mod verdict;

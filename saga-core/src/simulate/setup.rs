@@ -16,11 +16,22 @@ pub(crate) struct Setup {
     pub(crate) checks: Vec<(String, Check)>,
     /// In which form the steps send their keys.
     pub(crate) form: Option<Form>,
-    /// Whether a caller starts the run in its transaction. Otherwise a worker starts it.
-    pub(crate) in_a_transaction: bool,
+    pub(crate) starter: Starter,
     pub(crate) lease: Duration,
     pub(crate) faults: usize,
     pub(crate) walks: u64,
     pub(crate) seed: u64,
     pub(crate) most: usize,
+}
+
+/// Who starts the run.
+#[derive(Clone, Copy)]
+pub(crate) enum Starter {
+    /// A worker, which keeps it.
+    Worker,
+    /// A program in its transaction, at once or with this delay.
+    Caller(Option<Duration>),
+    /// A schedule with two times.
+    #[cfg(feature = "schedules")]
+    Schedule(crate::schedule::Overlap),
 }

@@ -12,9 +12,9 @@ use crate::engine::seal::Seal;
 use crate::journal::{Reason, Run};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::{
-    Append, Claim, Claimed, DefinitionRow, Health, InboxItem, InboxKind, InboxPost, Lease, MemoryStore, NewEntry,
-    Notice, Page, Quarantined, Refused, ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture,
-    StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
+    Append, Claim, Claimed, Clock, DefinitionRow, Health, InboxItem, InboxKind, InboxPost, Lease, MemoryStore,
+    NewEntry, Notice, Page, Quarantined, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
+    StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
 };
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -55,6 +55,13 @@ impl Stage {
             (left.key != KEY, left.created, &left.key).cmp(&(right.key != KEY, right.created, &right.key))
         });
         rows
+    }
+
+    /// When a worker has to look at the schedule next, if there is one.
+    pub(crate) async fn schedule_due(&self) -> Option<Timestamp> {
+        let now = self.clock.reading();
+        let row = self.store.schedules_from("", 1).await.ok()?.pop()?;
+        if self.store.due_schedules(None, now, 1).await.ok()?.is_empty() { row.due } else { Some(now) }
     }
 
     /// What is asked of a run, as its journal has it now.
@@ -287,6 +294,11 @@ impl Store for SimulatedStore {
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         self.stage.store.find(tenant, key)
+    }
+
+    #[cfg(feature = "schedules")]
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
     }
 
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {

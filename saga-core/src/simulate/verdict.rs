@@ -58,6 +58,9 @@ fn of_attempt(
     if !step.attempts(phase).running || step.attempts(phase).started != cx.attempt {
         return Some("it is sent before this attempt is durable".to_owned());
     }
+    if run.delayed_until.is_some_and(|until| step.intended < until) {
+        return Some("it is sent before the delay of the start is over".to_owned());
+    }
     if run.ended().is_some() {
         return Some("the run has ended".to_owned());
     }

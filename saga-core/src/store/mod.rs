@@ -32,6 +32,7 @@ mod operators;
 mod pace;
 mod rows;
 pub mod rules;
+mod schedules;
 pub mod working;
 mod writes;
 
@@ -53,6 +54,7 @@ pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
+pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 pub use writes::{
     Append, AsideDecision, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, Relative, ReviewChange,
     SetAside, Write, Written,
@@ -237,6 +239,11 @@ pub trait Store: Any + Send + Sync {
     /// The sagas whose runs no worker may take up at the moment, because an operator said so.
     fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
         Box::pin(std::future::ready(Ok(Vec::new())))
+    }
+
+    /// The part of the store that keeps schedules, if it has one.
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        None
     }
 
     /// The live workers and what they can run.

@@ -1,6 +1,7 @@
 //! The ways in which a run is started, with faults at every point.
 
 use super::{Decision, Unhappy, reserve, walk};
+use saga_core::schedule::Overlap;
 use saga_core::simulate::{World, explore};
 use saga_core::time::days;
 use saga_core::{Saga, saga, signal};
@@ -31,4 +32,28 @@ fn an_input_that_changes_when_the_caller_repeats_its_transaction_is_found() {
     let changing = explore(move || numbered(count.fetch_add(1, Ordering::Relaxed))).environment(World::clone);
     let found = changing.in_a_transaction().faults(1).run().unwrap_err().to_string();
     assert!(found.contains("cannot repeat its start") && found.contains("another input"), "{found}");
+}
+
+#[test]
+fn a_delay_longer_than_the_deadline_survives_every_fault() {
+    let summary = walk().after(days(8)).faults(1).prove();
+    assert!(summary.ends.contains_key("completed, there: reserve, publish"), "{summary}");
+}
+
+#[test]
+fn each_time_of_a_schedule_gets_its_run_whichever_worker_dies() {
+    for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
+        let summary = explore(|| numbered(1))
+            .environment(World::clone)
+            .signal(Decision(true))
+            .times(2)
+            .on_a_schedule(overlap)
+            .faults(1)
+            .prove();
+        assert!(
+            summary.ends.contains_key("completed, there: reserve; numbered completed, there: reserve"),
+            "{summary}"
+        );
+        assert_eq!(summary.ends.contains_key("refused, there: nothing"), overlap == Overlap::Skip, "{summary}");
+    }
 }

@@ -20,23 +20,24 @@ const ROOMS: &[Room] = &[
     Room { name: "exchange", may_name: &["contract"], pure: false },
     Room { name: "journal", may_name: &["contract", "definition", "exchange"], pure: true },
     Room { name: "decide", may_name: &["contract", "definition", "exchange", "journal"], pure: true },
+    Room { name: "schedule", may_name: &[], pure: true },
     Room { name: "store", may_name: &["contract", "definition", "exchange", "journal", "decide"], pure: false },
     Room { name: "outbox", may_name: &["contract", "store"], pure: false },
     Room { name: "participant", may_name: &[], pure: false },
     Room { name: "saga", may_name: &["contract", "definition", "exchange", "journal", "decide", "store"], pure: false },
     Room {
         name: "engine",
-        may_name: &["contract", "definition", "exchange", "journal", "decide", "store", "saga"],
+        may_name: &["contract", "definition", "exchange", "journal", "decide", "schedule", "store", "saga"],
         pure: false,
     },
     Room {
         name: "operator",
-        may_name: &["contract", "definition", "exchange", "journal", "decide", "store", "saga", "engine"],
+        may_name: &["contract", "definition", "exchange", "journal", "decide", "schedule", "store", "saga", "engine"],
         pure: false,
     },
     Room {
         name: "simulate",
-        may_name: &["contract", "definition", "exchange", "journal", "decide", "store", "saga", "engine"],
+        may_name: &["contract", "definition", "exchange", "journal", "decide", "schedule", "store", "saga", "engine"],
         pure: false,
     },
     // It asks all of them; built for the fuzzer only.

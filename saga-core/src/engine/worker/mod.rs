@@ -3,6 +3,8 @@
 mod claim;
 mod parked;
 mod renew;
+#[cfg(feature = "schedules")]
+pub(super) mod schedules;
 mod sweep;
 
 pub(super) use claim::claim_loop;

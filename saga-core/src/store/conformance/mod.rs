@@ -36,6 +36,7 @@ mod notices;
 mod operators;
 mod relatives;
 pub mod requests;
+mod schedules;
 mod tenants;
 mod time;
 mod words;
@@ -99,6 +100,8 @@ pub struct Case {
     pub moves_clock: bool,
     /// Whether it is about operators.
     pub asks_operators: bool,
+    /// Whether a store has the optional part that the case is about.
+    applies: fn(&dyn Store) -> bool,
     play: for<'a> fn(&'a Bench) -> CaseFuture<'a>,
 }
 
@@ -124,6 +127,7 @@ macro_rules! cases {
                 name: $name,
                 expected: &[$($line),*],
                 asks_operators: false,
+                applies: |_| true,
                 moves_clock: [$(stringify!($needs),)? ""][0] == "clock",
                 play: |bench| Box::pin($play(bench)),
             }),*]
@@ -153,6 +157,10 @@ pub fn suite() -> Vec<Case> {
         time::cases(),
         lists::cases(),
         batches::cases(),
+        schedules::cases()
+            .into_iter()
+            .map(|case| Case { applies: |store| store.schedules().is_some(), ..case })
+            .collect(),
         operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
     ]
     .concat()
@@ -171,7 +179,7 @@ async fn answers_to<F: Future<Output = Fresh>>(
     for case in cases {
         let fresh = fresh().await;
         let has_operators = fresh.operators.is_some() || !case.asks_operators;
-        if has_operators && (fresh.clock.is_some() || !case.moves_clock) {
+        if has_operators && (case.applies)(&*fresh.store) && (fresh.clock.is_some() || !case.moves_clock) {
             answers.push((case.name, case.answer(fresh).await));
         }
     }

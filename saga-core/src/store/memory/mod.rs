@@ -5,6 +5,7 @@
 mod notices;
 mod operators;
 mod read;
+mod schedules;
 pub(super) mod state;
 mod work;
 mod write;
@@ -18,7 +19,7 @@ use super::rows::{
     RunRow, StoredEntry, WorkerRow,
 };
 use super::writes::{Claim, SetAside, Write, Written};
-use super::{Pace, Refused, Store, StoreError, StoreFuture};
+use super::{Pace, Refused, ScheduleStore, Store, StoreError, StoreFuture};
 use crate::decide::State;
 use crate::run::{RunId, Timestamp};
 use state::Runs;
@@ -154,6 +155,10 @@ impl Store for MemoryStore {
 
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
         self.with(|runs, now| runs.leave(worker, now))
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {

@@ -6,6 +6,7 @@ use super::super::operators::{NewBatch, PausedRow};
 use super::super::rows::Proposal;
 use super::super::rows::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry, WorkerId, WorkerRow};
 use super::super::rules::Standing;
+use super::super::schedules::ScheduleRow;
 use super::super::writes::NewEntry;
 use crate::journal::Reason;
 use crate::run::{RunId, Timestamp};
@@ -28,6 +29,7 @@ pub(in crate::store) struct Runs {
     /// Workers that live, and for a while those that do not.
     pub(in crate::store) workers: BTreeMap<String, Worker>,
     pub(in crate::store) desk: Desk,
+    pub(in crate::store) schedules: BTreeMap<String, ScheduleRow>,
 }
 
 /// One worker.

@@ -1,7 +1,8 @@
 -- The functions for programs in other languages. They work in the caller's transaction.
 
 -- Starts a run, and returns its ID. `input` is an object of the saga's parameters, by name.
-CREATE FUNCTION {schema}.saga_start(saga text, key text, input jsonb DEFAULT '{}', tenant text DEFAULT '', version bigint DEFAULT NULL)
+CREATE FUNCTION {schema}.saga_start(saga text, key text, input jsonb DEFAULT '{}', tenant text DEFAULT '', version bigint DEFAULT NULL,
+                                    start_at timestamptz DEFAULT NULL)
 RETURNS uuid LANGUAGE plpgsql AS $$
 DECLARE
     added   {schema}.saga_pending_runs;
@@ -36,6 +37,15 @@ BEGIN
     added.kinds := ARRAY['started'];
     added.bodies := ARRAY[convert_to(
         jsonb_build_object('started', known -> 'values' -> 'started' || jsonb_build_object('tenant', tenant, 'inputs', payload))::text, 'UTF8')];
+    IF start_at >= '10000-01-01Z' THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'start_at must be before the year 10000';
+    ELSIF start_at > clock_timestamp() THEN
+        added.state := 'waiting';
+        added.why := 'starts later';
+        added.due_at := start_at;
+        added.kinds[2] := 'start_delayed';
+        added.bodies[2] := convert_to(format('{"start_delayed":{"delay":{"until":%s}}}', (extract(epoch FROM start_at) * 1000000)::bigint), 'UTF8');
+    END IF;
     PERFORM {schema}.saga_add_run(added);
     SELECT f.run, CASE WHEN f.saga <> $1 THEN 'saga' WHEN f.version <> $5 THEN 'version' WHEN f.input_digest <> added.input_digest THEN 'input' END AS other
     INTO STRICT there FROM {schema}.saga_find(tenant, key) f;

@@ -7,6 +7,7 @@ mod cancel;
 mod children;
 mod contention;
 mod ends;
+mod features;
 mod harness;
 mod leases;
 mod operators;

@@ -1,0 +1,133 @@
+//! Starts the runs of schedules that are due. Every worker that has the saga tries, and the store accepts one of them.
+
+use crate::engine::children::{Known, beginning};
+use crate::engine::error::ClientError;
+use crate::engine::schedules::stored::{Loaded, replace};
+use crate::engine::shared::Shared;
+use crate::run::{RunId, Timestamp};
+use crate::schedule::ScheduledTime;
+use crate::schedule::plan::{Declaration, key};
+use crate::store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The most schedules in one read, and the most runs in one commit.
+const BATCH: u32 = 100;
+
+/// The time between two looks, in polls.
+const POLLS: u32 = 5;
+
+/// A schedule whose run cannot start is tried again after this time.
+const RETRY: Duration = Duration::from_secs(30);
+
+pub(in crate::engine) async fn schedule_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
+    let (mut pause, mut is_failing) = (shared.settings.poll, false);
+    while shared.store.schedules().is_some() {
+        tokio::select! {
+            biased;
+            () = shared.stop_asked() => return,
+            () = tokio::time::sleep(pause) => {}
+        }
+        let longest = shared.skipping.instead_of(shared.settings.poll * POLLS, shared.clock.now());
+        let looked = start_due(&shared, longest).await;
+        if let Err(error) = &looked
+            && !is_failing
+        {
+            tracing::warn!(%error, "could not start the runs of schedules; the worker goes on trying");
+        }
+        is_failing = looked.is_err();
+        // Soon after a start: the next time of a backlog may wait for a short run.
+        pause = looked.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
+    }
+}
+
+/// Works on the schedules that are due. Returns when to look again, if that is within `ahead`.
+pub(in crate::engine) async fn start_due<P>(
+    shared: &Shared<P>,
+    ahead: Duration,
+) -> Result<Option<Duration>, ClientError> {
+    let Some(table) = shared.store.schedules() else { return Ok(None) };
+    let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
+    let now = shared.store.now().await?;
+    let (mut again, mut failure) = (None, None);
+    for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
+        let mut left = row.due.map_or(Duration::MAX, |due| due.since(now));
+        if !left.is_zero()
+            && let Some(run) = row.waits_for
+            && !shared.store.ended(vec![run]).await?.is_empty()
+        {
+            left = Duration::ZERO;
+        }
+        if left.is_zero() {
+            // One schedule that fails does not hold up the others.
+            failure = advance(shared, table, row, now).await.err().or(failure);
+        }
+        again = again.into_iter().chain([left]).min();
+    }
+    failure.map_or(Ok(again), Err)
+}
+
+async fn advance<P>(
+    shared: &Shared<P>,
+    table: &dyn ScheduleStore,
+    before: ScheduleRow,
+    now: Timestamp,
+) -> Result<(), ClientError> {
+    let name = &before.name.clone();
+    let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
+    let mut loaded = match Loaded::of(&*shared.store, &before, now).await {
+        Err(unreadable @ ClientError::Schedule { .. }) => {
+            table.write_schedule(replace(name, Some(before.clone()), Some(later(before)))).await?;
+            return Err(unreadable);
+        }
+        loaded => loaded?,
+    };
+    let starts = take_runs(shared, name, &mut loaded, now);
+    let row = loaded.row(name, now)?;
+    let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
+    if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
+        loaded.report(name);
+        metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
+        shared.due.notify_one();
+    }
+    Ok(())
+}
+
+/// The runs that start now. A time whose run cannot be made stays in the backlog.
+fn take_runs<P>(shared: &Shared<P>, name: &str, loaded: &mut Loaded, now: Timestamp) -> Vec<NewRun> {
+    let mut starts = Vec::new();
+    loaded.plan.problem = None;
+    while starts.len() < BATCH as usize {
+        let mut plan = loaded.plan.clone();
+        let Some(time) = plan.take(loaded.open.is_some()) else { break };
+        match new_run(shared, name, &plan.declared, time, now) {
+            Ok(new) => {
+                plan.last_run = Some((new.tenant.clone(), new.key.clone()));
+                (loaded.plan, loaded.open) = (plan, Some(new.run));
+                starts.push(new);
+            }
+            Err(why) => {
+                tracing::warn!(schedule = name, why, "the worker cannot start the run of a schedule");
+                loaded.plan.problem = Some(why);
+                break;
+            }
+        }
+    }
+    starts
+}
+
+fn new_run<P>(
+    shared: &Shared<P>,
+    name: &str,
+    declared: &Declaration,
+    time: ScheduledTime,
+    now: Timestamp,
+) -> Result<NewRun, String> {
+    let mut inputs = declared.inputs.clone();
+    shared.seal.open(&mut inputs).map_err(|error| error.to_string())?;
+    inputs = time.put_into(&inputs);
+    shared.seal.seal("the input", &mut inputs).map_err(|error| error.to_string())?;
+    let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
+    let known = Known { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    Ok(beginning(saga.definition, saga.row.clone(), known, &inputs, None, &shared.seal, now)?.new)
+}

@@ -1,0 +1,114 @@
+//! Which times get runs, by each policy.
+
+use super::plan::{Declaration, Plan};
+use super::{Cron, Missed, Overlap, Repeated, ScheduleAction, ScheduledTime, Skipped};
+use crate::payload::Payload;
+use crate::run::Timestamp;
+
+const fn minute(minutes: i64) -> Timestamp {
+    Timestamp(minutes * 60_000_000)
+}
+
+fn cron(text: &str, zone: &str) -> Result<Cron, String> {
+    Cron::new(text, zone, Skipped::RunAfter, Repeated::First).map_err(|error| error.to_string())
+}
+
+fn hourly(missed: Missed, overlap: Overlap) -> Plan {
+    let declared = Declaration::new("s", 1, Payload::from_bytes(*b"{}"), cron("0 * * * *", "UTC").unwrap());
+    Plan::new(Declaration { missed, overlap, ..declared }, minute(0))
+}
+
+/// The minutes that get runs when a worker looks at `now`.
+fn started(plan: &mut Plan, now: i64, is_busy: bool) -> Vec<i64> {
+    plan.advance(minute(now), is_busy).unwrap();
+    std::iter::from_fn(|| plan.take(is_busy)).map(|time| time.instant().0 / minute(1).0).collect()
+}
+
+fn act(mut plan: Plan, action: ScheduleAction, now: i64) -> Result<Plan, String> {
+    plan.advance(minute(now), false).unwrap();
+    plan.after(action, "anna", "why", minute(now)).map(Option::unwrap)
+}
+
+#[test]
+fn missed_times_get_no_run_the_last_or_all() {
+    for (missed, late, on_time) in [
+        (Missed::RunNone, vec![], vec![180]),
+        (Missed::RunLast, vec![180], vec![180]),
+        (Missed::RunAll, vec![60, 120, 180], vec![60, 120, 180]),
+    ] {
+        for (now, expected) in [(190, late), (180, on_time)] {
+            let mut plan = hourly(missed, Overlap::Skip);
+            assert_eq!(started(&mut plan, now, false), expected, "{missed:?} at {now}");
+            assert_eq!(plan.skipped.is_some(), missed != Missed::RunAll);
+        }
+    }
+}
+
+#[test]
+fn a_time_beside_an_open_run_is_skipped_waits_or_starts() {
+    for (overlap, beside, behind) in [
+        (Overlap::Skip, vec![], vec![]),
+        (Overlap::Wait, vec![], vec![60, 120]),
+        (Overlap::SideBySide, vec![60, 120], vec![]),
+    ] {
+        let mut plan = hourly(Missed::RunNone, overlap);
+        assert_eq!([started(&mut plan, 60, true), started(&mut plan, 120, true)].concat(), beside);
+        assert_eq!(started(&mut plan, 150, false), behind);
+    }
+}
+
+#[test]
+fn a_long_backlog_takes_no_more_room_and_a_clock_that_steps_back_repeats_nothing() {
+    let mut plan = hourly(Missed::RunAll, Overlap::Wait);
+    for hour in (1..=200).chain(150..=200) {
+        plan.advance(minute(60 * hour), true).unwrap();
+    }
+    assert_eq!(plan.backlog().count(), 200);
+    assert!(serde_json::to_string(&plan).unwrap().len() < 700);
+}
+
+#[test]
+fn a_pause_drops_its_times_keeps_the_backlog_and_lets_a_requested_run_start() {
+    let paused = act(hourly(Missed::RunAll, Overlap::Wait), ScheduleAction::Pause, 70).unwrap();
+    let mut paused = act(paused, ScheduleAction::RunNow, 130).unwrap();
+    assert_eq!(started(&mut paused, 131, false), [130]);
+    let mut resumed = act(paused, ScheduleAction::Resume, 190).unwrap();
+    assert_eq!(started(&mut resumed, 240, false), [60, 240]);
+    let backfill = |from, to| ScheduleAction::Backfill { from: minute(from), to: minute(to) };
+    assert_eq!(started(&mut act(resumed.clone(), backfill(120, 180), 250).unwrap(), 250, false), [120, 180]);
+    assert!(act(resumed.clone(), backfill(241, 900), 250).unwrap_err().contains("no past time"));
+    assert!(act(resumed, backfill(0, 600_000), 600_000).unwrap_err().contains("in parts"));
+}
+
+#[test]
+fn only_times_from_the_beginning_to_the_end_of_a_schedule_count() {
+    let mut plan = hourly(Missed::RunAll, Overlap::Wait);
+    (plan.declared.from, plan.declared.until) = (minute(120), minute(180));
+    assert_eq!(started(&mut plan, 900, false), [120, 180]);
+    assert_eq!(plan.upcoming().next(), None);
+}
+
+#[test]
+fn texts_that_cannot_be_read_say_what_to_write() {
+    for (text, zone, words) in [
+        ("61 * * * *", "UTC", "no cron text"),
+        ("", "UTC", "no cron text"),
+        ("0 0 30 2 *", "UTC", "no date"),
+        ("@daily", "Berlin", "IANA name"),
+    ] {
+        assert!(cron(text, zone).unwrap_err().contains(words), "{text} {zone}");
+    }
+    let berlin = cron("@daily", "Europe/Berlin").unwrap();
+    let (from, to) = berlin.period("2026-03-29 01:30", "2026-03-29").unwrap();
+    assert_eq!(format!("{from} {to}"), "2026-03-29T00:30:00.000000Z 2026-03-29T21:59:59.999999Z");
+    assert!(berlin.period("yesterday", "2026-03-29").unwrap_err().to_string().contains("write 2026-03-01"));
+}
+
+#[test]
+fn the_time_replaces_its_placeholder_and_no_text_that_looks_like_it() {
+    let time: ScheduledTime = "2026-04-01T00:00:00+02:00".parse().unwrap();
+    let text = serde_json::to_string(&ScheduledTime::EACH).unwrap();
+    let inputs = Payload::of(&(ScheduledTime::EACH, text.clone())).unwrap();
+    assert_eq!(time.put_into(&inputs).read(), Ok((time, text)));
+    assert_eq!(time.date(), (2026, 4, 1));
+}

@@ -1,0 +1,81 @@
+//! A schedule in the simulator. Decides what can happen around its commits, and what must hold of its runs.
+
+use super::cast::Cast;
+use super::choice::Choice;
+use super::store::{SimulatedStore, Stage};
+use super::verdict::End;
+use crate::engine::Client;
+use crate::run::Timestamp;
+use crate::schedule::{Cron, Overlap, Repeated, Skipped};
+use crate::store::{Clock, ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) async fn declare(stage: &Stage, cast: &dyn Cast, overlap: Overlap) -> Result<(), String> {
+    let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
+    let schedule = cast.schedule(&Client::new(Arc::new(stage.store.clone())), each_minute).overlap(overlap);
+    let declared = schedule.not_after(stage.clock.reading().plus(Duration::from_secs(120))).await;
+    declared.map(drop).map_err(|error| error.to_string())
+}
+
+/// What is wrong with the runs of the two times.
+pub(super) fn verdict(first: &End, overlap: Overlap) -> Option<String> {
+    let later: Vec<&End> = first.children.iter().filter(|end| end.run.parent.is_none()).collect();
+    let is_open_at = |at: Timestamp| !first.state.is_terminal() || first.run.updated > at;
+    let words = match (later.as_slice(), overlap) {
+        ([_], Overlap::SideBySide) => return None,
+        ([second], _) if !is_open_at(second.run.started) => return None,
+        ([_], _) => "two runs of the schedule were open at once",
+        ([], Overlap::Wait) if !first.state.is_terminal() => return None,
+        ([], Overlap::Skip) if is_open_at(first.run.started) => return None,
+        ([], _) => "a time of the schedule got no run",
+        _ => "a time of the schedule got two runs",
+    };
+    Some(words.to_owned())
+}
+
+impl ScheduleStore for SimulatedStore {
+    fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        self.stage.store.schedules_from(from, limit)
+    }
+
+    fn due_schedules(
+        &self,
+        sagas: Option<Vec<String>>,
+        at: Timestamp,
+        limit: u32,
+    ) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        self.stage.store.due_schedules(sagas, at, limit)
+    }
+
+    fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
+        Box::pin(async move {
+            let Stage { director, store, lease, .. } = &*self.stage;
+            director.gate(self.worker).await;
+            let place = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
+            let options = vec![
+                Choice::Go,
+                Choice::DieBefore,
+                Choice::DieAfter,
+                Choice::StoreFails,
+                Choice::ReplyLost,
+                Choice::Freeze,
+            ];
+            let Some(choice) = self.stage.choose(None, place, options).await else {
+                return std::future::pending().await;
+            };
+            if choice == Choice::Freeze {
+                director.freeze(self.worker, *lease / 2, write.starts.len() as u64);
+                director.gate(self.worker).await;
+            }
+            let is_written =
+                !matches!(choice, Choice::DieBefore | Choice::StoreFails) && store.write_schedule(write).await?;
+            director.happened.notify_one();
+            match choice {
+                Choice::DieBefore | Choice::DieAfter => director.die(self.worker).await,
+                Choice::StoreFails | Choice::ReplyLost => Err(StoreError::Unavailable("simulated".to_owned())),
+                _ => Ok(is_written),
+            }
+        })
+    }
+}

@@ -1,0 +1,13 @@
+-- Schedules. A change compares `plan` with what it has read, so two workers never start the same time.
+CREATE TABLE saga_schedules (
+    name      TEXT NOT NULL PRIMARY KEY,
+    saga      TEXT NOT NULL,
+    -- When a worker has to look at it next; NULL while it is paused, and after its last time.
+    due       INTEGER,
+    -- A worker also has to look when this run has ended.
+    waits_for TEXT,
+    -- JSON: the declaration, the backlog and the last run.
+    plan      TEXT NOT NULL
+) STRICT;
+CREATE INDEX saga_schedules_due ON saga_schedules (due) WHERE due IS NOT NULL;
+CREATE INDEX saga_schedules_waiting ON saga_schedules (waits_for) WHERE waits_for IS NOT NULL;

@@ -1,0 +1,3 @@
+//! Features that each store implements for itself, played on all of them. These tests are not in the list of faults.
+
+mod schedules;

@@ -1,0 +1,5 @@
+use typed_sagas::{cron, schedule::Cron};
+
+pub const TIMES: Cron = cron!("30 25 * * *", "UTC");
+
+fn main() {}
