@@ -64,8 +64,8 @@ pub use saga::{
 pub use saga::{
     Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found, Made, Matching,
     NotAStep, PlainFailure, Provides, RunsOn, Saga, SagaType, SentTo, Signal, SignalWait, Site, SiteOn, Start, Step,
-    StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, child, fallback, new_uuid, now, signal, sleep,
-    undo,
+    StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, again, child, fallback, new_uuid, now, signal,
+    sleep, undo,
 };
 #[cfg(feature = "schedules")]
 #[doc(hidden)]
@@ -85,7 +85,7 @@ pub mod inside {
 /// documentation of `typed-sagas`.
 #[doc(hidden)]
 pub mod documented {
-    pub use crate::saga::waits::{child, new_uuid, now, signal, sleep, undo};
+    pub use crate::saga::waits::{again, child, new_uuid, now, signal, sleep, undo};
     pub use crate::saga::{Failure, Signal};
 }
 

@@ -104,6 +104,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
+    row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 

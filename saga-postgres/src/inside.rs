@@ -13,7 +13,7 @@ use saga_core::decide::State;
 use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_core::store::working::ItemKind;
 use saga_core::store::{DefinitionRow, Due, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry};
-use saga_core::{ClientError, Timestamp};
+use saga_core::{ClientError, RunId, Timestamp};
 use sqlx::{Connection, PgConnection, Postgres, Row, Transaction};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -21,10 +21,8 @@ use std::time::Duration;
 
 const FIND: &str = "SELECT run, saga, version, fingerprint FROM {schema}.saga_find($1, $2)";
 
-const FIRST_ENTRY: &str = "
-    SELECT kinds[1], bodies[1] FROM {schema}.saga_pending_runs WHERE tenant = $1 AND key = $2
-    UNION ALL
-    SELECT e.kind, e.body FROM {schema}.saga_runs r JOIN {schema}.saga_journal e USING (run) WHERE r.tenant = $1 AND r.key = $2 AND e.sequence = 1";
+const PENDING_ENTRY: &str =
+    "SELECT bodies[1] FROM {schema}.saga_pending_runs WHERE xact = pg_current_xact_id() AND run = $1";
 
 const ADD_RUN: &str =
     "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, NULL))";
@@ -91,10 +89,19 @@ impl OpenTransaction for Open<'_> {
         known.fetch_optional(&mut *self.connection).await.map_err(failed)
     }
 
-    async fn first_entry(&mut self, tenant: &str, key: &str) -> Result<StoredEntry, StoreError> {
-        let query = sqlx::query_as(self.statements.get(FIRST_ENTRY)).bind(tenant).bind(key);
-        let (kind, body) = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
-        Ok(StoredEntry { sequence: 1, at: Timestamp(0), kind, call: None, step: None, body })
+    async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
+        let query = sqlx::query_scalar(self.statements.get(PENDING_ENTRY)).bind(run.0);
+        match query.fetch_optional(&mut *self.connection).await.map_err(failed)? {
+            Some(body) => Ok(vec![StoredEntry {
+                sequence: 1,
+                at: Timestamp(0),
+                kind: "started".to_owned(),
+                call: None,
+                step: None,
+                body,
+            }]),
+            None => crate::read::journal(self.connection, &self.statements, run, 0, 2).await.map_err(Fault::store),
+        }
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {

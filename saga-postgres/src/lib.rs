@@ -42,6 +42,7 @@ mod statements;
 mod store;
 mod sweep;
 mod transaction;
+mod turns;
 mod uncancellable;
 mod unit;
 mod words;

@@ -41,6 +41,9 @@ const INBOXES: &str = "
     UNION
     SELECT i.run, i.number, i.at, i.kind, i.name, i.once, i.taken FROM {schema}.saga_inbox i
     JOIN unnest($2::uuid[], $3::text[]) o (run, once) ON o.run = i.run AND o.once = i.once
+    UNION
+    SELECT o.run, i.number, i.at, i.kind, i.name, i.once, i.taken FROM unnest($2::uuid[], $3::text[]) o (run, once)
+    JOIN {schema}.saga_inbox i ON i.once = o.once AND i.turn_of = (SELECT r.tenant || chr(10) || r.key FROM {schema}.saga_runs r WHERE r.run = o.run)
     ORDER BY run, number";
 
 static LOAD_REVIEWS: LazyLock<String> =

@@ -17,10 +17,10 @@ use saga_core::decide::State;
 use saga_core::outbox::Targets;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
-    BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
-    Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry,
-    UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
+    MachineRow, MessageAction, NewRun, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter,
+    QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
+    StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use sqlx::PgPool;
@@ -188,12 +188,17 @@ impl Store for PgStore {
                 return Ok(Vec::new());
             }
             let units = writes.into_iter().map(|write| Unit::Write(Arc::new(write))).collect();
-            let written = |outcome| match outcome {
-                Outcome::Written(written) => Ok(written),
-                Outcome::Aside(_) => Err(Refused::Rejected("the writer answered another question".to_owned())),
-            };
             let answers = self.writer.perform(units).await?;
-            Ok(answers.into_iter().map(|answer| answer.and_then(written)).collect())
+            Ok(answers.into_iter().map(|answer| answer.and_then(Outcome::written)).collect())
+        })
+    }
+
+    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        Box::pin(async move {
+            let answer = self.writer.perform(vec![Unit::Again(Arc::new((append, next)))]).await?.pop();
+            Ok(answer
+                .ok_or_else(|| StoreError::Unavailable("the writer gave no answer".to_owned()))?
+                .and_then(Outcome::written))
         })
     }
 

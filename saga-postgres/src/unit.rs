@@ -2,7 +2,7 @@
 
 use saga_core::RunId;
 use saga_core::store::working::Touched;
-use saga_core::store::{Refused, SetAside, Write, Written};
+use saga_core::store::{Append, NewRun, Refused, SetAside, Write, Written};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +11,8 @@ use std::time::Duration;
 pub(crate) enum Unit {
     Write(Arc<Write>),
     Aside(SetAside, Duration),
+    /// A turn ends, and the next one begins.
+    Again(Arc<(Append, NewRun)>),
     /// The run is due, and no worker has its definition.
     Missing(RunId, Duration),
 }
@@ -27,6 +29,7 @@ impl Unit {
     pub(crate) fn touch(&self, touched: &mut Touched) {
         match self {
             Unit::Write(write) => touched.add(write),
+            Unit::Again(turns) => touched.append(&turns.0),
             Unit::Aside(SetAside { run, .. }, _) | Unit::Missing(run, _) => touched.add_aside(*run),
         }
     }
@@ -49,3 +52,12 @@ pub(crate) enum Outcome {
 
 pub(crate) type Answer = Result<Outcome, Refused>;
 pub(crate) type Answers = Vec<Answer>;
+
+impl Outcome {
+    pub(crate) fn written(self) -> Result<Written, Refused> {
+        match self {
+            Outcome::Written(written) => Ok(written),
+            Outcome::Aside(_) => Err(Refused::Rejected("the writer answered another question".to_owned())),
+        }
+    }
+}

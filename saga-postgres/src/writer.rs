@@ -11,6 +11,7 @@ use crate::grants;
 use crate::load::load;
 use crate::statements::Statements;
 use crate::sweep;
+use crate::turns::Turns;
 use crate::uncancellable::Uncancellable;
 use crate::unit::{Answer, Answers, Outcome, Unit};
 use crate::write_back::write_back;
@@ -312,8 +313,13 @@ pub(crate) async fn batch(
     let asked: Vec<(RunId, Duration)> = units.iter().filter_map(Unit::missing).collect();
     let mut missing = sweep::still_missing(&mut *connection, statements, &asked, now).await?.into_iter();
     let mut answers = Answers::with_capacity(units.len());
+    let mut turns = Turns::default();
     for unit in units {
         answers.push(match unit {
+            Unit::Again(both) => set.end_turn(both.0.clone(), both.1.clone(), now).map(|(written, next)| {
+                turns.add(both.0.run, next);
+                Outcome::Written(written)
+            }),
             Unit::Write(write) => set.write((**write).clone(), now).map(Outcome::Written),
             Unit::Aside(aside, retry_in) => set.quarantine(aside, *retry_in, now).map(|()| Outcome::Aside(true)),
             Unit::Missing(run, grace) => {
@@ -325,8 +331,9 @@ pub(crate) async fn batch(
     }
     let changes = set.changes();
     let is_due = |run: &LoadedRun| run.row.due.filter(|due| run.row.worker.is_none() && *due <= now);
-    let due = changes.created.iter().chain(&changes.changed).filter_map(is_due).min();
+    let due = changes.created.iter().chain(&changes.changed).chain(turns.created()).filter_map(is_due).min();
     write_back(&mut *connection, statements, changes).await?;
+    turns.hand_over(&mut *connection, statements).await?;
     for (unit, answer) in units.iter().zip(&mut answers) {
         if let Unit::Write(write) = unit
             && doubts.has(write)

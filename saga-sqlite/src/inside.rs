@@ -11,7 +11,7 @@ use rusqlite::{Connection, Transaction};
 use saga_core::decide::State;
 use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_core::store::{DefinitionRow, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, Write};
-use saga_core::{ClientError, Timestamp};
+use saga_core::{ClientError, RunId, Timestamp};
 use std::task::{Context, Poll, Waker};
 
 impl JoinsTransactions for SqliteStore {
@@ -91,10 +91,8 @@ impl OpenTransaction for Open<'_> {
         Ok(read::find(self.connection, tenant, key).map_err(Fault::store)?.map(|row| (row.run, row.definition)))
     }
 
-    async fn first_entry(&mut self, tenant: &str, key: &str) -> Result<StoredEntry, StoreError> {
-        let missing = || StoreError::NotAStore(format!("the run with the key `{key}` has no journal"));
-        let (run, _) = self.find(tenant, key).await?.ok_or_else(missing)?;
-        read::journal(self.connection, run, 0, 1).map_err(Fault::store)?.pop().ok_or_else(missing)
+    async fn first_entries(&mut self, run: RunId) -> Result<Vec<StoredEntry>, StoreError> {
+        read::journal(self.connection, run, 0, 2).map_err(Fault::store)
     }
 
     async fn described(&mut self, definition: &DefinitionRow) -> Result<Option<String>, StoreError> {

@@ -5,15 +5,15 @@ use crate::options::{Place, SqliteOptions};
 use crate::readers::Readers;
 use crate::transaction::{SqliteTransaction, Steps};
 use crate::watch::Watch;
-use crate::writer::{Guard, Urgency, Writer};
+use crate::writer::{Guard, Urgency, Writer, alone};
 use crate::{disk, log, notices, operator, read, schema, sweep, work, write};
 use saga_core::decide::State;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
-    Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry,
-    TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
+    MachineRow, MessageAction, NewRun, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter,
+    QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
+    StoredEntry, TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
 };
 use saga_core::{RunId, Timestamp};
 use std::fmt;
@@ -144,6 +144,12 @@ impl Store for SqliteStore {
                 write::batch(connection, &writes, now, guard)
             })
             .await
+        })
+    }
+
+    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        self.write_guarded(Urgency::Next, move |connection, now, guard| {
+            work::answer(alone(connection, guard, || write::begin_again(connection, &append, &next, now))?)
         })
     }
 

@@ -106,10 +106,10 @@ pub(crate) fn quarantine(
     change(connection, &touched, |set| set.quarantine(aside, retry_in, now))
 }
 
-/// The answer to whoever asked for a quarantine: a refusal is an answer, a failure is not.
-pub(crate) fn answer(outcome: Result<(), Fault>) -> Result<Result<(), Refused>, Fault> {
+/// The answer to whoever asked: a refusal is an answer, a failure is not.
+pub(crate) fn answer<T>(outcome: Result<T, Fault>) -> Result<Result<T, Refused>, Fault> {
     match outcome {
-        Ok(()) => Ok(Ok(())),
+        Ok(done) => Ok(Ok(done)),
         Err(fault) => Ok(Err(fault.refusal().map_err(Fault::Store)?)),
     }
 }

@@ -25,6 +25,7 @@ pub mod sealed;
 pub mod stalls;
 pub mod takeover;
 pub mod tenants;
+pub mod turns;
 pub mod undone;
 pub mod versions;
 pub mod virtual_time;

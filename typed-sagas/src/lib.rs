@@ -36,7 +36,7 @@ mod macros;
 pub use macros::{Environment, Failure, Signal, main, saga, step};
 // What the macros write, and former names. The names below go first.
 #[doc(inline)]
-pub use saga_core::documented::{Failure, Signal, child, new_uuid, now, signal, sleep, undo};
+pub use saga_core::documented::{Failure, Signal, again, child, new_uuid, now, signal, sleep, undo};
 #[cfg(feature = "simulate")]
 #[doc(inline)]
 pub use saga_core::simulate;

@@ -202,7 +202,8 @@ pub use saga_macros::typed_step as step;
 /// Declares a saga: an `async fn` whose body is checked as a machine and resumes after a crash where it was.
 ///
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
-/// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()), [`join!`](crate::join) and [`all`](crate::all), and nothing else. An `Err` that leaves the body undoes what
+/// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
+/// [`again`](crate::again()), [`join!`](crate::join) and [`all`](crate::all), and nothing else. An `Err` that leaves the body undoes what
 /// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
 ///
 /// | property | means |
@@ -210,6 +211,7 @@ pub use saga_macros::typed_step as step;
 /// | `version = 1` | required. Runs keep the version with which they began, so a changed body gets a new one |
 /// | `owner = ".."` | required. Who is asked when the engine cannot find out what happened |
 /// | `deadline = "7d"` | forward work ends after this time, and the run is undone. Without it a run may take for ever |
+/// | `keeps(charge)` | in an endless saga: the steps and children whose effects stay for good when the next turn begins |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};

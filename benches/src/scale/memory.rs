@@ -40,7 +40,7 @@ pub(crate) async fn print(options: &Options) -> Outcome<bool> {
 }
 
 /// Bytes of this process that are in memory, as Linux counts them.
-fn resident() -> Outcome<f64> {
+pub(super) fn resident() -> Outcome<f64> {
     let status = std::fs::read_to_string("/proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).ok_or("this system does not say it")?;
     Ok(line.trim().trim_end_matches(" kB").parse::<f64>()? * 1_024.0)

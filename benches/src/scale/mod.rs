@@ -9,6 +9,7 @@ mod long;
 pub(crate) mod memory;
 mod place;
 pub(crate) mod restart;
+mod turns;
 mod wave;
 mod workers;
 
@@ -45,7 +46,7 @@ impl Figure {
 pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
     let mut figures = Vec::new();
     for database in place::DATABASES {
-        for what in ["long", "beside", "wave", "memory", "restart", "workers"] {
+        for what in ["long", "beside", "wave", "memory", "restart", "turns", "workers"] {
             // One process writes to a file at a time: there several workers are for safety, not for speed.
             if what == "workers" && database == "sqlite" || !options.wants(&format!("{what}-{database}")) {
                 continue;
@@ -55,6 +56,7 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
                 "long" => long::measure(options, &place).await?,
                 "beside" => beside::measure(options, &place).await?,
                 "wave" => wave::measure(options, &place).await?,
+                "turns" => turns::measure(&place).await?,
                 "memory" => memory::measure(&place)?,
                 "restart" => restart::measure(options, &place).await?,
                 _ => workers::measure(options, &place).await?,

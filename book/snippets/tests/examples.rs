@@ -10,6 +10,8 @@ pub mod children;
 pub mod console;
 #[path = "../examples/contract.rs"]
 pub mod contract;
+#[path = "../examples/endless.rs"]
+pub mod endless;
 #[path = "../examples/errors.rs"]
 pub mod errors;
 #[path = "../examples/evidence.rs"]

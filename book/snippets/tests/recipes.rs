@@ -3,8 +3,6 @@
 
 #[path = "../examples/recipes/after_undo.rs"]
 pub mod after_undo;
-#[path = "../examples/recipes/chain.rs"]
-pub mod chain;
 #[path = "../examples/recipes/dunning.rs"]
 pub mod dunning;
 #[path = "../examples/recipes/simulated.rs"]

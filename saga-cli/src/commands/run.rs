@@ -199,6 +199,9 @@ fn shown(page: &RunPage, now: Timestamp) -> String {
     fact("updated", &format!("{} ({} ago)", status.updated, ago(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
     fact("parent", &page.parent.map(|parent| parent.to_string()).unwrap_or_default());
+    for (what, run) in page.related() {
+        fact("related", &format!("{run} ({what})"));
+    }
     fact("journal", &page.broken.as_ref().map(|why| format!("damaged: {why}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());

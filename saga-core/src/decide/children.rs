@@ -80,6 +80,9 @@ pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
         }
         Entry::Held { output } => tell_parent(run, ChildReport::Completed { output: output.clone() }),
+        Entry::BeganAgain { .. } => {
+            released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect()
+        }
         Entry::Ended { end } => {
             let mut effects: Vec<ChildEffect> =
                 released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect();

@@ -136,7 +136,7 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
     if request.call.0 as usize != at.run.calls.len() {
         return Next::Diverged(format!("the body skipped to call {}", request.call));
     }
-    if let Some(report) = journal_limit(at) {
+    if let Some(report) = journal_limit(at).filter(|_| !matches!(request.kind, RequestKind::Again { .. })) {
         return at.review(None, Reason::ForwardExhausted, report);
     }
     let call = request.call;
@@ -169,6 +169,9 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             Next::Write(vec![Entry::WaitStarted { call, wait: WaitKind::Sleep { length: *length } }])
         }
         RequestKind::Undo { undone } => drawn(call, &undo_of(*undone), &()),
+        RequestKind::Again { inputs } => {
+            Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
+        }
         RequestKind::Now => drawn(call, "now", &at.now),
         RequestKind::Uuid => drawn(call, "new_uuid", &at.fresh),
     }
@@ -231,6 +234,7 @@ fn name(request: &Request) -> String {
         }
         RequestKind::Sleep { .. } => "a sleep".to_owned(),
         RequestKind::Undo { undone } => format!("the undo of call {undone}"),
+        RequestKind::Again { .. } => "the next turn".to_owned(),
         RequestKind::Now => "`now`".to_owned(),
         RequestKind::Uuid => "`new_uuid`".to_owned(),
     }

@@ -53,6 +53,9 @@ pub const JOURNAL_LIMIT: u64 = 10_000;
 /// The entry with which a journal is said to be nearly full: eighty in a hundred of the limit.
 pub const JOURNAL_WARNING: u64 = JOURNAL_LIMIT / 5 * 4;
 
+/// From this entry on, the log and the status of a run say how full its journal is: a quarter of the limit.
+pub(crate) const JOURNAL_NOTICE: u64 = JOURNAL_LIMIT / 4;
+
 /// All that a decision may depend on.
 #[derive(Debug)]
 pub struct Situation<'a> {

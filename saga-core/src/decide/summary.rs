@@ -136,6 +136,11 @@ impl RunSummary {
             (head.state, head.until) = (State::Waiting, run.delayed_until);
             head.why = Some("starts later".to_owned());
         }
+        if let Some(why) =
+            head.why.as_mut().filter(|_| run.length >= super::JOURNAL_NOTICE && head.state == State::Waiting)
+        {
+            why.push_str(&format!("; its journal is {}% full", run.length * 100 / super::JOURNAL_LIMIT));
+        }
         head
     }
 

@@ -50,6 +50,17 @@ impl Checked {
         panic!("{}", text.as_str())
     }
 
+    /// Ends the compilation if the turn that ends at node `index` may leave an undo open.
+    #[track_caller]
+    #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
+    pub(crate) const fn turn_ends(&self, index: usize, keeps: &[&str]) {
+        if let Some(name) = self.definition.open_undo(index, keeps) {
+            let text = Text::new().and("the undo of `").and(name).and("` may still be open here, and the next turn cannot carry it out: `undo` it, or pass an irreversible step first; if its effect is \
+                      meant to stay, add `keeps(").and(name).and(")` to `#[saga(..)]`");
+            panic!("{}", text.as_str())
+        }
+    }
+
     /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other types: a
     /// run's inbox knows signals by name only.
     #[track_caller]
@@ -87,6 +98,12 @@ impl Checked {
         let name = self.step(index);
         match fault {
             Fault::None => Text::new(),
+            Fault::NotJournaled if matches!(self.definition.nodes[index].kind, NodeKind::NotJournaled(name) if same_text(name, "again")) => Text::new()
+                .and("`again` begins this very saga anew: write its call in place, `again(cx, this_saga(..))`, in the saga's own body"),
+            Fault::NotJournaled if !name.is_empty() => Text::new()
+                .and("`")
+                .and(name)
+                .and("` is endless, so a parent could not undo its earlier turns: start it as a run of its own"),
             Fault::NotJournaled if self.is_saga(index) => Text::new()
                 .and("`")
                 .and(words)

@@ -99,6 +99,7 @@ impl Flow {
         }
         match nodes[index].kind {
             NodeKind::NotJournaled(_) => Fault::NotJournaled,
+            NodeKind::Child { definition: child, .. } if child.is_endless() => Fault::NotJournaled,
             NodeKind::Signal { bounded: false, .. } => Fault::EndlessWait,
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
                 match self.step_fault(definition, index, contract) {

@@ -11,6 +11,7 @@ mod fingerprint;
 mod flow;
 #[doc(hidden)]
 pub mod outline;
+mod turns;
 mod values;
 
 pub use blueprint::{Blueprint, BlueprintEdge, BlueprintNode, Promise, Shape};
@@ -76,7 +77,7 @@ pub enum NodeKind {
     /// Time passes.
     Sleep,
     /// A journaled value is drawn: `now` or `new_uuid`. Any other name is that of the step whose effect is undone here, or `undo`
-    /// where that cannot be told.
+    /// where that cannot be told. A name with a space marks a place, such as `begin again`.
     Value(&'static str),
     /// The flow divides or meets: `if`, `match`, the head or the end of a loop.
     Branch(&'static str),
@@ -126,9 +127,15 @@ impl NodeKind {
     /// Whether the effect of a step is undone here: that of the step with this name, or of one that cannot be told.
     const fn undoes(&self) -> Option<&'static str> {
         match *self {
+            NodeKind::Value(name) if !crate::contract::outline::split(name, b' ').1.is_empty() => None,
             NodeKind::Value(name) if !flow::same_text(name, "now") && !flow::same_text(name, "new_uuid") => Some(name),
             _ => None,
         }
+    }
+
+    /// Whether it is the mark with this name.
+    const fn is_mark(&self, mark: &str) -> bool {
+        matches!(self, NodeKind::Value(name) if flow::same_text(name, mark))
     }
 
     /// What stands in a picture for a value or an undo.
@@ -201,6 +208,14 @@ impl Definition {
     /// Whether branches may go on side by side.
     pub fn has_branches(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, NodeKind::Fork))
+    }
+
+    const fn has_mark(&self, mark: &str) -> bool {
+        let mut node = 0;
+        while node < self.nodes.len() && !self.nodes[node].kind.is_mark(mark) {
+            node += 1;
+        }
+        node < self.nodes.len()
     }
 
     /// Whether there is an irreversible step in it, or in a child of it.

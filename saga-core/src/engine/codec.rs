@@ -154,6 +154,11 @@ pub(crate) async fn last_entry(store: &dyn Store, seal: &Seal, id: RunId, length
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, seal)?)
 }
 
+/// The digest of the input with which a caller started a run's key, from the first two entries of its journal.
+pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], seal: &Seal) -> Result<String, LoadError> {
+    Ok(fold(None, id, entries, seal)?.ok_or(Broken::NoBeginning)?.first_input_digest())
+}
+
 /// As an inbox takes it.
 pub(crate) fn post(command: &mut Command, seal: &Seal) -> Result<Vec<u8>, PayloadError> {
     if let Some(payload) = command.payload_mut() {
@@ -225,6 +230,8 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::StepFailed { .. }
         | Entry::Undone { .. }
         | Entry::Kept { .. }
+        | Entry::TurnBegan { .. }
+        | Entry::BeganAgain { .. }
         | Entry::StartDelayed { .. }
         | Entry::ChildRecalled { .. }
         | Entry::Held { .. }

@@ -14,7 +14,7 @@ use crate::journal::{End, Entry};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 use crate::saga::{SagaType, SentTo, Signal};
-use crate::store::{DefinitionRow, Refused, RunRow};
+use crate::store::{DefinitionRow, InboxPost, Refused, RunRow, rules};
 use std::fmt;
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -52,6 +52,7 @@ impl Client {
         if definition.saga != expected {
             return Err(ClientError::OtherSaga { run, found: definition.saga, expected });
         }
+        let key = rules::original_key(&key, run).to_owned();
         Ok(Handle { client: self.clone(), run, definition, tenant, key, saga: PhantomData })
     }
 
@@ -73,8 +74,8 @@ impl Client {
             }
             Err(refused) => return Err(refused.into()),
         };
-        match codec::last_entry(&*self.store, &self.seal, row.run, 1).await? {
-            Entry::Started { inputs: theirs, .. } if theirs.same_value(inputs) => self.handle(row),
+        match codec::first_input_digest(row.run, &self.store.journal(row.run, 0, 2).await?, &self.seal)? {
+            theirs if theirs == inputs.digest() => self.handle(row),
             _ => Err(Refused::KeyTaken { key: row.key, run: row.run, other: "input" }.into()),
         }
     }
@@ -191,7 +192,7 @@ impl CancelAnswer {
 }
 
 impl<S: SagaType> Handle<S> {
-    /// The ID of the run.
+    /// The ID of the run. Of an endless saga, that of the turn in which the handle was made; all other methods follow the turns.
     pub fn run(&self) -> RunId {
         self.run
     }
@@ -214,19 +215,23 @@ impl<S: SagaType> Handle<S> {
     pub async fn outcome(&self) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
         let Client { store, leases, completions, .. } = &self.client;
         let is_here = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
+        let mut run = self.run;
         loop {
-            let over = completions.of(self.run);
+            let over = completions.of(run);
             // Whoever works on the run in this process will tell; others have to look.
-            let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.left(self.run)) {
+            let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.left(run)) {
                 tokio::select! {
                     biased;
                     over = over => over,
                     () = left => None,
                 }
             } else {
-                let row = store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
+                let row = self.row().await?;
                 if row.state.is_terminal() {
-                    return self.ended(row.length, row.error).await;
+                    return self.ended(row.run, row.length, row.error).await;
+                }
+                if std::mem::replace(&mut run, row.run) != row.run {
+                    continue;
                 }
                 tokio::select! {
                     biased;
@@ -240,8 +245,41 @@ impl<S: SagaType> Handle<S> {
         }
     }
 
-    async fn ended(&self, length: u64, error: Option<String>) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
-        match codec::last_entry(&*self.client.store, &self.client.seal, self.run, length).await? {
+    /// The row of the run, or of the turn that has its key now.
+    pub(super) async fn row(&self) -> Result<RunRow, ClientError> {
+        let store = &self.client.store;
+        let row = match store.run(self.run).await? {
+            Some(row) if row.key == self.key => Some(row),
+            None if !definition_of::<S>().is_endless() => None,
+            // The turn has handed its key over, and may be purged.
+            _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
+        };
+        Ok(row.ok_or(Refused::NoSuchRun(self.run))?)
+    }
+
+    /// Posts to a run, and again to the next turn if it has begun meanwhile.
+    async fn post(&self, mut item: InboxPost) -> Result<(), ClientError> {
+        loop {
+            let posted = self.client.post(item.clone()).await;
+            let is_gone =
+                matches!(posted, Err(ClientError::Refused(Refused::AlreadyEnded { .. } | Refused::NoSuchRun(_))));
+            if !is_gone {
+                return posted;
+            }
+            let current = self.row().await?.run;
+            if std::mem::replace(&mut item.run, current) == current {
+                return posted;
+            }
+        }
+    }
+
+    async fn ended(
+        &self,
+        run: RunId,
+        length: u64,
+        error: Option<String>,
+    ) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
+        match codec::last_entry(&*self.client.store, &self.client.seal, run, length).await? {
             Entry::Ended { end } => Self::read(end, error),
             other => Err(ClientError::Journal(format!("the last entry of an ended run is `{}`", other.kind()))),
         }
@@ -268,9 +306,9 @@ impl<S: SagaType> Handle<S> {
     /// # Errors
     /// When the store does not answer.
     pub async fn status(&self) -> Result<Status, ClientError> {
-        let row = self.client.store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
+        let row = self.row().await?;
         let mut status = Status::of(&*self.client.store, row).await?;
-        if let Some(why) = self.client.leases.as_ref().and_then(|leases| leases.polls.blocked_by(self.run)) {
+        if let Some(why) = self.client.leases.as_ref().and_then(|leases| leases.polls.blocked_by(status.run)) {
             status.why = Some(why);
         }
         Ok(status)
@@ -281,7 +319,10 @@ impl<S: SagaType> Handle<S> {
     /// # Errors
     /// When the store does not answer, or the journal cannot be read.
     pub async fn steps(&self) -> Result<Vec<StepView>, ClientError> {
-        Ok(super::view::steps(&self.client.inspect(self.run).await?, Some(&Blueprint::of(definition_of::<S>()))))
+        Ok(super::view::steps(
+            &self.client.inspect(self.row().await?.run).await?,
+            Some(&Blueprint::of(definition_of::<S>())),
+        ))
     }
 
     /// Cancels the run: it stops, and undoes its effects. After [`CancelAnswer::Accepted`] the run cannot complete any more.
@@ -290,11 +331,11 @@ impl<S: SagaType> Handle<S> {
     /// When the store does not answer, or a text is too long.
     pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelAnswer, ClientError> {
         // A head in review does not say what was under way before it; the journal does, and it cannot change its mind.
-        let row = self.client.store.run(self.run).await?.ok_or(Refused::NoSuchRun(self.run))?;
-        if row.state == State::Review && self.client.inspect(self.run).await?.cause.is_some() {
+        let row = self.row().await?;
+        if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
             return Ok(CancelAnswer::AlreadyUnwinding);
         }
-        CancelAnswer::of(self.client.post(self.client.cancel_item(self.run, by, reason)?).await)
+        CancelAnswer::of(self.post(self.client.cancel_item(row.run, by, reason)?).await)
     }
 
     /// Sends a signal to the run. The signal is stored when this returns, and the run gets it when it waits for one. Signals arrive in the
@@ -320,7 +361,10 @@ impl<S: SagaType> Handle<S> {
 
     async fn deliver<M: Signal>(&self, message: M, once: Option<String>) -> Result<(), ClientError> {
         let payload = Payload::proven(&message)?;
-        self.client.expected.check(&*self.client.store, &self.definition, M::NAME, &payload).await?;
-        self.client.post(self.client.signal_item(self.run, M::NAME, payload, once)?).await
+        // A later turn may run another version.
+        let turn = if definition_of::<S>().is_endless() { Some(self.row().await?) } else { None };
+        let (run, definition) = turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
+        self.client.expected.check(&*self.client.store, definition, M::NAME, &payload).await?;
+        self.post(self.client.signal_item(run, M::NAME, payload, once)?).await
     }
 }

@@ -9,7 +9,6 @@ use super::registry::definition_of;
 use super::status::Status;
 use crate::decide::State;
 use crate::definition::Definition;
-use crate::run::RunId;
 use crate::saga::SagaType;
 use crate::store::{Refused, RunRow};
 use std::pin::Pin;
@@ -42,7 +41,7 @@ impl<S: SagaType> Handle<S> {
     async fn review(&self) -> Result<Status, ClientError> {
         let mut pause = Duration::from_millis(10);
         loop {
-            if let Some(row) = self.client.needs_a_person(self.run, definition_of::<S>()).await? {
+            if let Some(row) = self.client.needs_a_person(self.row().await?, definition_of::<S>()).await? {
                 return Status::of(&*self.client.store, row).await;
             }
             tokio::time::sleep(pause).await;
@@ -55,11 +54,10 @@ impl Client {
     /// The run, or a child that it waits for, if a person has to decide about it.
     fn needs_a_person(
         &self,
-        run: RunId,
+        row: RunRow,
         definition: &'static Definition,
     ) -> Pin<Box<dyn Future<Output = Result<Option<RunRow>, ClientError>> + Send + '_>> {
         Box::pin(async move {
-            let row = self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
             // A run in review is due where a decision has arrived.
             if row.quarantined.is_some() || (row.state == State::Review && row.due.is_none()) {
                 return Ok(Some(row));
@@ -68,10 +66,11 @@ impl Client {
             if !has_children || row.state.is_terminal() {
                 return Ok(None);
             }
-            let folded = self.inspect(run).await?;
+            let folded = self.inspect(row.run).await?;
             let children = folded.steps().filter_map(|(_, step)| Some((step.child?, definition.child(&step.step)?)));
             for (child, definition) in children.filter(|(child, _)| !child.gone) {
-                if let Some(row) = self.needs_a_person(child.run, definition).await? {
+                let row = self.store.run(child.run).await?.ok_or(Refused::NoSuchRun(child.run))?;
+                if let Some(row) = self.needs_a_person(row, definition).await? {
                     return Ok(Some(row));
                 }
             }

@@ -113,10 +113,16 @@ impl<P: Send + Sync + 'static> Shared<P> {
     pub(crate) fn ended(&self, run: &Run, lease: &HeldLease) {
         let RunSummary { state, error, .. } = RunSummary::of(run);
         metrics::counter!("saga_runs_ended_total", "saga" => run.saga.clone(), "state" => state.name()).increment(1);
+        if run.next_turn.is_some() {
+            metrics::counter!("saga_runs_started_total", "saga" => run.saga.clone()).increment(1);
+        }
         tracing::info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
         // First: whoever asks from now on looks into the store, and does not wait for what was told already.
         self.leases.remove(run.id, lease);
-        self.completions.ended(run.id, run.ended().map(|end| Completion { end: end.clone(), error }));
+        self.completions.ended(
+            run.id,
+            run.ended().filter(|_| run.next_turn.is_none()).map(|end| Completion { end: end.clone(), error }),
+        );
     }
 
     /// The owner of a run that was quarantined is asked.

@@ -38,6 +38,7 @@ pub(crate) enum RequestKind {
     Signal { name: &'static str, matching: Option<String>, within: Option<Duration>, reads: Reads },
     Sleep { length: Duration },
     Undo { undone: CallNumber },
+    Again { inputs: Payload },
     Now,
     Uuid,
 }

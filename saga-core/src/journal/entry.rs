@@ -282,6 +282,22 @@ pub enum Entry {
         /// How much later.
         delay: Delay,
     },
+    /// The run is a later turn of an endless saga. Only as the second entry. Since journal format 2.
+    TurnBegan {
+        /// Its number: 2 for the second turn.
+        turn: u64,
+        /// The run of the turn before.
+        previous: RunId,
+        /// The digest of the first turn's input. A payload, so that a codec encodes it.
+        first_input: Payload,
+    },
+    /// The run has completed, and the next turn begins in the same commit. Since journal format 2.
+    BeganAgain {
+        /// The run of the next turn.
+        next: RunId,
+        /// Its parameters.
+        inputs: Payload,
+    },
 }
 
 /// When the body of a run begins.
@@ -492,6 +508,8 @@ impl Entry {
             Entry::DecisionRefused { .. } => "decision_refused",
             Entry::Ended { .. } => "ended",
             Entry::StartDelayed { .. } => "start_delayed",
+            Entry::TurnBegan { .. } => "turn_began",
+            Entry::BeganAgain { .. } => "began_again",
         }
     }
 

@@ -2,7 +2,7 @@
 //! named, never guessed over.
 
 use super::broken::Broken;
-use super::entry::{By, Delay, End, Entry, Look, Phase};
+use super::entry::{By, End, Entry, Look, Phase};
 use super::review::{Action, Decision, Review, SET_ASIDE};
 use super::state::{
     Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState,
@@ -31,6 +31,9 @@ impl Run {
             inputs: inputs.clone(),
             started: at,
             delayed_until: None,
+            turn: 1,
+            next_turn: None,
+            first_input: None,
             deadline: deadline.map(|span| at.plus(span)),
             parent: *parent,
             held: None,
@@ -109,16 +112,18 @@ impl Run {
         let forward = self.phase == RunPhase::Forward;
         match entry {
             Entry::Started { .. } => Err("the run has already started"),
-            Entry::StartDelayed { .. } if self.length > 1 => Err("only the start of a run can be delayed"),
+            Entry::StartDelayed { .. } | Entry::TurnBegan { .. } if self.length > 1 => {
+                Err("it can only be the second entry")
+            }
             Entry::StartDelayed { delay } => {
-                let until = match *delay {
-                    Delay::After(span) => at.plus(span),
-                    Delay::Until(until) => until.max(at).min(Timestamp::LATEST),
-                };
-                self.delayed_until = Some(until);
-                self.deadline = self.deadline.map(|deadline| deadline.plus(until.since(at)));
+                self.delay(*delay, at);
                 Ok(())
             }
+            Entry::TurnBegan { turn, first_input, .. } => {
+                (self.turn, self.first_input) = (*turn, Some(Box::new(first_input.clone())));
+                Ok(())
+            }
+            Entry::BeganAgain { next, .. } => self.begin_again(*next),
             Entry::StepIntended { call, step, inputs, needs, consumes, pivot, transactional, child, key, .. } => {
                 if !forward {
                     return Err("no forward work may begin during an unwind");

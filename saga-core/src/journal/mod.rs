@@ -10,6 +10,7 @@ mod fold;
 mod micros;
 mod payloads;
 mod review;
+mod starts;
 mod state;
 mod undos;
 

@@ -22,6 +22,7 @@ impl Entry {
             Entry::Ended { end: End::Refused { error } } => Some(error),
             Entry::ReviewSettled { decision, .. } => decision.payload_mut(),
             Entry::ChildReported { report, .. } => report.payload_mut(),
+            Entry::TurnBegan { first_input: payload, .. } | Entry::BeganAgain { inputs: payload, .. } => Some(payload),
             Entry::Held { output } => Some(output),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {

@@ -30,6 +30,12 @@ pub struct Run {
     pub started: Timestamp,
     /// When its body begins, if its start was delayed.
     pub delayed_until: Option<Timestamp>,
+    /// Which turn of an endless saga it is: 1 for the first, and for all other sagas.
+    pub turn: u64,
+    /// The run of the next turn, if it has begun.
+    pub next_turn: Option<RunId>,
+    /// In a later turn: the digest of the first turn's input.
+    pub(crate) first_input: Option<Box<Payload>>,
     /// Until when forward work may go on.
     pub deadline: Option<Timestamp>,
     /// Whose child it is.

@@ -103,6 +103,7 @@ impl Shown<'_> {
                 let shown = inputs(given, |name| promise.is_some_and(|promise| promise.shows(name)));
                 shown.into_iter().map(|(name, text)| format!("{name}: {text}")).collect::<Vec<_>>().join(", ")
             }
+            Entry::TurnBegan { .. } => return None,
             other => {
                 let whole = self.blueprint.is_some_and(|known| !known.redacts);
                 let payload: &Payload = other.payload_mut()?;
@@ -242,6 +243,8 @@ fn words(entry: &Entry) -> String {
             ChildReport::Cancelled { why } => format!("the child is undone: {why}"),
             ChildReport::Abandoned { by } => format!("the child was abandoned by {by}"),
         },
+        Entry::TurnBegan { turn, previous, .. } => format!("this is turn {turn}, after run {previous}"),
+        Entry::BeganAgain { next, .. } => format!("completed, and begins again as run {next}"),
         Entry::Held { .. } => "completed, and waits for its parent to end".to_owned(),
         Entry::Released { .. } => "its parent needs it no more".to_owned(),
         Entry::WaitStarted { wait, .. } => match wait {

@@ -46,6 +46,22 @@ pub struct RunPage {
     pub deeds: Vec<Recorded>,
 }
 
+impl RunPage {
+    /// The runs that it follows or has started, other than its parent and its children, each with what it is to this run: `previous turn`, `next turn`.
+    pub fn related(&self) -> Vec<(&'static str, RunId)> {
+        let related = |entry: &HistoryEntry| {
+            let what = match entry.kind.as_str() {
+                "turn_began" => "previous turn",
+                "began_again" => "next turn",
+                _ => return None,
+            };
+            // The words of these entries end with the run.
+            Some((what, entry.words.rsplit(' ').next()?.parse().ok()?))
+        };
+        self.moments.iter().filter_map(related).collect()
+    }
+}
+
 /// One step of a run.
 #[derive(Debug, Clone, Serialize)]
 pub struct StepPage {
@@ -97,7 +113,7 @@ impl Operator {
             parent: folded.as_ref().and_then(|run| run.parent).map(|parent| parent.run),
             deadline: folded.as_ref().and_then(|run| run.deadline),
             inputs: folded.as_ref().map(|run| value(&run.inputs)),
-            result: match folded.as_ref().and_then(Run::ended) {
+            result: match folded.as_ref().filter(|run| run.next_turn.is_none()).and_then(Run::ended) {
                 Some(End::Completed { output }) => Some(value(output)),
                 Some(End::Refused { error }) => Some(value(error)),
                 _ => None,

@@ -69,6 +69,8 @@ waits! {
     new_uuid "w--UU" => NodeKind::Value("new_uuid");
     /// The type behind [`crate::undo()`]. The order rules look at it as at a step that requires others.
     undo "w-!UD" => NodeKind::Value("undo");
+    /// The type behind [`crate::again()`]. `#[saga]` asks for it only where it is misused.
+    again "" => NodeKind::NotJournaled("again");
     /// What stands where a body awaits something that is neither a step nor a wait.
     NotAStep "" => NodeKind::NotJournaled("");
 }

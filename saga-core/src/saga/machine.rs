@@ -73,6 +73,14 @@ impl Order {
         }
     }
 
+    /// Ends the compilation if the turn that ends at node `index` may leave an undo open, other than those of `keeps`.
+    #[track_caller]
+    pub const fn turn_ends(self, index: usize, keeps: &[&str]) {
+        if let Order(Some(checked)) = self {
+            checked.turn_ends(index, keeps);
+        }
+    }
+
     /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other types.
     #[track_caller]
     pub const fn signal_apart_from(self, index: usize, others: &[usize]) {

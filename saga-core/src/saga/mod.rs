@@ -24,7 +24,7 @@ pub(crate) mod waits;
 
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
-pub use await_point::{child, new_uuid, now, signal, sleep, undo};
+pub use await_point::{again, child, new_uuid, now, signal, sleep, undo};
 pub(crate) use by_number::{by_number_of_inputs, offer};
 pub use call::Call;
 pub(crate) use context::{AttemptCx, Cancelled, EnvironmentOf, Home};
@@ -42,7 +42,7 @@ pub use plain::PlainFailure;
 pub(crate) use step::{Act, Acted, Acting, Answered, StoreFailure};
 pub use step::{Attempt, Step};
 pub use table::StepTable;
-pub use waits::{SignalWait, child, new_uuid, now, signal, sleep, undo};
+pub use waits::{SignalWait, again, child, new_uuid, now, signal, sleep, undo};
 
 pub use crate::exchange::{
     DecodeError, EncodeError, Failure, FailureReport, Found, Saga, StepError, StepErrorRecord, Unanswered,

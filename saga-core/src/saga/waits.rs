@@ -4,12 +4,13 @@
 
 use super::evidence::Done;
 use super::inputs::InputWriter;
-use super::kind::{SagaType, Start};
+use super::kind::{SagaType, Start, can_begin};
 use super::message::{Matching, Signal, compared};
 use super::step::Step;
 use crate::contract::duration::LONGEST;
 use crate::exchange::{
-    Answer, BodyFault, EncodeError, Reads, RequestKind, Saga, StepError, StepErrorRecord, Unanswered, WrittenInputs,
+    Answer, BodyFault, DecodeError, EncodeError, Reads, RequestKind, Saga, StepError, StepErrorRecord, Unanswered,
+    WrittenInputs,
 };
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, Timestamp};
@@ -207,6 +208,26 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
             _ => Err(BodyFault::Mismatch { call }),
         }),
         Err(source) => cannot_ask(saga, "undo", source),
+    }
+}
+
+/// Ends this turn of an endless saga, and begins the next with new input: `again(cx, subscription(plan, month + 1)).await`. It never returns.
+///
+/// - Each turn is a run of its own, with an empty journal and a new deadline. It gets the key and the unread signals in the commit that ends this one.
+/// - A later turn cannot undo this one. So the compiler refuses an effect that could still be undone here, unless the saga names its step in `keeps(..)`.
+pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
+    match readable_inputs(saga, next) {
+        Ok(inputs) => ask(saga, RequestKind::Again { inputs }, |call, _| Err(BodyFault::Mismatch { call })),
+        Err(source) => cannot_ask(saga, "again", source),
+    }
+}
+
+/// The inputs of another run, if it can read them back. Otherwise this run stops, while a person can still undo it.
+fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload, EncodeError> {
+    let inputs = start.inputs()?;
+    match can_begin::<S>(saga.exchange.run(), &inputs) {
+        Err(DecodeError::Input { name, source }) => Err(EncodeError::Input { name, source }),
+        _ => Ok(inputs),
     }
 }
 

@@ -132,6 +132,9 @@ impl Alike<'_> {
         waits.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
         run.held.iter().for_each(|held| self.payload(held));
         self.is(run.released);
+        if run.turn > 1 {
+            self.payload(&run.inputs);
+        }
         if let Some(review) = run.open_review() {
             self.is((review.call, review.reason.name(), review.actions.len()));
         }

@@ -122,6 +122,7 @@ impl<'a> Play<'a> {
             has_branches: definitions.values().any(|definition| definition.has_branches()),
             definitions,
             lease: setup.lease,
+            turns: setup.turns,
         };
         Play { cast, setup, stage: Arc::new(stage), workers: Vec::new(), starting: None, decided: BTreeSet::new() }
     }

@@ -203,5 +203,6 @@ fn alone(end: &End) -> String {
         .map(|(_, step)| step.step.clone())
         .collect();
     let there = if there.is_empty() { "nothing".to_owned() } else { there.join(", ") };
-    format!("{}{asked}, there: {there}", end.state)
+    let state = if end.run.next_turn.is_some() { "began again" } else { end.state.name() };
+    format!("{state}{asked}, there: {there}")
 }

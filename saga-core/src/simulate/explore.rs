@@ -54,6 +54,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             starter: Starter::Worker,
             lease: Duration::from_secs(3_600),
             faults: 2,
+            turns: 2,
             walks: 0,
             seed: 0,
             most: 1_000_000,
@@ -154,6 +155,13 @@ impl<S: SagaType, P> Explore<S, P> {
     /// Adds a condition that must hold whenever a run rests, besides the simulator's own. The name describes it, for people.
     pub fn check(mut self, name: &str, check: impl Fn(&End) -> bool + Send + Sync + 'static) -> Self {
         self.setup.checks.push((name.to_owned(), Box::new(check)));
+        self
+    }
+
+    /// Sets how many turns of an endless saga run. The default is 2. The next turn is stored and left waiting. Your own checks find the later turns in
+    /// [`End::children`].
+    pub fn turns(mut self, turns: u64) -> Self {
+        self.setup.turns = turns;
         self
     }
 

@@ -20,14 +20,15 @@ pub(super) async fn declare(stage: &Stage, cast: &dyn Cast, overlap: Overlap) ->
 
 /// What is wrong with the runs of the two times.
 pub(super) fn verdict(first: &End, overlap: Overlap) -> Option<String> {
-    let later: Vec<&End> = first.children.iter().filter(|end| end.run.parent.is_none()).collect();
+    let later: Vec<&End> =
+        first.children.iter().filter(|end| end.run.saga == first.run.saga && end.run.turn == 1).collect();
     let is_open_at = |at: Timestamp| !first.state.is_terminal() || first.run.updated > at;
     let words = match (later.as_slice(), overlap) {
         ([_], Overlap::SideBySide) => return None,
         ([second], _) if !is_open_at(second.run.started) => return None,
         ([_], _) => "two runs of the schedule were open at once",
-        ([], Overlap::Wait) if !first.state.is_terminal() => return None,
-        ([], Overlap::Skip) if is_open_at(first.run.started) => return None,
+        ([], Overlap::Wait) if !first.state.is_terminal() || first.run.next_turn.is_some() => return None,
+        ([], Overlap::Skip) if is_open_at(first.run.started) || first.run.next_turn.is_some() => return None,
         ([], _) => "a time of the schedule got no run",
         _ => "a time of the schedule got two runs",
     };

@@ -18,6 +18,8 @@ pub(crate) struct Setup {
     pub(crate) form: Option<Form>,
     pub(crate) starter: Starter,
     pub(crate) lease: Duration,
+    /// How many turns of an endless saga are played.
+    pub(crate) turns: u64,
     pub(crate) faults: usize,
     pub(crate) walks: u64,
     pub(crate) seed: u64,

@@ -5,16 +5,16 @@
 use super::choice::Choice;
 use super::director::Director;
 use super::world::{KEY, World};
-use crate::decide::Command;
+use crate::decide::{Command, State};
 use crate::definition::Definition;
 use crate::engine::codec::{LoadError, load_behind, post};
 use crate::engine::seal::Seal;
 use crate::journal::{Reason, Run};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::{
-    Append, Claim, Claimed, Clock, DefinitionRow, Health, InboxItem, InboxKind, InboxPost, Lease, MemoryStore,
-    NewEntry, Notice, Page, Quarantined, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
-    StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
+    Append, Claim, Claimed, Clock, DefinitionRow, Due, Health, InboxItem, InboxKind, InboxPost, Lease, LeaseAction,
+    MemoryStore, NewEntry, NewRun, Notice, Page, Quarantined, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore,
+    SetAside, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
 };
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -44,17 +44,22 @@ pub(crate) struct Stage {
     /// Whether one of them has branches.
     pub(crate) has_branches: bool,
     pub(crate) lease: Duration,
+    pub(crate) turns: u64,
 }
 
 impl Stage {
     /// All runs, in the order in which they began: first that which is simulated, then its children and theirs.
     pub(crate) async fn family(&self) -> Vec<RunRow> {
-        let mut rows = self.store.list(RunFilter::default(), Page::first(1_000)).await.unwrap_or_default();
-        // Time may stand still between two beginnings.
-        rows.sort_by(|left, right| {
-            (left.key != KEY, left.created, &left.key).cmp(&(right.key != KEY, right.created, &right.key))
-        });
-        rows
+        let mut rows = Vec::new();
+        for row in self.store.list(RunFilter::default(), Page::first(1_000)).await.unwrap_or_default() {
+            let is_endless =
+                self.definitions.get(&*row.definition.saga).is_some_and(|definition| definition.is_endless());
+            let turn = if is_endless { self.with_run(row.run, |run| run.turn).await.unwrap_or(1) } else { 1 };
+            // Time may stand still between two beginnings.
+            rows.push(((!row.key.starts_with(KEY), row.created, turn), row));
+        }
+        rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
+        rows.into_iter().map(|(_, row)| row).collect()
     }
 
     /// When a worker has to look at the schedule next, if there is one.
@@ -145,7 +150,7 @@ pub(crate) struct SimulatedStore {
 
 impl SimulatedStore {
     async fn committed(&self, writes: Vec<Write>) -> Result<Vec<Result<Written, Refused>>, StoreError> {
-        self.committed_with(writes, &|| ()).await
+        self.committed_with(writes, None, &|| ()).await
     }
 
     /// An append, and an effect that takes place if it is accepted.
@@ -154,17 +159,23 @@ impl SimulatedStore {
         append: Append,
         effect: &(impl Fn() + Sync),
     ) -> Result<Result<Written, Refused>, StoreError> {
-        let mut answers = self.committed_with(vec![Write::Append(append)], effect).await?;
+        let mut answers = self.committed_with(vec![Write::Append(append)], None, effect).await?;
         answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
     }
 
     async fn committed_with(
         &self,
         writes: Vec<Write>,
+        next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
     ) -> Result<Vec<Result<Written, Refused>>, StoreError> {
-        let commit = async |writes| {
-            let answers = self.stage.store.commit(writes).await?;
+        let commit = async |writes: Vec<Write>| {
+            let answers = match (&writes[..], &next_turn) {
+                ([Write::Append(append)], Some(next)) => {
+                    vec![self.stage.store.begin_again(append.clone(), next.clone()).await?]
+                }
+                _ => self.stage.store.commit(writes).await?,
+            };
             if matches!(answers.first(), Some(Ok(_))) {
                 effect();
             }
@@ -249,6 +260,16 @@ macro_rules! passed_on {
 impl Store for SimulatedStore {
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
         Box::pin(self.committed(writes))
+    }
+
+    fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        Box::pin(async move {
+            if self.stage.with_run(append.run, |run| run.turn >= self.stage.turns).await.unwrap_or(true) {
+                (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
+            }
+            let mut answers = self.committed_with(vec![Write::Append(append)], Some(next), &|| ()).await?;
+            answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
+        })
     }
 
     passed_on! {

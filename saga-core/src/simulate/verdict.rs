@@ -307,6 +307,11 @@ async fn alone(stage: &Stage, run: RunId) -> Result<End, String> {
     if row.quarantined.is_some() {
         return Err(format!("the run was set aside: {}", row.quarantined.unwrap_or_default()));
     }
+    if let Some(next) = folded.next_turn
+        && (row.unconsumed_signals > 0 || stage.store.run(next).await.ok().flatten().is_none())
+    {
+        return Err("a turn ended, and the next one did not begin with its unread signals".to_owned());
+    }
     let open = stage.store.reviews(true, Page::first(10)).await.map_err(|error| error.to_string())?;
     let review = open.into_iter().find(|review| review.run == run);
     Ok(End {

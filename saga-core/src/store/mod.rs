@@ -129,6 +129,17 @@ pub trait Store: Any + Send + Sync {
     /// A busy store is retried inside and never shows here.
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>>;
 
+    /// Ends a turn of an endless saga with `append`, and creates the next one, in one commit or not at all. The answer is that of the append.
+    ///
+    /// - `next` takes over the key, whatever key it has. The run that ends gets [`rules::retired_key`].
+    /// - The signals that were not taken up move to `next`, with their numbers and times. Its inbox goes on counting.
+    /// - [`InboxPost::once`] holds over all turns that are in the store.
+    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        drop((append, next));
+        let words = "this store cannot run endless sagas: it has to implement `Store::begin_again`";
+        Box::pin(std::future::ready(Ok(Err(Refused::Rejected(words.to_owned())))))
+    }
+
     /// Takes runs that are due and whose definition the worker has; raises their fences. Each tenant gets one in turn, its oldest due
     /// first, see [`in_turn`]; and none gets more than [`Claim::limits`] says, with those that other workers have.
     ///

@@ -316,6 +316,16 @@ pub fn child_taken(child: RunId, key: &str) -> Refused {
     Refused::Rejected(format!("the child {child} cannot begin: its identity or its key `{key}` is taken"))
 }
 
+/// The key of a turn that has handed its key over to the next turn. It may be longer than a key that a caller can give.
+pub fn retired_key(key: &str, run: RunId) -> String {
+    format!("{key}#{run}")
+}
+
+/// The key that a run was started with, also if it has handed it over.
+pub(crate) fn original_key(key: &str, run: RunId) -> &str {
+    key.rsplit_once('#').filter(|(_, behind)| behind.parse() == Ok(run)).map_or(key, |(key, _)| key)
+}
+
 /// At most how many rows a page has.
 pub fn page(limit: u32) -> usize {
     limit.min(LONGEST_BATCH) as usize

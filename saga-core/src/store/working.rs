@@ -55,7 +55,8 @@ impl Touched {
         self.keys.insert((new.tenant.clone(), new.key.clone()));
     }
 
-    fn append(&mut self, append: &Append) {
+    /// Adds what an append needs.
+    pub fn append(&mut self, append: &Append) {
         self.runs.insert(append.run);
         if matches!(append.then, LeaseAction::Release(_)) || !append.inbox_taken.is_empty() {
             self.inboxes.insert(append.run);
@@ -265,6 +266,20 @@ impl WorkingSet {
         let words = rules::definition_missing(&held.row.definition);
         self.runs.ask_aside(run, Reason::DefinitionMissing, &words, now);
         true
+    }
+
+    /// Ends a turn: see [`super::Store::begin_again`]. Returns the next turn too. The store first retires the key of the run that ended, then stores
+    /// these changes, and then moves the signals.
+    ///
+    /// # Errors
+    /// If it is refused; then it left no trace.
+    pub fn end_turn(&mut self, append: Append, next: NewRun, now: Timestamp) -> Result<(Written, Changes), Refused> {
+        let ended = &self.runs.runs.get(&append.run).ok_or(Refused::NoSuchRun(append.run))?.row;
+        let mut own = WorkingSet::default();
+        own.write(Write::Create(NewRun { key: ended.key.clone(), ..next }), now.max(ended.updated))?;
+        let mut changes = own.changes();
+        changes.created.iter_mut().for_each(|next| next.row.inbox_last = ended.inbox_last);
+        Ok((self.write(Write::Append(append), now)?, changes))
     }
 
     /// What has to be stored.

@@ -37,6 +37,11 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
             dropped::check(&saga.krate, handle, body, errors);
         }
     }
+    if let Some(keeps) =
+        saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
+    {
+        errors.at(keeps, messages::KEEPS_WITHOUT_AGAIN);
+    }
     if saga.graph.nodes.len() > LONGEST_BODY {
         errors.at(&signature.ident, messages::too_long(&signature.ident, saga.graph.nodes.len()));
     }

@@ -43,6 +43,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
                 words.push(one_line(label));
             }
             Kind::Fork => states.push('f'),
+            Kind::Again => states.push('a'),
             Kind::BranchEnd => states.push('n'),
             Kind::Joined => states.push('j'),
             Kind::Return(Returned::Ok) => states.push('o'),

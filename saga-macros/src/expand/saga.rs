@@ -53,11 +53,14 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     // At the saga's name: a body that cannot move to another thread is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
-    let begin = quote_spanned!(span=> #begun::generated::#begin(__saga, __inputs, #name, #forms));
+    // In an endless saga, the body's own name has to mean the function that makes a start.
+    let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
+    let function = item.named(&inner);
+    let begin = quote_spanned!(span=> #begun::generated::#begin(__saga, __inputs, #inner, #forms));
     let checked = saga.precise.as_ref().unwrap_or(graph);
-    let assertions = if sound { assertions(checked) } else { Vec::new() };
+    let assertions = if sound { assertions(saga, checked) } else { Vec::new() };
     let order = if assertions.is_empty() { String::new() } else { order(saga, &steps) };
-    let reading = saga.precise.as_ref().filter(|_| !assertions.is_empty()).map(|precise| reading(saga, precise));
+    let reading = (is_always_walked(saga) && !assertions.is_empty()).then(|| reading(saga, checked));
     let besides = text::code(&saga.settings, &[registers(&steps), site(name), anything(graph), order].concat());
     // What a mistake keeps from being read is not missed on top.
     let awaits = if sound { awaits(krate, name, graph) } else { quote!(impl<M> #krate::Awaits<M> for #name {}) };
@@ -71,7 +74,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 type Output = #output;
                 type Error = #error;
                 #declared {
-                    #item
+                    #function
                     #begin
                 }
             }
@@ -82,6 +85,11 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #(#assertions)*
         } };
     }
+}
+
+/// Whether the body has something that the shortcuts of `Order::of` do not know.
+fn is_always_walked(saga: &SagaModel) -> bool {
+    saga.precise.is_some() || saga.graph.is_endless()
 }
 
 /// The machine in short, and the head of the function that begins the body.
@@ -116,9 +124,9 @@ pub(super) fn site(name: &Ident) -> String {
 /// not.
 fn order(saga: &SagaModel, steps: &str) -> String {
     let name = &saga.item.signature.ident;
-    let of = match saga.precise {
-        Some(_) => "read::<__Reading>".to_owned(),
-        None => format!("of::<{name}, {steps}>"),
+    let of = match is_always_walked(saga) {
+        true => "read::<__Reading>".to_owned(),
+        false => format!("of::<{name}, {steps}>"),
     };
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
@@ -240,10 +248,14 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 }
 
 /// One assertion per place that can be at fault, each at the user's own tokens, so that each is reported by itself.
-fn assertions(graph: &Graph) -> Vec<TokenStream> {
+fn assertions(saga: &SagaModel, graph: &Graph) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
     let leaves = places.filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok)));
     let leaf = |(index, node): (usize, &GraphNode)| {
+        if let Kind::Again = node.kind {
+            let keeps = saga.settings.names("keeps").into_iter().flatten().map(inputs::journal_name);
+            return assertion(&node.at, "turn_ends", quote!(#index, &[#(#keeps),*]));
+        }
         let words = node.at.to_string().replace(' ', "");
         assertion(&node.at, "at", quote!(#index, #words))
     };

@@ -367,3 +367,8 @@ pub(crate) fn bound_over(name: &Ident, handle: &Ident) -> String {
          in a loop that needs only one, `break` behind it"
     )
 }
+
+pub(crate) const AGAIN_IN_A_BRANCH: &str =
+    "a turn cannot end while other branches go on: let the branch give a value, and call `again` behind the branches";
+pub(crate) const KEEPS_WITHOUT_AGAIN: &str =
+    "`keeps` names the effects that stay when the next turn begins, and this saga never calls `again`: remove it";

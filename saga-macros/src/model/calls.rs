@@ -29,8 +29,13 @@ pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
     let step = &step.segments.last()?.ident;
-    let is_wait = WAITS.iter().any(|wait| step == wait);
+    let is_wait = WAITS.iter().any(|wait| step == wait) || starts_a_run(step, call);
     (!is_wait && matches!(call.args.first(), Some(Expr::Path(first)) if first.path.is_ident(handle))).then_some(step)
+}
+
+/// Whether a call of this name starts a run for which the body does not wait.
+pub(crate) fn starts_a_run(name: &syn::Ident, call: &ExprCall) -> bool {
+    name == "again" && saga_of(call).is_some()
 }
 
 /// The step that is called and awaited right here.

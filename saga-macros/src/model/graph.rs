@@ -30,6 +30,8 @@ pub(crate) enum Kind {
     BranchEnd,
     /// All of them did.
     Joined,
+    /// The turn ends, and the next one begins.
+    Again,
     Return(Returned),
 }
 
@@ -159,6 +161,11 @@ impl Graph {
                 .iter()
                 .zip(&other.nodes)
                 .all(|(one, other)| kind(one) == kind(other) && ways(one) == ways(other))
+    }
+
+    /// Whether the body can begin again.
+    pub(crate) fn is_endless(&self) -> bool {
+        self.nodes.iter().any(|node| matches!(node.kind, Kind::Again))
     }
 
     /// Whether a node is an awaited call.

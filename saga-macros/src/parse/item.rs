@@ -6,7 +6,7 @@ use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::parse::{ParseStream, Parser};
 use syn::visit_mut::{self, VisitMut};
-use syn::{Attribute, Meta, Signature, Type, Visibility};
+use syn::{Attribute, Ident, Meta, Signature, Type, Visibility};
 
 /// A function whose body has not been looked at.
 pub(crate) struct FunctionItem {
@@ -61,6 +61,16 @@ impl FunctionItem {
             Ok(FunctionItem { attributes, visibility, signature, body: rest })
         };
         head.parse2(trees.into_iter().collect())
+    }
+
+    /// The user's function, private, under this name.
+    pub(crate) fn named(&self, name: &Ident) -> TokenStream {
+        if *name == self.signature.ident {
+            return self.to_token_stream();
+        }
+        let FunctionItem { attributes: Attributes { everywhere, inner, .. }, signature, body, .. } = self;
+        let signature = Signature { ident: name.clone(), ..signature.clone() };
+        quote!(#(#everywhere)* #(#inner)* #signature #body)
     }
 }
 

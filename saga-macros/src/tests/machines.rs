@@ -25,6 +25,7 @@ fn machine(body: &str) -> Vec<String> {
         Kind::Fork => "fork".to_owned(),
         Kind::BranchEnd => format!("end{index}"),
         Kind::Joined => "joined".to_owned(),
+        Kind::Again => "again".to_owned(),
     };
     let edge = |edge: &crate::model::GraphEdge| match edge.on {
         On::Any => name(edge.to),

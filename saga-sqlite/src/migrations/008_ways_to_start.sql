@@ -11,3 +11,7 @@ CREATE TABLE saga_schedules (
 ) STRICT;
 CREATE INDEX saga_schedules_due ON saga_schedules (due) WHERE due IS NOT NULL;
 CREATE INDEX saga_schedules_waiting ON saga_schedules (waits_for) WHERE waits_for IS NOT NULL;
+
+-- Set on the items with a `once` when their turn of an endless saga ends: its tenant, a line break, and its key. Later turns find them by it.
+ALTER TABLE saga_inbox ADD COLUMN turn_of TEXT;
+CREATE INDEX saga_inbox_earlier_turns ON saga_inbox (turn_of, once) WHERE turn_of IS NOT NULL;

@@ -96,7 +96,7 @@ fn items<'a>(
 ) -> Result<(), Fault> {
     let mut found = BTreeMap::new();
     let mut find = |which: &str, of: &dyn ToSql| -> Result<(), Fault> {
-        let sql = format!("SELECT number, at, kind, name, once, taken FROM saga_inbox WHERE run = ?1 AND {which}");
+        let sql = format!("SELECT number, at, kind, name, once, taken FROM saga_inbox WHERE {which}");
         let mut statement = connection.prepare_cached(&sql)?;
         let mut rows = statement.query(params![run.to_string(), of])?;
         while let Some(row) = rows.next()? {
@@ -108,13 +108,14 @@ fn items<'a>(
         Ok(())
     };
     if waiting {
-        find("taken IS NULL AND number > ?2", &0)?;
+        find("run = ?1 AND taken IS NULL AND number > ?2", &0)?;
         if let Some(cancel) = cancel {
-            find("number = ?2", &whole(cancel))?;
+            find("run = ?1 AND number = ?2", &whole(cancel))?;
         }
     }
     for once in once {
-        find("once = ?2", &once)?;
+        find("run = ?1 AND once = ?2", &once)?;
+        find("turn_of = (SELECT tenant || char(10) || key FROM saga_runs WHERE run = ?1) AND once = ?2", &once)?;
     }
     for item in found.into_values() {
         set.load_item(run, item);

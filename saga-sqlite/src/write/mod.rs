@@ -4,8 +4,10 @@
 
 mod fast_path;
 mod load;
+mod turns;
 mod write_back;
 
+pub(crate) use turns::begin_again;
 pub(crate) use write_back::keep_review;
 
 use self::fast_path::FastPath;

@@ -18,6 +18,7 @@ pub mod best_effort;
 pub mod branches;
 pub mod children;
 pub mod early_return;
+pub mod endless;
 pub mod every_input_form;
 pub mod evidence;
 pub mod if_let_on_a_step;

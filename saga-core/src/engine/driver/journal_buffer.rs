@@ -118,7 +118,7 @@ pub(super) fn asks(entry: &Entry) -> bool {
     matches!(entry, Entry::ReviewOpened { .. } | Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. })
 }
 
-/// Whether a child begins with the entry.
+/// Whether another run begins with the entry.
 pub(super) fn begins(entry: &Entry) -> bool {
-    matches!(entry, Entry::StepIntended { child: Some(_), .. })
+    matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. })
 }

@@ -14,6 +14,7 @@ mod load;
 mod perform;
 mod persist;
 mod readable;
+mod turns;
 
 use self::attempts::Attempts;
 use self::body::BodyDriver;
@@ -24,7 +25,7 @@ use super::leases::HeldLease;
 use super::registry::Registered;
 use super::shared::Shared;
 use super::suspects;
-use crate::decide::{JOURNAL_LIMIT, JOURNAL_WARNING, Next, Situation, child_effects, next, to_perform};
+use crate::decide::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Situation, child_effects, next, to_perform};
 use crate::journal::{CallState, Entry, Reason, Run};
 use crate::run::{RunId, Timestamp};
 use crate::store::{Due, LeaseAction, NewRun, Refused, RunRow, StoreError};
@@ -176,7 +177,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() {
             Box::pin(self.read_inbox(shared)).await?;
         }
-        if self.journal.is_full() {
+        if self.journal.is_full() && self.run.ended().is_none() {
             self.persist(shared, LeaseAction::Keep, true).await?;
         }
         let Some(pause) = self.go_on(shared)? else { return Ok(()) };
@@ -292,6 +293,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             metrics::counter!("saga_reviews_opened_total", "reason" => reason.name()).increment(1);
             tracing::warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
             super::aloud::waits_for(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
+        }
+        if self.run.length == JOURNAL_NOTICE {
+            tracing::warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
         }
         if self.run.length == JOURNAL_WARNING {
             metrics::counter!("saga_journals_nearly_full_total", "saga" => self.run.saga.clone()).increment(1);

@@ -27,9 +27,13 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let mut delay = Duration::from_millis(20);
         loop {
             let seen = guarded.then_some(self.inbox.seen);
-            let written =
-                shared.writer.write(Write::Append(self.journal.append(&self.run, self.lease.fence, seen, then)));
-            match written.await {
+            let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
+                let append = self.journal.append(&self.run, self.lease.fence, seen, then);
+                self.begin_again(shared, append).await
+            } else {
+                shared.writer.write(Write::Append(self.journal.append(&self.run, self.lease.fence, seen, then))).await
+            };
+            match written {
                 Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
                 Ok(answer) => return self.answered(shared, answer),
                 // Nothing was written; an outcome in hand is worth waiting for as long as the run is ours.

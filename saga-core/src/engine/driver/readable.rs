@@ -12,6 +12,10 @@ use std::sync::Arc;
 impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
     pub(super) fn cannot_be_journaled(&self, shared: &Shared<P>, entry: &mut Entry) -> Option<String> {
+        if let Entry::BeganAgain { inputs, .. } = entry {
+            let error = shared.seal.seal("all inputs together", inputs).err()?;
+            return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
+        }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if let Err(error) = shared.seal.seal("all inputs together", inputs) {
             return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));

@@ -2,11 +2,10 @@
 //!
 //! Decides what the answers mean. Knows no SQL, and does not know whether a database blocks or is awaited.
 
-use crate::engine::codec::{self, LoadError};
+use crate::engine::codec;
 use crate::engine::error::ClientError;
 use crate::engine::expected;
 use crate::engine::seal::Seal;
-use crate::journal::Entry;
 use crate::payload::Payload;
 use crate::run::RunId;
 use crate::store::{DefinitionRow, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits, rules};
@@ -47,8 +46,8 @@ pub trait OpenTransaction {
     /// The run with this key.
     fn find(&mut self, tenant: &str, key: &str) -> impl Future<Output = Result<Option<KnownRun>, StoreError>>;
 
-    /// The first entry of the run with this key.
-    fn first_entry(&mut self, tenant: &str, key: &str) -> impl Future<Output = Result<StoredEntry, StoreError>>;
+    /// The first two entries of a run's journal.
+    fn first_entries(&mut self, run: RunId) -> impl Future<Output = Result<Vec<StoredEntry>, StoreError>>;
 
     /// See [`Store::described`](crate::store::Store::described).
     fn described(&mut self, definition: &DefinitionRow) -> impl Future<Output = Result<Option<String>, StoreError>>;
@@ -110,12 +109,11 @@ async fn start(
     seal: &Seal,
 ) -> Result<KnownRun, ClientError> {
     limits::new(&new)?;
-    let (ours, wanted, tenant, key) = (new.run, new.definition.clone(), new.tenant.clone(), new.key.clone());
+    let (ours, wanted, key) = (new.run, new.definition.clone(), new.key.clone());
     let (run, definition) = open.create(new).await?;
     if run != ours {
         // The inputs themselves are compared: with a codec, the store has no digest of them.
-        let first = codec::decode(&open.first_entry(&tenant, &key).await?, seal).map_err(LoadError::from)?;
-        let theirs = if let Entry::Started { inputs, .. } = first { inputs.digest() } else { String::new() };
+        let theirs = codec::first_input_digest(run, &open.first_entries(run).await?, seal)?;
         let there = (definition.saga.as_str(), definition.version, theirs.as_str());
         rules::same_run(&key, run, there, (&wanted.saga, wanted.version, &inputs.digest()))?;
     }

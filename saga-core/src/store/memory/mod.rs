@@ -7,6 +7,7 @@ mod operators;
 mod read;
 mod schedules;
 pub(super) mod state;
+mod turns;
 mod work;
 mod write;
 
@@ -18,7 +19,7 @@ use super::rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Quarantined, ReviewRow, RunFilter,
     RunRow, StoredEntry, WorkerRow,
 };
-use super::writes::{Claim, SetAside, Write, Written};
+use super::writes::{Append, Claim, NewRun, SetAside, Write, Written};
 use super::{Pace, Refused, ScheduleStore, Store, StoreError, StoreFuture};
 use crate::decide::State;
 use crate::run::{RunId, Timestamp};
@@ -75,6 +76,10 @@ impl Store for MemoryStore {
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
         self.with(|runs, now| writes.into_iter().map(|write| runs.write(write, now)).collect())
+    }
+
+    fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        self.with(|runs, now| runs.begin_again(append, next, now))
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {

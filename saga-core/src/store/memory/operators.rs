@@ -122,6 +122,7 @@ impl Runs {
             self.to_tell.retain(|(of, _), _| of != run);
             self.desk.arranged.retain(|(of, _), _| of != run);
         }
+        self.sent_once.retain(|_, run| self.runs.contains_key(run));
         gone.into_iter().map(|(run, ..)| run).collect()
     }
 

@@ -29,6 +29,8 @@ pub(in crate::store) struct Runs {
     /// Workers that live, and for a while those that do not.
     pub(in crate::store) workers: BTreeMap<String, Worker>,
     pub(in crate::store) desk: Desk,
+    /// The earlier turn that has a signal, by tenant, key and `once`.
+    pub(in crate::store) sent_once: HashMap<(String, String, String), RunId>,
     pub(in crate::store) schedules: BTreeMap<String, ScheduleRow>,
 }
 

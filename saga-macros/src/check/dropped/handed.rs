@@ -88,7 +88,7 @@ impl Walk<'_> {
             self.state.undo(&left);
             return Value::default();
         }
-        if name == "child" {
+        if name == "child" || crate::model::starts_a_run(name, call) {
             return Value::default();
         }
         self.handed_on.extend(&left);

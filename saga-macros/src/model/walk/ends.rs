@@ -1,6 +1,6 @@
 //! Where a body, or a branch of it, ends: `?`, `return` and its last expression, and which of these ends share a state.
 
-use super::Walk;
+use super::{Walk, exit};
 use crate::messages;
 use crate::model::calls::{called, is_handle};
 use crate::model::graph::{Frontier, Kind, On, Outcome, Returned};
@@ -15,12 +15,22 @@ impl Walk<'_> {
         Outcome::unknown([ok, other].concat())
     }
 
+    /// `again(cx, this_saga(..)).await` never returns.
+    pub(super) fn again(&mut self, at: &syn::ExprPath, from: Frontier) -> Outcome {
+        if !self.branch_ends.is_empty() {
+            self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
+        }
+        let node = self.graph.place(Kind::Again, at.to_token_stream(), from);
+        self.leave(Returned::Ok, quote!(), vec![exit(node)]);
+        Outcome::default()
+    }
+
     /// A body that returns what a step answers, as it is.
     pub(super) fn refuse_evidence(&mut self, value: &Expr) {
         if let Expr::Await(wait) = value
             && let Some((step, call)) = called(wait)
             && step.segments.last().is_some_and(|last| {
-                last.arguments.is_none() && !["child", "undo"].iter().any(|other| last.ident == other)
+                last.arguments.is_none() && !["child", "undo", "again"].iter().any(|other| last.ident == other)
             })
             && is_handle(call.args.first(), &self.handle)
             && self.branch_ends.is_empty()

@@ -77,6 +77,9 @@ impl Walk<'_> {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
             return Outcome::unknown(from);
         }
+        if is(&["again"]) && saga_of(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
+            return self.again(function, from);
+        }
         let child = match is(&["child"]).then(|| saga_of(call)) {
             Some(None) => {
                 self.errors.at(function, messages::CHILD_WITHOUT_SAGA);

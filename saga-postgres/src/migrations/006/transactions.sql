@@ -69,6 +69,7 @@ BEGIN
     RETURN CASE
         WHEN target.run IS NULL THEN 'no_such_run'
         WHEN EXISTS (SELECT FROM {schema}.saga_inbox i WHERE i.run = target.run AND i.once = $3) THEN 'repeated'
+        WHEN EXISTS (SELECT FROM {schema}.saga_inbox i WHERE i.turn_of = target.tenant || chr(10) || target.key AND i.once = $3) THEN 'repeated'
         WHEN target.ended THEN target.state
         WHEN $2 = 'signal' THEN 'accepted'
         WHEN target.state = 'unwinding' OR target.state = 'review'

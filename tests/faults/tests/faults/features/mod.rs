@@ -1,3 +1,4 @@
 //! Features that each store implements for itself, played on all of them. These tests are not in the list of faults.
 
 mod schedules;
+mod turns;

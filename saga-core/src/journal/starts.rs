@@ -1,0 +1,31 @@
+//! Folds the entries about when a body begins, and about the runs that follow a run.
+
+use super::entry::{Delay, End};
+use super::state::{Run, RunPhase};
+use crate::payload::Payload;
+use crate::run::{RunId, Timestamp};
+
+impl Run {
+    pub(super) fn delay(&mut self, delay: Delay, at: Timestamp) {
+        let until = match delay {
+            Delay::After(span) => at.plus(span),
+            Delay::Until(until) => until.max(at).min(Timestamp::LATEST),
+        };
+        self.delayed_until = Some(until);
+        self.deadline = self.deadline.map(|deadline| deadline.plus(until.since(at)));
+    }
+
+    pub(super) fn begin_again(&mut self, next: RunId) -> Result<(), &'static str> {
+        if self.phase != RunPhase::Forward || self.parent.is_some() || self.open_steps().next().is_some() {
+            return Err("a turn cannot end here");
+        }
+        self.next_turn = Some(next);
+        self.phase = RunPhase::Ended(End::Completed { output: Payload::from_bytes(*b"null") });
+        Ok(())
+    }
+
+    /// The digest of the input with which a caller started the run's key.
+    pub(crate) fn first_input_digest(&self) -> String {
+        self.first_input.as_ref().map_or_else(|| self.inputs.digest(), |digest| digest.text())
+    }
+}

@@ -1,0 +1,14 @@
+use saga_tests::prelude::*;
+use typed_sagas::again;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    again(cx, order(id + 1)).await
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn parent(cx: &mut Saga) -> Result<(), Failed> {
+    Ok(child(cx, order(1)).await?)
+}
+
+fn main() {}
