@@ -6,7 +6,7 @@ use crate::decide::{self, BodyState, Item, Next, Situation, walk};
 use crate::definition::{Checked, Definition, NodeKind};
 use crate::engine::codec;
 use crate::engine::seal::Seal;
-use crate::exchange::{Reads, Request, RequestKind, WrittenInputs};
+use crate::exchange::{Limit, Reads, Request, RequestKind, WrittenInputs};
 use crate::journal::{Broken, Entry, Phase, Run};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
@@ -89,11 +89,16 @@ impl BodyRequest {
     pub const UUID: BodyRequest = BodyRequest(RequestKind::Uuid);
 
     pub fn sleep(length: Duration) -> BodyRequest {
-        BodyRequest(RequestKind::Sleep { length })
+        BodyRequest(RequestKind::Sleep { limit: Limit::After(length) })
     }
 
     pub fn signal(name: &'static str, within: Option<Duration>) -> BodyRequest {
-        BodyRequest(RequestKind::Signal { name, matching: None, within, reads: Reads(|_| Ok(None)) })
+        BodyRequest(RequestKind::Signal {
+            name,
+            matching: None,
+            limit: within.map(Limit::After),
+            reads: Reads(|_| Ok(None)),
+        })
     }
 
     pub fn step(

@@ -57,20 +57,20 @@ pub use run::{CallNumber, RunId, Timestamp};
 pub use saga::transaction::{Begin, NoTransaction, Open, Worked, begin};
 #[doc(hidden)]
 pub use saga::{
-    All, Attempt, Begun, Body, Branch, Branches, CheckContext, Given, Input, InputReader, InputWriter, Join, Machine,
-    More, Order, Reading, SignalShape, Steps, StepsOn, UndoContext, UndoOutput, compared, consumed, generated, items,
-    lent, needed, nodes, owned, text,
+    AfterUndo, All, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Given, Input, InputReader,
+    InputWriter, Join, Machine, More, Order, Part, Race, Reading, SignalShape, Steps, StepsOn, UndoContext, UndoOutput,
+    WithParts, compared, consumed, generated, items, lent, needed, nodes, owned, text,
 };
 pub use saga::{
     Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found, Made, Matching,
     NotAStep, PlainFailure, Provides, RunsOn, Saga, SagaType, SentTo, Signal, SignalWait, Site, SiteOn, Start, Step,
-    StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, again, child, fallback, new_uuid, now, signal,
-    sleep, undo,
+    StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, UndoReason, again, child, fallback, new_uuid,
+    now, signal, sleep, sleep_until, start_detached, undo,
 };
 #[cfg(feature = "schedules")]
 #[doc(hidden)]
 pub use saga_macros::checked_cron;
-pub use saga_macros::{Environment, Failure, Signal, saga, step};
+pub use saga_macros::{Environment, Failure, Signal, part, saga, step};
 #[doc(hidden)]
 pub use shape::JsonShape;
 pub use store::Notice;
@@ -85,7 +85,7 @@ pub mod inside {
 /// documentation of `typed-sagas`.
 #[doc(hidden)]
 pub mod documented {
-    pub use crate::saga::waits::{again, child, new_uuid, now, signal, sleep, undo};
+    pub use crate::saga::waits::{again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
     pub use crate::saga::{Failure, Signal};
 }
 

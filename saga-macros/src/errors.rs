@@ -14,6 +14,8 @@ pub(crate) struct Errors {
     warnings: TokenStream,
     /// The conditions and lint levels of the item.
     levels: Vec<syn::Attribute>,
+    /// The names of parts. They have no contract that a warning could depend on.
+    parts: Vec<String>,
 }
 
 impl Errors {
@@ -21,6 +23,11 @@ impl Errors {
     pub(crate) fn under(&mut self, attributes: &[syn::Attribute]) {
         let applies = |attribute: &&syn::Attribute| ["allow", "cfg"].iter().any(|name| attribute.path().is_ident(name));
         self.levels = attributes.iter().filter(applies).cloned().collect();
+    }
+
+    /// Leaves out the warnings whose condition asks about one of these as a step.
+    pub(crate) fn not_about(&mut self, parts: &[syn::Path]) {
+        self.parts = parts.iter().map(|part| spaceless(&format!("<{}as", part.to_token_stream()))).collect();
     }
 
     /// A mistake at `tokens`.
@@ -40,6 +47,9 @@ impl Errors {
 
     /// Warns if this constant expression is true: the compiler finds the deprecated one of two constants only then.
     pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, message: &str) {
+        if self.parts.iter().any(|part| spaceless(condition).contains(part)) {
+            return;
+        }
         let levels = &self.levels;
         self.warnings.extend(quote_spanned!(at=> #(#levels)* #[allow(dead_code)] const _: () = {
             struct Likely<const IS: bool>;
@@ -101,4 +111,8 @@ impl Errors {
     pub(crate) fn words(&self) -> Vec<String> {
         self.all.iter().map(ToString::to_string).chain(self.placed.clone()).collect()
     }
+}
+
+fn spaceless(code: &impl ToString) -> String {
+    code.to_string().split_whitespace().collect()
 }

@@ -38,6 +38,21 @@ pub fn typed_step(properties: proc_macro::TokenStream, item: proc_macro::TokenSt
 }
 
 fn expand_step(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
+    attribute(library, ("step", Place::Step), properties, tokens, |item, settings, errors| {
+        let step = model::StepModel::new(item, settings, errors);
+        check::check_step(&step, errors);
+        expand::expand_step(&step, errors)
+    })
+}
+
+/// Parses an attribute and its function, and has `code` do the other passes.
+fn attribute(
+    library: Library,
+    (name, place): (&str, Place),
+    properties: TokenStream,
+    tokens: TokenStream,
+    code: fn(parse::FunctionItem, parse::Settings, &mut Errors) -> TokenStream,
+) -> TokenStream {
     let mut errors = Errors::default();
     let mut item = match parse::FunctionItem::read(tokens.clone()) {
         Ok(item) => item,
@@ -47,12 +62,10 @@ fn expand_step(library: Library, properties: TokenStream, tokens: TokenStream) -
         }
     };
     errors.under(&item.attributes.everywhere);
-    let further = parse::further_properties(&mut item, "step", &mut errors);
+    let further = parse::further_properties(&mut item, name, &mut errors);
     let properties = if further.is_empty() { properties } else { quote::quote!(#further #properties) };
-    let settings = parse::read(Place::Step, properties, &mut errors).with_library(library.name());
-    let step = model::StepModel::new(item, settings, &mut errors);
-    check::check_step(&step, &mut errors);
-    let code = expand::expand_step(&step, &mut errors);
+    let settings = parse::read(place, properties, &mut errors).with_library(library.name());
+    let code = code(item, settings, &mut errors);
     errors.put_behind(code)
 }
 
@@ -69,22 +82,31 @@ pub fn typed_saga(properties: proc_macro::TokenStream, item: proc_macro::TokenSt
 }
 
 fn expand_saga(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
-    let mut errors = Errors::default();
-    let mut item = match parse::FunctionItem::read(tokens.clone()) {
-        Ok(item) => item,
-        Err(_) => {
-            errors.at(tokens.clone().into_iter().next(), messages::NOT_A_FUNCTION);
-            return [tokens, errors.into_tokens()].into_iter().collect();
-        }
-    };
-    errors.under(&item.attributes.everywhere);
-    let further = parse::further_properties(&mut item, "saga", &mut errors);
-    let properties = if further.is_empty() { properties } else { quote::quote!(#further #properties) };
-    let settings = parse::read(Place::Saga, properties, &mut errors).with_library(library.name());
-    let saga = model::SagaModel::new(item, settings, &mut errors);
-    check::check_saga(&saga, &mut errors);
-    let code = expand::expand_saga(&saga, &mut errors);
-    errors.put_behind(code)
+    attribute(library, ("saga", Place::Saga), properties, tokens, |item, settings, errors| {
+        let saga = model::SagaModel::new(item, settings, errors);
+        check::check_saga(&saga, errors);
+        expand::expand_saga(&saga, errors)
+    })
+}
+
+/// Declares a part: an `async fn` of steps and waits that several sagas share, and that is checked in each as if it stood there.
+#[proc_macro_attribute]
+pub fn part(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    expand_part(Library::Core, properties.into(), item.into()).into()
+}
+
+#[allow(missing_docs, reason = "`typed-sagas` documents it")]
+#[proc_macro_attribute]
+pub fn typed_part(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    expand_part(Library::Typed, properties.into(), item.into()).into()
+}
+
+fn expand_part(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
+    attribute(library, ("part", Place::Part), properties, tokens, |item, settings, errors| {
+        let part = model::SagaModel::of_part(item, settings, errors);
+        check::check_part(&part, errors);
+        expand::expand_part(&part, errors)
+    })
 }
 
 /// Says what each variant of a step's error proves: `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`,

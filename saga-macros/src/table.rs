@@ -6,6 +6,7 @@
 pub(crate) enum Place {
     Step,
     Saga,
+    Part,
     Compensable,
     Verifiable,
     Idempotent,
@@ -18,6 +19,7 @@ impl Place {
         match self {
             Place::Step => "#[step(..)]",
             Place::Saga => "#[saga(..)]",
+            Place::Part => "#[part(..)]",
             Place::Compensable => "compensable(..)",
             Place::Verifiable => "verifiable(..)",
             Place::Idempotent => "idempotent(..)",
@@ -41,11 +43,13 @@ pub(crate) enum Takes {
     /// Nothing, or `= true`, or `= false`.
     Switch,
     Path,
+    /// `= other_saga(..)`, or a closure with one parameter that makes such a call.
+    Start,
     /// `= word`, this word only.
     Word(&'static str),
     /// `= "text"`, this text only.
     Quoted(&'static str),
-    /// Properties of its own in parentheses.
+    /// Properties of its own in parentheses. For a retry policy also `= CONSTANT`.
     Inside(Place),
     /// Properties of its own in parentheses, or nothing.
     MaybeInside(Place),
@@ -101,10 +105,14 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Retry, "factor", Takes::Factor, "factor = 2.0"),
     row(Place::Retry, "cap", Takes::Duration, "cap = \"30s\""),
     row(Place::Retry, "jitter", Takes::Switch, "jitter` or `jitter = false"),
+    row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
+    row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
     row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
+    row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
+    row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 

@@ -9,9 +9,9 @@
 //!
 //! | for | see |
 //! | --- | --- |
-//! | steps and sagas | [`macro@step`] and [`macro@saga`], with all their properties |
+//! | steps and sagas | [`macro@step`], [`macro@saga`] and [`macro@part`], with all their properties |
 //! | what a step is given, and gives | [`StepCx`], [`Done`], [`Found`], [`derive@Failure`], [`PlainFailure`] |
-//! | what a saga may await | steps, [`signal()`], [`sleep()`], [`now()`], [`new_uuid()`], [`child()`], [`join!`], [`all`] |
+//! | what a saga may await | steps, [`signal()`], [`sleep()`], [`sleep_until()`], [`now()`], [`new_uuid()`], [`child()`], [`start_detached()`], [`again()`], [`join!`], [`all`], [`first!`] |
 //! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
 //! | looking after runs | [`operator`], and the `saga` command |
 //! | messages to others | [`outbox`], [`participant`] |
@@ -33,10 +33,12 @@
 
 mod macros;
 
-pub use macros::{Environment, Failure, Signal, main, saga, step};
+pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 // What the macros write, and former names. The names below go first.
 #[doc(inline)]
-pub use saga_core::documented::{Failure, Signal, again, child, new_uuid, now, signal, sleep, undo};
+pub use saga_core::documented::{
+    Failure, Signal, again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo,
+};
 #[cfg(feature = "simulate")]
 #[doc(inline)]
 pub use saga_core::simulate;
@@ -50,8 +52,8 @@ pub use saga_core::{
     EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled, LARGEST_PAYLOAD,
     Made, Matching, Notice, Notifier, NotifyError, OutcomeOrReview, Payload, PayloadCodec, PayloadError, PlainFailure,
     Provides, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, SignalWait, Start, StartRun,
-    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, all,
-    contract, decide, definition, inside, join, journal, operator, outbox, participant, store, time,
+    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason,
+    all, contract, decide, definition, first, inside, join, journal, operator, outbox, participant, store, time,
 };
 
 #[cfg(feature = "console")]

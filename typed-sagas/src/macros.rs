@@ -148,6 +148,7 @@
 ///
 /// # Attempts and time
 ///
+/// `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several steps share.
 /// `retry(times, base, factor, cap, jitter)` repeats transient failures: by default 5 attempts, 200 ms, 2.0, 30 s, and jitter. `timeout` limits one
 /// attempt (30 s), `within` all of them together. `retriable` says that the step cannot be refused for good: it goes on until it succeeds, or a person decides, in every saga that calls it.
 /// ```
@@ -203,7 +204,8 @@ pub use saga_macros::typed_step as step;
 ///
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
 /// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
-/// [`again`](crate::again()), [`join!`](crate::join) and [`all`](crate::all), and nothing else. An `Err` that leaves the body undoes what
+/// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
+/// [`first!`](crate::first) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
 /// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
 ///
 /// | property | means |
@@ -212,6 +214,8 @@ pub use saga_macros::typed_step as step;
 /// | `owner = ".."` | required. Who is asked when the engine cannot find out what happened |
 /// | `deadline = "7d"` | forward work ends after this time, and the run is undone. Without it a run may take for ever |
 /// | `keeps(charge)` | in an endless saga: the steps and children whose effects stay for good when the next turn begins |
+/// | `after_undo = \|why\| other(input, why)` | a saga that starts when a run has been undone. Its call may use the inputs, and a [`UndoReason`](crate::UndoReason) |
+/// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
@@ -228,6 +232,45 @@ pub use saga_macros::typed_step as step;
 /// }
 /// ```
 pub use saga_macros::typed_saga as saga;
+
+/// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it in each saga as if it stood there.
+///
+/// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may take and return evidence. Whoever
+/// calls it names it in `parts(..)`: a saga, or another part.
+///
+/// ```
+/// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, part, saga, step};
+/// # #[step(compensable(undo = release), idempotent)]
+/// # async fn reserve(_cx: &StepCx, _city: &str) -> Result<u32, PlainFailure> { Ok(17) }
+/// # async fn release(_cx: &UndoCx, _city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> { Ok(()) }
+/// #[part]
+/// async fn there_and_back(cx: &mut Saga, city: &str) -> Result<[Done<reserve>; 2], StepError<PlainFailure>> {
+///     Ok([reserve(cx, city).await?, reserve(cx, "home").await?])
+/// }
+///
+/// #[saga(version = 1, owner = "travel desk", parts(there_and_back))]
+/// async fn trip(cx: &mut Saga, city: String) -> Result<u32, StepError<PlainFailure>> {
+///     let [there, _back] = there_and_back(cx, &city).await?;
+///     Ok(*there)
+/// }
+/// ```
+///
+/// A signal for which neither the saga nor one of its parts waits is refused by `cargo build`, and not yet by `cargo check`:
+///
+/// ```compile_fail,E0080
+/// # use typed_sagas::{Handle, PlainFailure, Saga, Signal, now, part, saga};
+/// # #[derive(serde::Serialize, serde::Deserialize, Signal)]
+/// # struct Paid;
+/// # #[part]
+/// # async fn look(cx: &mut Saga) -> Result<(), PlainFailure> { now(cx).await; Ok(()) }
+/// # #[saga(version = 1, owner = "travel desk", parts(look))]
+/// # async fn trip(cx: &mut Saga) -> Result<(), PlainFailure> { look(cx).await }
+/// # let run: Option<Handle<trip>> = None;
+/// # typed_sagas::block_on(async { if let Some(run) = run {
+/// run.send(Paid).await;
+/// # } });
+/// ```
+pub use saga_macros::typed_part as part;
 
 /// Says what each variant of a step's error proves about the effect. A variant without a class does not compile.
 ///

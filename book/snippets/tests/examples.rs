@@ -10,12 +10,16 @@ pub mod children;
 pub mod console;
 #[path = "../examples/contract.rs"]
 pub mod contract;
+#[path = "../examples/detached.rs"]
+pub mod detached;
 #[path = "../examples/endless.rs"]
 pub mod endless;
 #[path = "../examples/errors.rs"]
 pub mod errors;
 #[path = "../examples/evidence.rs"]
 pub mod evidence;
+#[path = "../examples/first_of.rs"]
+pub mod first_of;
 #[path = "../examples/first_saga.rs"]
 pub mod first_saga;
 #[path = "../examples/outbox.rs"]
@@ -24,6 +28,8 @@ pub mod outbox;
 pub mod outcomes;
 #[path = "../examples/own_transaction.rs"]
 pub mod own_transaction;
+#[path = "../examples/parts.rs"]
+pub mod parts;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
 #[path = "../examples/reviews.rs"]

@@ -1,8 +1,6 @@
 //! The recipes of the book, each with the tests that run it and explore it.
 #![allow(missing_docs, reason = "they are written as their readers would write them")]
 
-#[path = "../examples/recipes/after_undo.rs"]
-pub mod after_undo;
 #[path = "../examples/recipes/dunning.rs"]
 pub mod dunning;
 #[path = "../examples/recipes/simulated.rs"]

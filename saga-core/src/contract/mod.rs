@@ -115,6 +115,11 @@ impl StepContract {
         StepContract { unknown: OnUnknown::Review, ..plain }
     }
 
+    /// What a saga promises the one that starts it detached: its start never fails, and stays.
+    pub(crate) const fn detached(name: &'static str) -> StepContract {
+        StepContract { reversibility: Reversibility::Kept, retriable: true, ..StepContract::child(name, false) }
+    }
+
     /// The step's identity across crates.
     pub const fn id(&self) -> StepName {
         StepName { name: self.name, module: self.module }

@@ -38,6 +38,25 @@ impl Retry {
         Retry { times: u32::MAX, base, factor: 2.0, cap, jitter: false }
     }
 
+    /// Ends the compilation if a policy that `retry = CONSTANT` names makes no sense. Used by generated code.
+    #[doc(hidden)]
+    #[track_caller]
+    pub const fn check(self) {
+        assert!(
+            self.times > 0,
+            "this policy allows no attempt: `times` counts the first one too, so set it to 1 or more"
+        );
+        assert!(self.factor >= 1.0 && self.factor <= 1_000.0, "the `factor` of this policy is not between 1 and 1000");
+        assert!(
+            !self.base.is_zero(),
+            "the `base` of this policy is zero, so its attempts would follow each other without a pause"
+        );
+        assert!(
+            self.times == 1 || self.base.as_nanos() <= self.cap.as_nanos(),
+            "the `cap` of this policy is shorter than its `base`: set `cap` too"
+        );
+    }
+
     /// Whether another attempt is allowed after `made` of them.
     pub const fn allows_another(&self, made: u32) -> bool {
         made < self.times

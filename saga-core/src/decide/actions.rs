@@ -33,7 +33,7 @@ pub(super) fn actions_now(
     forgotten: bool,
 ) -> Vec<Action> {
     let mut actions = Vec::new();
-    let forward = run.phase == RunPhase::Forward;
+    let forward = call.map_or(run.phase == RunPhase::Forward, |call| run.goes_forward(call));
     let step = call.and_then(|call| run.step(call));
     let (Some(step), Some(contract)) = (step, contract) else {
         if forward {

@@ -11,8 +11,8 @@ use crate::run::{CallNumber, RunId};
 /// What belongs to an entry beyond the run's own journal.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum ChildEffect {
-    /// This run begins, as a child.
-    Begin { child: RunId, saga: String, inputs: Payload, parent: Parent },
+    /// This run begins: as a child, or without a parent if it is detached.
+    Begin { child: RunId, key: String, saga: String, inputs: Payload, parent: Option<Parent> },
     /// A child is told something.
     TellChild(RunId, Command),
     /// The parent is told something.
@@ -72,10 +72,16 @@ pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             child: *child,
             saga: step.clone(),
             inputs: inputs.clone(),
-            parent: Parent { run: run.id, call: *call, holds: !pivot },
+            key: format!("{}:{call}:{step}", run.id),
+            parent: Some(Parent { run: run.id, call: *call, holds: !pivot }),
         }],
+        Entry::Detached { call, saga, run: child, inputs } => {
+            let place = call.map_or_else(|| "after_undo".to_owned(), |call| call.to_string());
+            let key = format!("{}:{place}:{saga}", run.id);
+            vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
+        }
         Entry::ChildRecalled { call } => {
-            let why = run.cause.as_deref().map(super::summary::words).unwrap_or_default();
+            let why = run.cause.as_deref().map_or_else(|| "another branch was first".to_owned(), super::summary::words);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
         }

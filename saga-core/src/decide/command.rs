@@ -2,7 +2,7 @@
 
 use super::{Next, Situation};
 use crate::exchange::StepErrorRecord;
-use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, RunPhase};
+use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
@@ -125,7 +125,7 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
         (Decision::MarkNotApplied, Some(call)) => {
             let step = at.run.step(call).and_then(|step| at.definition.step(&step.step));
             let must_go_on = at.run.past_pivot_besides(call) && step.is_none_or(|step| step.retriable);
-            let goes_on = must_go_on && at.run.phase == RunPhase::Forward;
+            let goes_on = must_go_on && at.run.goes_forward(call);
             (!goes_on).then(|| Entry::StepFailed {
                 call,
                 error: StepErrorRecord::Unanswered(format!("{by} found that the step was not applied")),

@@ -4,14 +4,14 @@
 //! itself; what concerns the whole run, a stop or a review, waits until nothing is under way.
 
 use super::reports::{crash_loop, forgotten, last, told};
+use super::requests::{self, journal_limit};
 use super::settle::{exhausted, is_forgotten, resolve_doubt};
 use super::undo::undo;
-use super::{BodyState, CRASH_LIMIT, JOURNAL_LIMIT, Next, Situation, start, unwind, waits};
+use super::{BodyState, CRASH_LIMIT, Next, Situation, races, start, unwind, waits};
 use crate::contract::{Class, OnUnknown, StepContract};
-use crate::exchange::{Answer, FailureReport, Request, RequestKind};
-use crate::journal::{CallState, Cause, Entry, Phase, Reason, StepState, StepStatus, Urge, WaitKind, undo_of};
-use crate::payload::Payload;
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::exchange::FailureReport;
+use crate::journal::{Cause, Entry, Phase, Reason, StepState, Urge};
+use crate::run::{CallNumber, Timestamp};
 
 pub(super) fn next(at: &Situation<'_>) -> Next {
     let attempting = at.run.is_attempting();
@@ -28,8 +28,13 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     if let Some(output) = &at.run.held {
         return super::children::held(at.run, output);
     }
+    let has_races = at.definition.has_races();
+    let unless_too_early = |next: Next| if attempting && is_question(&next) { REST } else { next };
+    if has_races && let Some(next) = races::before_steps(at) {
+        return unless_too_early(next);
+    }
     let mut lanes = Lanes::default();
-    for (call, step) in at.run.open_steps().filter(|(_, step)| step.running().is_none()) {
+    for (call, step) in at.run.open_steps().filter(|(call, step)| step.running().is_none() && !at.run.has_lost(*call)) {
         match at.contract(step) {
             Ok(contract) => lanes.add(open_step(at, call, step, contract)),
             Err(diverged) => return diverged,
@@ -49,6 +54,9 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     if let Some(question) = lanes.question {
         return if attempting { REST } else { question };
     }
+    if has_races && let Some(next) = races::before_retries(at) {
+        return unless_too_early(next);
+    }
     at.run.open_waits().for_each(|(call, wait)| lanes.add(waits::open(at, call, wait)));
     if let Some(next) = lanes.next {
         return next;
@@ -59,7 +67,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         // A body that can only wait for what rests need not be there.
         BodyState::Unknown if idle || at.definition.has_branches() => Next::Poll,
         BodyState::Unknown => rest,
-        BodyState::Asks(requests) => match asked(at, requests) {
+        BodyState::Asks(requests) => match requests::answered(at, requests).or_else(|| requests::new(at, requests)) {
             Some(next) if !(attempting && is_question(&next)) => next,
             _ => rest,
         },
@@ -112,132 +120,6 @@ impl Lanes {
 
 fn is_question(next: &Next) -> bool {
     matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
-}
-
-/// A body asks: either the journal already has an answer, or something new begins. Nothing follows if all of it is under way.
-///
-/// Answers are given in the order in which they came about: that is what makes a replay ask in the same order.
-fn asked(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
-    let known = |request: &Request| at.run.calls.get(request.call.0 as usize);
-    let settled = requests.iter().filter_map(|request| Some((known(request)?.settled()?, request)));
-    if let Some((_, request)) = settled.min_by_key(|(settled, _)| *settled) {
-        return known(request).map(|known| answer(request, known));
-    }
-    requests.iter().find(|request| known(request).is_none()).map(|request| begun(at, request))
-}
-
-/// What a person is told of a journal that is full. There is still room to undo.
-fn journal_limit(at: &Situation<'_>) -> Option<FailureReport> {
-    let words = || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
-    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::seen(Class::Refused, "journal_limit", words()))
-}
-
-fn begun(at: &Situation<'_>, request: &Request) -> Next {
-    if request.call.0 as usize != at.run.calls.len() {
-        return Next::Diverged(format!("the body skipped to call {}", request.call));
-    }
-    if let Some(report) = journal_limit(at).filter(|_| !matches!(request.kind, RequestKind::Again { .. })) {
-        return at.review(None, Reason::ForwardExhausted, report);
-    }
-    let call = request.call;
-    match &request.kind {
-        RequestKind::Step { name, inputs } => {
-            let Some(contract) = at.definition.step(name) else {
-                return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
-            };
-            let child = at.definition.child(name).map(|_| RunId(at.fresh));
-            Next::Write(vec![Entry::StepIntended {
-                call,
-                step: (*name).to_owned(),
-                inputs: inputs.payload.clone(),
-                needs: inputs.needs.clone(),
-                consumes: inputs.consumes.clone(),
-                pivot: contract.is_irreversible(),
-                transactional: contract.is_transactional(),
-                child,
-                key: None,
-                // A child is sent by nobody: it begins with this entry.
-                worker: if child.is_none() { at.other_worker() } else { None },
-            }])
-        }
-        RequestKind::Signal { name, matching, within, .. } => {
-            let name = waits::name_of(name, matching.as_deref()).into_owned();
-            let wait = WaitKind::Signal { name, within: *within };
-            Next::Write(vec![Entry::WaitStarted { call, wait }])
-        }
-        RequestKind::Sleep { length } => {
-            Next::Write(vec![Entry::WaitStarted { call, wait: WaitKind::Sleep { length: *length } }])
-        }
-        RequestKind::Undo { undone } => drawn(call, &undo_of(*undone), &()),
-        RequestKind::Again { inputs } => {
-            Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
-        }
-        RequestKind::Now => drawn(call, "now", &at.now),
-        RequestKind::Uuid => drawn(call, "new_uuid", &at.fresh),
-    }
-}
-
-fn drawn<T: crate::Journaled>(call: CallNumber, kind: &str, value: &T) -> Next {
-    match Payload::of(value) {
-        Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_owned(), value }]),
-        Err(error) => Next::Diverged(error.to_string()),
-    }
-}
-
-fn answer(request: &Request, known: &CallState) -> Next {
-    let diverged = |has: String| {
-        Next::Diverged(format!(
-            "at call {} the journal has {has}, but the body asks for {}",
-            request.call,
-            name(request)
-        ))
-    };
-    match (&request.kind, known) {
-        (RequestKind::Step { name, inputs }, CallState::Step(step)) if step.step == **name => {
-            if !step.inputs.same_value(&inputs.payload) || step.consumes != inputs.consumes {
-                return diverged(format!("`{}` with other inputs", step.step));
-            }
-            match &step.status {
-                StepStatus::Done { output, .. } => Next::Answer(request.call, Answer::Done(output.clone())),
-                StepStatus::Failed { error } => Next::Answer(request.call, Answer::Failed(error.clone())),
-                StepStatus::Open => diverged(format!("`{}` not yet settled", step.step)),
-            }
-        }
-        (_, CallState::Step(step)) => diverged(format!("`{}`", step.step)),
-        (asked, CallState::Wait(wait)) => match (asked, &wait.kind, &wait.ended) {
-            (RequestKind::Signal { name, matching, .. }, WaitKind::Signal { name: has, .. }, Some(ended))
-                if *has == waits::name_of(name, matching.as_deref()) =>
-            {
-                Next::Answer(request.call, Answer::Signal(ended.clone()))
-            }
-            (RequestKind::Sleep { .. }, WaitKind::Sleep { .. }, Some(_)) => Next::Answer(request.call, Answer::Slept),
-            (_, WaitKind::Signal { name, .. }, _) => diverged(format!("a wait for `{name}`")),
-            (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
-        },
-        (RequestKind::Undo { undone }, CallState::Value(drawn)) if drawn.undoes() == Some(*undone) => {
-            Next::Answer(request.call, Answer::Undone)
-        }
-        (asked, CallState::Value(drawn)) => match (asked, drawn.kind.as_str()) {
-            (RequestKind::Now, "now") | (RequestKind::Uuid, "new_uuid") => {
-                Next::Answer(request.call, Answer::Value(drawn.value.clone()))
-            }
-            (_, kind) => diverged(format!("`{kind}`")),
-        },
-    }
-}
-
-fn name(request: &Request) -> String {
-    match &request.kind {
-        RequestKind::Step { name, .. } => format!("`{name}`"),
-        RequestKind::Signal { name, matching, .. } => {
-            format!("a wait for `{}`", waits::name_of(name, matching.as_deref()))
-        }
-        RequestKind::Sleep { .. } => "a sleep".to_owned(),
-        RequestKind::Undo { undone } => format!("the undo of call {undone}"),
-        RequestKind::Again { .. } => "the next turn".to_owned(),
-        RequestKind::Now => "`now`".to_owned(),
-        RequestKind::Uuid => "`new_uuid`".to_owned(),
-    }
 }
 
 /// A step whose effect is not known, and no attempt of it is running.

@@ -12,7 +12,9 @@ mod command;
 mod forward;
 mod outcome;
 mod preview;
+mod races;
 mod reports;
+mod requests;
 mod settle;
 mod summary;
 #[cfg(test)]

@@ -53,7 +53,7 @@ pub(crate) fn has_forgotten(run: &Run, step: &StepState, memory: KeyMemory, now:
 
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     // Neutralised, the body would be told `Err`; a step that must go on has no such end.
-    let must_go_on = at.run.phase == RunPhase::Forward && contract.retriable;
+    let must_go_on = at.run.goes_forward(call) && contract.retriable;
     if contract.may_be_left_unknown() && !must_go_on {
         return Next::Write(vec![Entry::StepFailed { call, error: told(step) }]);
     }

@@ -155,6 +155,9 @@ fn drawn(definition: &Definition, node: &Node) -> BlueprintNode {
     let (shape, text) = match node.kind {
         NodeKind::Start => (Shape::Start, format!("{} v{}", definition.name, definition.version)),
         NodeKind::Step(contract) => (Shape::Step, contract.name.to_owned()),
+        NodeKind::Child { contract, .. } if node.kind.is_detached() => {
+            (Shape::Value, format!("start {}", contract.name))
+        }
         NodeKind::Child { contract, .. } => (Shape::Child, contract.name.to_owned()),
         NodeKind::Signal { name, .. } => (Shape::Wait, format!("wait for {name}")),
         NodeKind::Sleep => (Shape::Wait, "sleep".to_owned()),

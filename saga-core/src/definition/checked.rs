@@ -11,13 +11,34 @@ use crate::contract::StepName;
 #[derive(Debug)]
 pub struct Checked {
     definition: &'static Definition,
+    /// The machine before its parts were put in place, if it has any. Generated code names the nodes of this one.
+    written: Option<&'static Definition>,
     flow: Flow,
 }
 
 impl Checked {
     /// Walks the machine.
     pub const fn of(definition: &'static Definition) -> Checked {
-        Checked { definition, flow: Flow::of(definition) }
+        Checked { definition, written: None, flow: Flow::of(definition) }
+    }
+
+    /// Walks a machine whose parts are in place.
+    pub(crate) const fn with_parts(definition: &'static Definition, written: &'static Definition) -> Checked {
+        Checked { written: Some(written), ..Checked::of(definition) }
+    }
+
+    const fn spliced(&self, index: usize) -> usize {
+        match self.written {
+            Some(written) => written.spliced_index(index),
+            None => index,
+        }
+    }
+
+    const fn part_at(&self, index: usize) -> Option<&'static Definition> {
+        match self.written {
+            Some(written) => written.part_at(index),
+            None => None,
+        }
     }
 
     /// Whether no node is at fault, and no two signals have one name; two of one type have.
@@ -43,18 +64,42 @@ impl Checked {
     #[track_caller]
     #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
     pub const fn at(&self, index: usize, words: &str) {
-        let text = match self.flow.fault(self.definition, index) {
-            Fault::None => return,
-            fault => self.text(fault, index, words),
+        let first = self.spliced(index);
+        let Some(part) = self.part_at(index) else {
+            match self.flow.fault(self.definition, first) {
+                Fault::None => return,
+                fault => panic!("{}", self.text(fault, first, words).as_str()),
+            }
         };
-        panic!("{}", text.as_str())
+        let mut node = first;
+        while node < first + part.nodes.len() {
+            match self.flow.fault(self.definition, node) {
+                // The part reports these itself.
+                Fault::None | Fault::NotJournaled | Fault::EndlessWait => node += 1,
+                fault => {
+                    let inner = self.text(fault, node, words);
+                    panic!(
+                        "{}",
+                        Text::new().and("in the part `").and(part.name).and("`: ").and(inner.as_str()).as_str()
+                    )
+                }
+            }
+        }
+    }
+
+    /// The same in a part, for the faults that do not depend on where it is called.
+    #[track_caller]
+    pub(crate) const fn in_part(&self, index: usize, words: &str) {
+        if matches!(self.flow.fault(self.definition, self.spliced(index)), Fault::NotJournaled | Fault::EndlessWait) {
+            self.at(index, words);
+        }
     }
 
     /// Ends the compilation if the turn that ends at node `index` may leave an undo open.
     #[track_caller]
     #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
     pub(crate) const fn turn_ends(&self, index: usize, keeps: &[&str]) {
-        if let Some(name) = self.definition.open_undo(index, keeps) {
+        if let Some(name) = self.definition.open_undo(self.spliced(index), keeps) {
             let text = Text::new().and("the undo of `").and(name).and("` may still be open here, and the next turn cannot carry it out: `undo` it, or pass an irreversible step first; if its effect is \
                       meant to stay, add `keeps(").and(name).and(")` to `#[saga(..)]`");
             panic!("{}", text.as_str())
@@ -66,10 +111,10 @@ impl Checked {
     #[track_caller]
     #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
     pub const fn signal_apart_from(&self, index: usize, others: &[usize]) {
-        let name = self.signal(index);
+        let name = self.signal(self.spliced(index));
         let mut other = 0;
         while other < others.len() {
-            if !name.is_empty() && same_text(name, self.signal(others[other])) {
+            if !name.is_empty() && same_text(name, self.signal(self.spliced(others[other]))) {
                 let text = Text::new()
                     .and("another signal of this saga is also called `")
                     .and(name)
@@ -103,7 +148,13 @@ impl Checked {
             Fault::NotJournaled if !name.is_empty() => Text::new()
                 .and("`")
                 .and(name)
-                .and("` is endless, so a parent could not undo its earlier turns: start it as a run of its own"),
+                .and("` is endless, so a parent could not undo its earlier turns: start it with `start_detached`"),
+            Fault::NotJournaled if matches!(self.definition.nodes[index].kind, NodeKind::NotJournaled(name) if same_text(name, "part")) => Text::new()
+                .and("`")
+                .and(words)
+                .and("` is a part, and this body does not name it: add `parts(")
+                .and(words)
+                .and(")` to its attribute"),
             Fault::NotJournaled if self.is_saga(index) => Text::new()
                 .and("`")
                 .and(words)
@@ -117,10 +168,10 @@ impl Checked {
             Fault::NotJournaled => Text::new()
                 .and("`")
                 .and(words)
-                .and("` is not a step. If it has an effect outside, declare it with `#[step(..)]`; if it awaits steps, with `#[saga(..)]`, and \
-                      begin it with `child(cx, ")
+                .and("` is not a step. If it has an effect outside, declare it with `#[step(..)]`; if it awaits steps, with `#[part]`, and \
+                      add `parts(")
                 .and(words)
-                .and("(..))`; if it undoes a step, write `undo(cx, ..)` with the evidence of that step; else call it without `.await`"),
+                .and(")` to the saga's attribute; if it undoes a step, write `undo(cx, ..)` with the evidence of that step; else call it without `.await`"),
             Fault::EndlessWait => {
                 Text::new().and("this wait has no end: add `.within(..)`, or say `.forever()` if that is meant")
             }
@@ -146,6 +197,10 @@ impl Checked {
                 } else {
                     "`, which has not completed on every path to here: await it first, in this saga and not in a child"
                 }),
+            Fault::PivotBeside if self.definition.would_outlive_its_branch(index) => Text::new()
+                .and("`")
+                .and(name)
+                .and("` cannot be undone, and its branch may lose: call it behind the branches, when it is known which one was first"),
             Fault::PivotBeside => Text::new()
                 .and("`")
                 .and(name)

@@ -70,7 +70,11 @@ fn step(index: usize, contract: &StepContract) -> String {
 }
 
 fn child(index: usize, contract: &StepContract, definition: &Definition) -> String {
-    let undone = if contract.is_irreversible() { "irreversible" } else { "undone with its parent" };
+    let undone = match contract.reversibility {
+        Reversibility::Irreversible => "irreversible",
+        Reversibility::Kept => "goes on by itself",
+        _ => "undone with its parent",
+    };
     format!("n{index}[/\"{} v{}<br/><small>a child, {undone}</small>\"\\]", contract.name, definition.version)
 }
 

@@ -83,6 +83,7 @@ const fn node(mut hash: u64, node: &Node, next: &[Edge]) -> u64 {
             }
             byte(byte(hash, contract.verification.is_some() as u8), contract.retriable as u8)
         }
+        NodeKind::Child { contract, .. } if node.kind.is_detached() => text(byte(hash, 13), contract.name),
         // Its own runs have its own fingerprint; here counts what it is to this saga.
         NodeKind::Child { contract, .. } => byte(text(byte(hash, 12), contract.name), contract.is_irreversible() as u8),
         NodeKind::Signal { name, bounded } => byte(text(byte(hash, 3), name), bounded as u8),

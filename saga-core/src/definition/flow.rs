@@ -24,7 +24,7 @@ pub enum Fault {
     /// `requires(..)` is not met on every path; the index into the step's `requires`. `usize::MAX` stands for a deadline: its effect can be undone only for a
     /// time, and the saga may begin to undo it later.
     Missing(usize),
-    /// An irreversible step in a branch, while those beside it may still be refused.
+    /// An irreversible step in a branch, while those beside it may still be refused; or an effect that stays, in a branch that may lose a race.
     PivotBeside,
     /// A second pivot that can be refused after the first, whose node is named.
     SecondPivot(usize),
@@ -99,7 +99,9 @@ impl Flow {
         }
         match nodes[index].kind {
             NodeKind::NotJournaled(_) => Fault::NotJournaled,
-            NodeKind::Child { definition: child, .. } if child.is_endless() => Fault::NotJournaled,
+            NodeKind::Child { definition: child, .. } if child.is_endless() && !nodes[index].kind.is_detached() => {
+                Fault::NotJournaled
+            }
             NodeKind::Signal { bounded: false, .. } => Fault::EndlessWait,
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
                 match self.step_fault(definition, index, contract) {
@@ -161,6 +163,9 @@ impl Flow {
                 return Fault::Missing(required);
             }
             required += 1;
+        }
+        if definition.would_outlive_its_branch(index) {
+            return Fault::PivotBeside;
         }
         match self.pivot_before(index) {
             Some(pivot) if !contract.retriable && may_end_refused(definition, index) => {

@@ -11,6 +11,8 @@ mod fingerprint;
 mod flow;
 #[doc(hidden)]
 pub mod outline;
+mod parts;
+mod races;
 mod turns;
 mod values;
 
@@ -20,9 +22,10 @@ pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub(crate) use flow::DEADLINE;
 pub use flow::{Fault, Flow, LONGEST_BODY};
+pub(crate) use parts::{Spliced, part_node};
 pub(crate) use values::Values;
 
-use crate::contract::StepContract;
+use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;
 
 /// A saga's machine. `#[saga]` writes it; `SagaType::DEFINITION` is where it is found.
@@ -60,7 +63,7 @@ pub enum NodeKind {
     Start,
     /// A step is called.
     Step(&'static StepContract),
-    /// Another saga runs as a child of this one.
+    /// Another saga runs as a child of this one; or detached, if its contract says that it stays.
     Child {
         /// What that promises, in the words of a step.
         contract: &'static StepContract,
@@ -101,7 +104,7 @@ impl NodeKind {
                 Some(within) => Some(within.saturating_sub(contract.timeout)),
                 None => None,
             },
-            NodeKind::Child { definition, .. } => definition.undone_within(),
+            NodeKind::Child { definition, .. } if !self.is_detached() => definition.undone_within(),
             _ => None,
         }
     }
@@ -112,6 +115,11 @@ impl NodeKind {
             NodeKind::Step(contract) | NodeKind::Child { contract, .. } => Some(*contract),
             _ => None,
         }
+    }
+
+    /// Whether another saga starts here that goes on by itself.
+    const fn is_detached(&self) -> bool {
+        matches!(self, NodeKind::Child { contract: StepContract { reversibility: Reversibility::Kept, .. }, .. })
     }
 
     /// An undo, where `step` is what it undoes. Anything else is as it was.
@@ -237,6 +245,7 @@ impl Definition {
         let mut steps: Vec<&'static StepContract> = Vec::new();
         for node in self.nodes {
             if let Some(contract) = node.kind.contract()
+                && !node.kind.is_detached()
                 && !steps.iter().any(|known| known.id() == contract.id())
             {
                 steps.push(contract);
@@ -270,7 +279,9 @@ impl Definition {
 
     /// The contract of the step, or of the child, with this journal name.
     pub fn step(&self, name: &str) -> Option<&'static StepContract> {
-        self.nodes.iter().find_map(|node| node.kind.contract().filter(|contract| contract.name == name))
+        self.nodes
+            .iter()
+            .find_map(|node| node.kind.contract().filter(|contract| contract.name == name && !node.kind.is_detached()))
     }
 
     /// The machine of the child with this name.
@@ -284,6 +295,16 @@ impl Definition {
             NodeKind::Child { definition, .. } => Some(definition),
             _ => None,
         })
+    }
+
+    pub(crate) const fn waits_for(&self, signal: &str) -> bool {
+        let mut node = 0;
+        while node < self.nodes.len()
+            && !matches!(self.nodes[node].kind, NodeKind::Signal { name, .. } if flow::same_text(name, signal))
+        {
+            node += 1;
+        }
+        node < self.nodes.len()
     }
 
     /// The names of the signals that it waits for, each once.

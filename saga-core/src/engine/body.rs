@@ -1,7 +1,7 @@
 //! A body in memory: builds it, polls it, and says where it is. Nothing wakes a body but its driver.
 
 use crate::decide::BodyState;
-use crate::exchange::{Answer, BodyFault, DecodeError, Exchange, Request, Saga, cut, shown, unpanicked};
+use crate::exchange::{Answer, BodyFault, DecodeError, Exchange, Request, RequestKind, Saga, cut, shown, unpanicked};
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
@@ -59,7 +59,10 @@ impl Body {
     }
 
     pub(crate) fn answer(&mut self, call: CallNumber, answer: Answer) {
-        self.unanswered = self.unanswered.iter().filter(|request| request.call != call).cloned().collect();
+        let answered = self.unanswered.iter().find(|request| request.call == call);
+        let lost = answered.map_or(&[][..], lost_by);
+        let is_open = |request: &&Request| request.call != call && lost.binary_search(&request.call).is_err();
+        self.unanswered = self.unanswered.iter().filter(is_open).cloned().collect();
         self.exchange.answer(call, answer);
     }
 
@@ -75,7 +78,9 @@ impl Body {
             }
             Ok(Poll::Pending) => match self.exchange.take_requests() {
                 Ok(requests) => {
-                    if self.unanswered.is_empty() {
+                    if requests.iter().any(|request| !lost_by(request).is_empty()) {
+                        self.unanswered = without_losers(&self.unanswered, &requests);
+                    } else if self.unanswered.is_empty() {
                         self.unanswered = requests.into();
                     } else if !requests.is_empty() {
                         self.unanswered = self.unanswered.iter().cloned().chain(requests).collect();
@@ -94,6 +99,24 @@ impl Body {
             _ => BodyState::Stuck(fault.to_string()),
         }
     }
+}
+
+/// The calls that a request withdraws, in order.
+fn lost_by(request: &Request) -> &[CallNumber] {
+    match &request.kind {
+        RequestKind::Withdraw { calls } => calls,
+        _ => &[],
+    }
+}
+
+/// The earlier and the new requests, with a stand-in for each that a new one withdraws.
+fn without_losers(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
+    let has_lost = |call: CallNumber| new.iter().any(|request| lost_by(request).binary_search(&call).is_ok());
+    let kept = |request: &Request| match has_lost(request.call) {
+        true => Request { call: request.call, kind: RequestKind::Withdrawn },
+        false => request.clone(),
+    };
+    earlier.iter().chain(new).map(kept).collect()
 }
 
 impl Drop for Body {

@@ -115,12 +115,10 @@ pub(super) fn relative(
     seal: &Seal,
 ) -> Result<Relative, String> {
     Ok(match effect {
-        ChildEffect::Begin { child, saga, inputs, parent } => {
+        ChildEffect::Begin { child, key, saga, inputs, parent } => {
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
-            // Its key says where it is from; it is never started by it.
-            let key = format!("{}:{}:{saga}", parent.run, parent.call);
             let known = Known { run: child, tenant: tenant.to_owned(), key };
-            let begun = beginning(machine, row_of(machine), known, &inputs, Some(parent), seal, Timestamp(0))?;
+            let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
             Relative::Begin(Box::new(begun.new))
         }
         ChildEffect::TellChild(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?)),

@@ -232,10 +232,13 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::Kept { .. }
         | Entry::TurnBegan { .. }
         | Entry::BeganAgain { .. }
+        | Entry::Detached { .. }
         | Entry::StartDelayed { .. }
         | Entry::ChildRecalled { .. }
         | Entry::Held { .. }
         | Entry::WaitStarted { .. }
+        | Entry::WaitStartedUntil { .. }
+        | Entry::BranchesLost { .. }
         | Entry::WaitElapsed { .. }
         | Entry::ValueDrawn { .. }
         | Entry::UnwindStarted { .. }

@@ -360,6 +360,7 @@ impl<S: SagaType> Handle<S> {
     }
 
     async fn deliver<M: Signal>(&self, message: M, once: Option<String>) -> Result<(), ClientError> {
+        crate::saga::check_sent_to::<S, M>();
         let payload = Payload::proven(&message)?;
         // A later turn may run another version.
         let turn = if definition_of::<S>().is_endless() { Some(self.row().await?) } else { None };

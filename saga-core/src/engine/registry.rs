@@ -8,7 +8,7 @@ use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::RunId;
 use crate::saga::table::{AnyStep, StepTable};
-use crate::saga::{self, RunsOn, SagaType, can_begin};
+use crate::saga::{self, AfterUndo, RunsOn, SagaType, can_begin};
 use crate::shape::JsonShape;
 use crate::store::DefinitionRow;
 use std::any::TypeId;
@@ -20,6 +20,7 @@ pub(crate) struct Registered<P> {
     pub(crate) definition: &'static Definition,
     pub(crate) row: DefinitionRow,
     pub(crate) steps: StepTable<P>,
+    pub(crate) after_undo: Option<AfterUndo>,
     build: fn(RunId, Payload) -> Body,
     begins: fn(RunId, &Payload) -> Result<(), DecodeError>,
     output: fn(&Payload) -> Result<(), PayloadError>,
@@ -40,12 +41,15 @@ impl<P> Registered<P> {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
             steps,
+            after_undo: S::AFTER_UNDO,
             build: Body::of::<S>,
             begins: can_begin::<S>,
             output: |output| output.read::<S::Output>().map(drop),
             input_shapes: saga::shapes::<S>,
             output_shape: S::Output::shape,
-            signal_shapes: || S::SIGNALS.iter().map(|(name, shape)| (*name, shape())).collect(),
+            signal_shapes: || {
+                S::SIGNALS.iter().copied().chain(S::signals_of_parts()).map(|(name, shape)| (name, shape())).collect()
+            },
             saga: TypeId::of::<S>(),
         }
     }
@@ -104,6 +108,7 @@ impl<P> Registry<P> {
                 definition: saga.definition,
                 row: saga.row.clone(),
                 steps: saga.steps.wrapped(&wrap),
+                after_undo: saga.after_undo,
                 build: saga.build,
                 begins: saga.begins,
                 output: saga.output,

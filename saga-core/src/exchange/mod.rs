@@ -13,7 +13,7 @@ pub(crate) use inputs::WrittenInputs;
 pub use inputs::{DecodeError, EncodeError};
 
 use crate::payload::{Payload, PayloadError};
-use crate::run::{CallNumber, RunId};
+use crate::run::{CallNumber, RunId, Timestamp};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -34,13 +34,44 @@ pub(crate) struct Request {
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum RequestKind {
-    Step { name: &'static str, inputs: WrittenInputs },
-    Signal { name: &'static str, matching: Option<String>, within: Option<Duration>, reads: Reads },
-    Sleep { length: Duration },
-    Undo { undone: CallNumber },
-    Again { inputs: Payload },
+    Step {
+        name: &'static str,
+        inputs: WrittenInputs,
+    },
+    Signal {
+        name: &'static str,
+        matching: Option<String>,
+        limit: Option<Limit>,
+        reads: Reads,
+    },
+    Sleep {
+        limit: Limit,
+    },
+    Undo {
+        undone: CallNumber,
+    },
+    Again {
+        inputs: Payload,
+    },
+    Detach {
+        saga: &'static str,
+        inputs: Payload,
+    },
+    /// The branches that made these calls have lost a race.
+    Withdraw {
+        calls: Vec<CallNumber>,
+    },
+    /// Stands for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
+    Withdrawn,
     Now,
     Uuid,
+}
+
+/// When a wait ends by itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Limit {
+    After(Duration),
+    At(Timestamp),
 }
 
 /// Reads a message as the type that a wait is for, and answers with the value by which waits choose.
@@ -68,6 +99,7 @@ pub(crate) enum Answer {
     Signal(Option<Payload>),
     Slept,
     Undone,
+    Withdrawn,
     Value(Payload),
 }
 
@@ -106,11 +138,32 @@ impl Saga {
 pub(crate) struct Exchange {
     run: RunId,
     state: Arc<Mutex<State>>,
+    /// Set in a branch that can lose a race.
+    scope: Option<Arc<Scope>>,
+}
+
+/// The calls of one branch of a race, including those of the branches within it.
+#[derive(Debug)]
+pub(crate) struct Scope {
+    calls: Mutex<Vec<CallNumber>>,
+    outer: Option<Arc<Scope>>,
+}
+
+impl Scope {
+    pub(crate) fn take_calls(&self) -> Vec<CallNumber> {
+        std::mem::take(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
+    }
 }
 
 impl Exchange {
     pub(crate) fn new(run: RunId) -> Self {
-        Exchange { run, state: Arc::default() }
+        Exchange { run, state: Arc::default(), scope: None }
+    }
+
+    /// The same exchange for a branch of a race, and the list of that branch's calls.
+    pub(crate) fn scoped(&self) -> (Exchange, Arc<Scope>) {
+        let scope = Arc::new(Scope { calls: Mutex::default(), outer: self.scope.clone() });
+        (Exchange { scope: Some(scope.clone()), ..self.clone() }, scope)
     }
 
     pub(crate) fn run(&self) -> RunId {
@@ -131,6 +184,9 @@ impl Exchange {
                 state.asked.reserve_exact(1);
             }
             state.asked.push(Request { call, kind });
+            for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
+                scope.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+            }
             call
         })
     }

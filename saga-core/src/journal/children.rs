@@ -3,8 +3,9 @@
 //! Decides what a child's word means for the call of its parent: completed, known not to be there, undone, or not known. Knows
 //! nothing of how words travel.
 
-use super::entry::{By, ChildReport, End, Entry, Parent};
+use super::entry::Entry;
 use super::state::{ChildState, Run, RunPhase, StepState, StepStatus};
+use super::terms::{By, ChildReport, End, Parent};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
@@ -38,8 +39,8 @@ impl Run {
     }
 
     pub(super) fn recalled(&mut self, call: CallNumber) -> Result<(), &'static str> {
-        if !matches!(self.phase, RunPhase::Unwinding(_)) {
-            return Err("only an unwind recalls a child");
+        if self.goes_forward(call) {
+            return Err("only an unwind, or a lost race, recalls a child");
         }
         let step = self.step_mut(call)?;
         step.can_be_undone()?;

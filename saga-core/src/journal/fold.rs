@@ -2,11 +2,12 @@
 //! named, never guessed over.
 
 use super::broken::Broken;
-use super::entry::{By, End, Entry, Look, Phase};
+use super::entry::Entry;
 use super::review::{Action, Decision, Review, SET_ASIDE};
 use super::state::{
-    Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState,
+    Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState,
 };
+use super::terms::{By, End, Look, Phase};
 use super::undos::undone_by;
 use crate::contract::Class;
 use crate::exchange::FailureReport;
@@ -67,6 +68,7 @@ impl Run {
         };
         if let Some(call) = about {
             self.reindex(call);
+            self.undos_end();
         }
         if let Some(worker) = entry.worker() {
             self.worker = Some(worker.to_owned());
@@ -86,7 +88,7 @@ impl Run {
         }
     }
 
-    fn call(&mut self, call: CallState) {
+    pub(super) fn call(&mut self, call: CallState) {
         if self.calls.is_empty() {
             // Many runs are at their first call for long.
             self.calls.reserve_exact(1);
@@ -158,7 +160,7 @@ impl Run {
                 Ok(())
             }
             Entry::AttemptStarted { call, phase, attempt, .. } => {
-                self.attempt_started(*call, *phase, *attempt, forward)
+                self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
@@ -229,7 +231,6 @@ impl Run {
                 step.undone = Some(*by);
                 step.doubt = None;
                 self.give_back(*call)?;
-                self.undos_end();
                 Ok(())
             }
             Entry::Kept { call } => {
@@ -239,7 +240,6 @@ impl Run {
                     return Err("only an effect that is there can be kept");
                 }
                 step.kept = true;
-                self.undos_end();
                 Ok(())
             }
             Entry::ChildRecalled { call } => self.recalled(*call),
@@ -250,20 +250,10 @@ impl Run {
                 self.released = true;
                 Ok(())
             }
-            Entry::WaitStarted { call, wait } => {
-                if !forward {
-                    return Err("no wait may begin during an unwind");
-                }
-                self.is_next(*call)?;
-                let until = wait.until(at);
-                self.call(CallState::Wait(Box::new(WaitState {
-                    kind: wait.clone(),
-                    until,
-                    ended: None,
-                    settled: None,
-                })));
-                Ok(())
-            }
+            Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
+            Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
+            Entry::BranchesLost { call, lost } => self.lose(*call, lost),
+            Entry::Detached { call, saga, run, .. } => self.detach(*call, saga, *run),
             Entry::SignalReceived { call, signal, payload } => {
                 self.end_wait(*call, Some(payload.clone()))?;
                 self.inbox_taken.push(*signal);
@@ -484,14 +474,14 @@ impl Run {
         Ok(())
     }
 
-    fn is_next(&self, call: CallNumber) -> Result<(), &'static str> {
+    pub(super) fn is_next(&self, call: CallNumber) -> Result<(), &'static str> {
         if call.0 as usize == self.calls.len() { Ok(()) } else { Err("calls are numbered from 0 without gaps") }
     }
 
     /// Evidence is of a step that completed, and whoever consumed it has it.
     fn is_evidence(&self, call: CallNumber) -> Result<(), &'static str> {
         match self.step(call) {
-            Some(step) if step.output().is_some() && step.consumed_by.is_none() => Ok(()),
+            Some(step) if step.output().is_some() && step.consumed_by.is_none() && !self.has_lost(call) => Ok(()),
             _ => Err("the evidence that it names is not there"),
         }
     }
@@ -511,17 +501,6 @@ impl Run {
     fn running_mut(&mut self, call: CallNumber, phase: Phase) -> Result<&mut StepState, &'static str> {
         let step = self.step_mut(call)?;
         if step.attempts(phase).running { Ok(step) } else { Err("no such attempt is running") }
-    }
-
-    fn end_wait(&mut self, call: CallNumber, came: Option<Payload>) -> Result<(), &'static str> {
-        let sequence = self.length + 1;
-        match self.calls.get_mut(call.0 as usize) {
-            Some(CallState::Wait(wait)) if wait.ended.is_none() => {
-                (wait.ended, wait.settled) = (Some(came), Some(sequence));
-                Ok(())
-            }
-            _ => Err("there is no such open wait"),
-        }
     }
 }
 

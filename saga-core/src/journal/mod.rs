@@ -12,12 +12,17 @@ mod payloads;
 mod review;
 mod starts;
 mod state;
+mod terms;
 mod undos;
+mod waits;
 
 pub use broken::Broken;
-pub use entry::{By, Cause, ChildReport, Delay, End, Entry, Look, Parent, Phase, WaitKind};
+pub use entry::Entry;
 pub(crate) use fold::lost;
 pub use review::{Action, Decision, Reason, Review, SET_ASIDE};
+pub(crate) use starts::start_of;
 pub(crate) use state::RULES;
 pub use state::{Attempts, CallState, ChildState, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState};
+pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
+pub(crate) use undos::{LOST, NEVER_BEGAN};
 pub(crate) use undos::{undo_of, undone_by};

@@ -2,8 +2,9 @@
 //!
 //! Without a wildcard: a new kind of entry has to say it too.
 
-use super::entry::{Cause, ChildReport, End, Entry};
+use super::entry::Entry;
 use super::review::Decision;
+use super::terms::{Cause, ChildReport, End};
 use crate::exchange::StepErrorRecord;
 use crate::payload::Payload;
 
@@ -11,7 +12,9 @@ impl Entry {
     /// The payload in it; none has two.
     pub(crate) fn payload_mut(&mut self) -> Option<&mut Payload> {
         match self {
-            Entry::Started { inputs, .. } | Entry::StepIntended { inputs, .. } => Some(inputs),
+            Entry::Started { inputs, .. } | Entry::StepIntended { inputs, .. } | Entry::Detached { inputs, .. } => {
+                Some(inputs)
+            }
             Entry::AttemptFailed { error, .. } | Entry::AttemptDeferred { error, .. } => error.as_mut(),
             Entry::StepDone { output, .. } => Some(output),
             Entry::StepFailed { error: StepErrorRecord::Failed(error), .. } => Some(error),
@@ -39,6 +42,8 @@ impl Entry {
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }
+            | Entry::WaitStartedUntil { .. }
+            | Entry::BranchesLost { .. }
             | Entry::WaitElapsed { .. }
             | Entry::CancelTaken { .. }
             | Entry::ReviewOpened { .. }

@@ -1,9 +1,14 @@
 //! Folds the entries about when a body begins, and about the runs that follow a run.
 
-use super::entry::{Delay, End};
-use super::state::{Run, RunPhase};
+use super::state::{CallState, Run, RunPhase, ValueState};
+use super::terms::{Delay, End};
 use crate::payload::Payload;
-use crate::run::{RunId, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
+
+/// The kind of the call that has started a detached run of this saga.
+pub(crate) fn start_of(saga: &str) -> String {
+    format!("start {saga}")
+}
 
 impl Run {
     pub(super) fn delay(&mut self, delay: Delay, at: Timestamp) {
@@ -21,6 +26,17 @@ impl Run {
         }
         self.next_turn = Some(next);
         self.phase = RunPhase::Ended(End::Completed { output: Payload::from_bytes(*b"null") });
+        Ok(())
+    }
+
+    pub(super) fn detach(&mut self, call: Option<CallNumber>, saga: &str, run: RunId) -> Result<(), &'static str> {
+        if call.is_some() != (self.phase == RunPhase::Forward) {
+            return Err("no run can be started here");
+        }
+        let Some(call) = call else { return Ok(()) };
+        self.is_next(call)?;
+        let value = Payload::from_bytes(format!("\"{run}\"").into_bytes());
+        self.call(CallState::Value(Box::new(ValueState { kind: start_of(saga), value, settled: self.length + 1 })));
         Ok(())
     }
 

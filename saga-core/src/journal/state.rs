@@ -1,7 +1,7 @@
 //! The state of a run, as its journal gives it.
 
-use super::entry::{By, Cause, End, Parent, Phase, WaitKind};
 use super::review::Review;
+use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
@@ -83,6 +83,8 @@ pub(super) struct Index {
     pub(super) waits: Sorted<CallNumber>,
     /// Undos that the body asked for and that have not ended.
     pub(super) undos: Sorted<CallNumber>,
+    /// The calls of branches that have lost a race.
+    pub(super) lost: Sorted<CallNumber>,
 }
 
 /// Few things, each once, in order. What comes and goes does so near the end.
@@ -101,7 +103,11 @@ impl<T: Ord + Copy> Sorted<T> {
         self.0.iter().copied()
     }
 
-    fn keep(&mut self, one: T, wanted: bool) {
+    pub(super) fn has(&self, one: T) -> bool {
+        self.0.binary_search(&one).is_ok()
+    }
+
+    pub(super) fn keep(&mut self, one: T, wanted: bool) {
         match self.0.binary_search(&one) {
             Ok(place) if !wanted => drop(self.0.remove(place)),
             Err(place) if wanted => {
@@ -176,7 +182,7 @@ pub struct WaitState {
 /// A value that was drawn, or an undo that the body asked for.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ValueState {
-    /// `now` or `new_uuid`; or `undo`, a space and the number of the call that is undone.
+    /// `now` or `new_uuid`; or `undo`, a space and the number of the call that is undone; or words for another call that is neither a step nor a wait.
     pub kind: String,
     /// The value.
     pub value: Payload,
@@ -275,7 +281,7 @@ pub struct Attempts {
     /// The last failure, with the step's own error. Most attempts have none: it takes no room then.
     pub last: Option<Box<(FailureReport, Option<Payload>)>>,
     /// The last answer of a check.
-    pub look: Option<super::entry::Look>,
+    pub look: Option<super::terms::Look>,
     /// Why another attempt is due whatever the policy says.
     pub urge: Urge,
 }

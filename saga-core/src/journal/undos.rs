@@ -1,8 +1,9 @@
-//! Undos that are no part of an unwind: those that a body asks for, and what an undone step had consumed.
+//! Undos that are no part of an unwind: those that a body asks for, those of branches that have lost a race, and what an undone step had consumed.
 //!
 //! Decides how the journal names them, and what an undo settles besides its own call.
 
-use super::state::{CallState, Run, StepState, ValueState};
+use super::state::{CallState, Run, RunPhase, StepState, ValueState};
+use crate::payload::Payload;
 use crate::run::CallNumber;
 
 /// How the journal names an undo that the body asked for.
@@ -11,6 +12,12 @@ pub(crate) fn undo_of(call: CallNumber) -> String {
 }
 
 const UNDO: &str = "undo ";
+
+/// The kind of the call that waits until the losers of a race are undone.
+pub(crate) const LOST: &str = "branches lost";
+
+/// The kind of a call whose branch lost before the call began.
+pub(crate) const NEVER_BEGAN: &str = "never began";
 
 impl ValueState {
     /// The call whose effect is undone, where this is no value.
@@ -24,6 +31,33 @@ pub(crate) fn undone_by(kind: &str) -> Option<CallNumber> {
 }
 
 impl Run {
+    /// Whether the call is of a branch that has lost a race.
+    pub fn has_lost(&self, call: CallNumber) -> bool {
+        self.index.lost.has(call)
+    }
+
+    /// Whether the body still wants the outcome of this call.
+    pub(crate) fn goes_forward(&self, call: CallNumber) -> bool {
+        self.phase == RunPhase::Forward && !self.has_lost(call)
+    }
+
+    pub(super) fn lose(&mut self, call: CallNumber, lost: &[CallNumber]) -> Result<(), &'static str> {
+        self.is_next(call)?;
+        if self.phase != RunPhase::Forward || lost.iter().any(|lost| *lost >= call) {
+            return Err("these calls cannot lose here");
+        }
+        for &lost in lost {
+            self.index.lost.keep(lost, true);
+            if self.index.waits.has(lost) {
+                self.end_wait(lost, None)?;
+                self.reindex(lost);
+            }
+        }
+        let waits = ValueState { kind: LOST.to_owned(), value: Payload::from_bytes(*b"null"), settled: 0 };
+        self.call(CallState::Value(Box::new(waits)));
+        Ok(())
+    }
+
     /// The undos that the body asked for and that have not ended, each with the step that is undone next.
     pub(crate) fn open_undos(&self) -> impl Iterator<Item = (CallNumber, &StepState)> {
         self.index.undos.iter().filter_map(|asked| {
@@ -34,6 +68,9 @@ impl Run {
 
     fn next_of_undo(&self, asked: CallNumber) -> Option<CallNumber> {
         match self.calls.get(asked.0 as usize) {
+            Some(CallState::Value(undo)) if undo.kind == LOST => {
+                self.unsettled_steps().rev().map(|(call, _)| call).find(|call| self.has_lost(*call))
+            }
             Some(CallState::Value(undo)) => self.left_to_undo(undo.undoes()?),
             _ => None,
         }

@@ -185,7 +185,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
                     }
                     (*key, *worker) = (Some(known.key.clone()), None);
                 }
-                Entry::StepIntended { .. } | Entry::BeganAgain { .. } => break,
+                Entry::StepIntended { .. } | Entry::BeganAgain { .. } | Entry::Detached { .. } => break,
                 // The hand's own, behind a step of which nothing more is known.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
                 Entry::StepDone { by, .. } => *by = By::Person,

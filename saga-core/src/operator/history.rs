@@ -6,7 +6,7 @@ use crate::definition::Blueprint;
 use crate::engine::codec;
 use crate::engine::seal::Seal;
 use crate::engine::view::{MASK, inputs};
-use crate::journal::{Cause, ChildReport, Delay, End, Entry, Look, Phase, WaitKind, undone_by};
+use crate::journal::{Cause, ChildReport, Delay, End, Entry, Look, NEVER_BEGAN, Phase, WaitKind, undone_by};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use crate::saga::{FailureReport, StepErrorRecord};
@@ -252,6 +252,17 @@ fn words(entry: &Entry) -> String {
             WaitKind::Signal { name, within: None } => format!("waits for {name}"),
             WaitKind::Sleep { length } => format!("sleeps for {length:?}"),
         },
+        Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
+        Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
+        Entry::BranchesLost { lost, .. } => {
+            let calls: Vec<String> = lost.iter().map(ToString::to_string).collect();
+            format!("another branch was first: these calls end, and are undone: {}", calls.join(", "))
+        }
+        Entry::Detached { call: Some(_), saga, run, .. } => {
+            format!("starts {saga}, which goes on by itself: run {run}")
+        }
+        Entry::Detached { saga, run, .. } => format!("starts {saga} after the undo: run {run}"),
+        Entry::ValueDrawn { kind, .. } if kind == NEVER_BEGAN => "its branch lost before it began".to_owned(),
         Entry::SignalReceived { .. } => "the signal was received".to_owned(),
         Entry::WaitElapsed { .. } => "the time was over".to_owned(),
         Entry::ValueDrawn { kind, .. } => match undone_by(kind) {

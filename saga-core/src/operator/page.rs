@@ -47,12 +47,14 @@ pub struct RunPage {
 }
 
 impl RunPage {
-    /// The runs that it follows or has started, other than its parent and its children, each with what it is to this run: `previous turn`, `next turn`.
+    /// The runs that it follows or has started, other than its parent and its children, each with what it is to this run: `previous turn`, `next turn`,
+    /// `started by this run`.
     pub fn related(&self) -> Vec<(&'static str, RunId)> {
         let related = |entry: &HistoryEntry| {
             let what = match entry.kind.as_str() {
                 "turn_began" => "previous turn",
                 "began_again" => "next turn",
+                "detached" => "started by this run",
                 _ => return None,
             };
             // The words of these entries end with the run.

@@ -63,6 +63,8 @@ macro_rules! waits {
 waits! {
     /// The type behind [`crate::sleep()`].
     sleep "w--SL" => NodeKind::Sleep;
+    /// The type behind [`crate::sleep_until()`].
+    sleep_until "w--SU" => NodeKind::Sleep;
     /// The type behind [`crate::now()`].
     now "w--NO" => NodeKind::Value("now");
     /// The type behind [`crate::new_uuid()`].
@@ -115,6 +117,19 @@ pub trait NotAChild {
 }
 
 impl<S> NotAChild for child<S> {}
+
+/// The type behind [`crate::start_detached()`].
+#[allow(non_camel_case_types)]
+#[derive(Debug)]
+pub struct start_detached<S>(PhantomData<fn() -> S>);
+
+impl<S: SagaType> start_detached<S> {
+    const CONTRACT: StepContract = StepContract::detached(S::DEFINITION.name);
+    /// Its place in the machine. Found before that of [`NotAChild`] likewise.
+    pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
+}
+
+impl<S> NotAChild for start_detached<S> {}
 
 macro_rules! fallbacks {
     ($($name:ident)*) => {$(

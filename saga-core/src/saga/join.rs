@@ -55,6 +55,9 @@ macro_rules! join {
 /// `all!(cx, item in items, at most 4 => { .. })`. What is said of [`join!`](crate::join) holds here too; besides, where a branch has failed, no
 /// further branch begins. A limit of 0 counts as 1. Only inside `#[saga]`.
 ///
+/// With `fail fast` before the `=>`, the first `Err` in time stands for the whole. The other branches then lose, as in [`first!`](crate::first): their
+/// waits end, and their steps are undone.
+///
 /// ```
 /// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
 /// # use serde::{Deserialize, Serialize};
@@ -73,6 +76,12 @@ macro_rules! join {
 macro_rules! all {
     ($saga:ident, $item:pat in $items:expr => $branch:block) => {
         $crate::all!($saga, $item in $items, at most ::core::primitive::usize::MAX => $branch)
+    };
+    ($saga:ident, $item:pat in $items:expr, fail fast => $branch:block) => {
+        $crate::all!($saga, $item in $items, at most ::core::primitive::usize::MAX, fail fast => $branch)
+    };
+    ($saga:ident, $item:pat in $items:expr, at most $most:expr, fail fast => $branch:block) => {
+        $crate::first!(@each $saga, $item in $items => $branch).all($most)
     };
     ($saga:ident, $item:pat in $items:expr, at most $most:expr => $branch:block) => {{
         let mut all = $crate::All::at_most($most);
@@ -96,7 +105,7 @@ type Driven<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
 /// One branch. Used by generated code.
 pub struct Branch<'a, T, E> {
     under_way: Option<Driven<'a, T, E>>,
-    ended: Option<Result<T, E>>,
+    pub(super) ended: Option<Result<T, E>>,
 }
 
 // Nothing in it is pinned but what is boxed.
@@ -115,7 +124,7 @@ impl<'a, T, E> Branch<'a, T, E> {
     }
 
     /// Drives it on; whether it has ended.
-    fn drive(&mut self, context: &mut Context<'_>) -> bool {
+    pub(super) fn drive(&mut self, context: &mut Context<'_>) -> bool {
         if let Some(future) = &mut self.under_way
             && let Poll::Ready(ended) = future.as_mut().poll(context)
         {

@@ -1,5 +1,6 @@
 //! The trait behind `#[saga]`: a definition, the types, and the user's own body.
 
+use super::after_undo::{AfterUndo, AnyStart};
 use super::inputs::{InputReader, InputWriter};
 use super::message::Signal;
 use super::table::StepTable;
@@ -95,6 +96,12 @@ pub trait SagaType: Sized + 'static {
     /// The signals for which it waits, each type once.
     #[doc(hidden)]
     const SIGNALS: &'static [SignalShape] = &[];
+    /// Whether its body calls parts.
+    #[doc(hidden)]
+    const HAS_PARTS: bool = false;
+    /// The saga that begins when a run is undone.
+    #[doc(hidden)]
+    const AFTER_UNDO: Option<AfterUndo> = None;
     /// What reads that.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;
@@ -108,6 +115,12 @@ pub trait SagaType: Sized + 'static {
     /// Begins the body.
     #[doc(hidden)]
     fn body<'a>(saga: &'a mut Saga, inputs: &InputReader<'_>) -> Begun<'a, Self>;
+
+    /// The signals for which its parts wait.
+    #[doc(hidden)]
+    fn signals_of_parts() -> Vec<SignalShape> {
+        Vec::new()
+    }
 }
 
 /// A saga all of whose steps an engine with environment `P` can run. Implemented by `#[saga]`.
@@ -132,6 +145,16 @@ pub trait SentTo<S>: Signal {}
 
 impl<S: Awaits<M>, M: Signal> SentTo<S> for M {}
 
+/// Ends the build if a saga with parts never waits for `M`. `#[saga]` cannot see the signals of parts, so [`Awaits`] holds for any type there.
+pub(crate) const fn check_sent_to<S: SagaType, M: Signal>() {
+    const {
+        assert!(
+            !S::HAS_PARTS || S::DEFINITION.waits_for(M::NAME),
+            "neither this saga nor one of its parts waits for this signal"
+        )
+    }
+}
+
 /// A saga with its parameters, ready to start: what you get when you call a saga's function. Pass it to [`Engine::start`](crate::Engine::start) or
 /// [`Client::start`](crate::Client::start).
 #[must_use = "a saga that is not handed to `engine.start(..)` does not run"]
@@ -148,6 +171,12 @@ impl<S: SagaType> Start<S> {
         let mut inputs = InputWriter::new(RunId(uuid::Uuid::nil()));
         write(&mut inputs);
         Start { inputs, saga: PhantomData }
+    }
+
+    /// Used by generated code.
+    #[doc(hidden)]
+    pub fn any(self) -> AnyStart {
+        AnyStart { saga: S::DEFINITION.name, inputs: self.inputs() }
     }
 
     pub(crate) fn inputs(self) -> Result<Payload, EncodeError> {

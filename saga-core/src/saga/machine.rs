@@ -37,16 +37,19 @@ pub trait Reading: Sized + 'static {
 
 /// The machine of a [`Reading`].
 pub trait Read<R> {
+    /// As a value.
+    const MACHINE: Definition;
     /// Walked.
     const CHECKED: Checked;
 }
 
 impl<R: Reading, const STATES: usize, const TRANSITIONS: usize> Read<R> for Machine<STATES, TRANSITIONS> {
-    const CHECKED: Checked = Checked::of(&outline::read(
+    const MACHINE: Definition = outline::read(
         R::OUTLINE,
         &outline::nodes::<STATES>(R::OUTLINE, R::STEPS, R::WAITS),
         &outline::edges::<TRANSITIONS>(R::OUTLINE),
-    ));
+    );
+    const CHECKED: Checked = Checked::of(&<Self as Read<R>>::MACHINE);
 }
 
 /// What `#[saga]` asks at each awaited place of a body: nothing where no rule can be broken.
@@ -70,6 +73,14 @@ impl Order {
     pub const fn at(self, index: usize, words: &str) {
         if let Order(Some(checked)) = self {
             checked.at(index, words);
+        }
+    }
+
+    /// The same in a part, for the faults that do not depend on where it is called.
+    #[track_caller]
+    pub const fn in_part(self, index: usize, words: &str) {
+        if let Order(Some(checked)) = self {
+            checked.in_part(index, words);
         }
     }
 

@@ -3,6 +3,7 @@
 //! Decides what may be written in a step and in a body, and turns it into requests. Knows contracts and payloads; knows no
 //! store and no engine: a body only asks, and whoever drives it answers.
 
+mod after_undo;
 mod await_point;
 mod by_number;
 mod call;
@@ -16,15 +17,18 @@ mod kind;
 mod machine;
 mod message;
 mod params;
+mod part;
 mod plain;
+mod race;
 pub(crate) mod step;
 pub(crate) mod table;
 pub(crate) mod transaction;
 pub(crate) mod waits;
 
+pub use after_undo::{AfterUndo, AnyStart, UndoReason};
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
-pub use await_point::{again, child, new_uuid, now, signal, sleep, undo};
+pub use await_point::{again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
 pub(crate) use by_number::{by_number_of_inputs, offer};
 pub use call::Call;
 pub(crate) use context::{AttemptCx, Cancelled, EnvironmentOf, Home};
@@ -33,16 +37,19 @@ pub use environment::Provides;
 pub use evidence::Done;
 pub use inputs::{Input, InputReader, InputWriter};
 pub use join::{All, Branch, Branches, Given, Join};
+pub(crate) use kind::check_sent_to;
 pub use kind::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start};
 pub(crate) use kind::{can_begin, shapes};
 pub use machine::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use message::{Matching, Signal, compared};
 pub use params::{consumed, items, lent, needed, owned, text};
+pub use part::{Part, WithParts};
 pub use plain::PlainFailure;
+pub use race::Race;
 pub(crate) use step::{Act, Acted, Acting, Answered, StoreFailure};
 pub use step::{Attempt, Step};
 pub use table::StepTable;
-pub use waits::{SignalWait, again, child, new_uuid, now, signal, sleep, undo};
+pub use waits::{SignalWait, again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
 
 pub use crate::exchange::{
     DecodeError, EncodeError, Failure, FailureReport, Found, Saga, StepError, StepErrorRecord, Unanswered,

@@ -9,11 +9,11 @@ use super::message::{Matching, Signal, compared};
 use super::step::Step;
 use crate::contract::duration::LONGEST;
 use crate::exchange::{
-    Answer, BodyFault, DecodeError, EncodeError, Reads, RequestKind, Saga, StepError, StepErrorRecord, Unanswered,
-    WrittenInputs,
+    Answer, BodyFault, DecodeError, EncodeError, Limit, Reads, RequestKind, Saga, StepError, StepErrorRecord,
+    Unanswered, WrittenInputs,
 };
 use crate::payload::{Payload, PayloadError};
-use crate::run::{CallNumber, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
 use serde::Serialize;
 use std::borrow::Borrow;
 use std::future::{Future, IntoFuture, poll_fn};
@@ -22,10 +22,10 @@ use std::task::Poll;
 use std::time::Duration;
 use uuid::Uuid;
 
-type Wait<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+pub(super) type Wait<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Asks and waits for the answer; `read` turns it into the value.
-fn ask<'a, T: Send + 'a>(
+pub(super) fn ask<'a, T: Send + 'a>(
     saga: &'a mut Saga,
     kind: RequestKind,
     read: impl Fn(CallNumber, Answer) -> Result<T, BodyFault> + Send + 'a,
@@ -49,14 +49,14 @@ fn ask<'a, T: Send + 'a>(
     }))
 }
 
-/// Waits for a signal of type `M`. Add how long: `.within(..)`, or `.forever()`.
+/// Waits for a signal of type `M`. Add how long: `.within(..)`, `.until(..)` or `.forever()`.
 ///
 /// The store keeps signals when they arrive. The run gets each signal once, in order, also one that came before the wait began.
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
     SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: Reads(reads::<M>) }
 }
 
-/// A wait for a signal that still needs its limit: call [`SignalWait::within`] or [`SignalWait::forever`].
+/// A wait for a signal that still needs its limit: call [`SignalWait::within`], [`SignalWait::until`] or [`SignalWait::forever`].
 #[must_use = "say how long to wait, `.within(..)` or `.forever()`, and await it"]
 #[derive(Debug)]
 pub struct SignalWait<'a, M> {
@@ -85,8 +85,17 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
     /// Waits at most `limit`, and returns `None` after that. The time runs on the store's clock from the moment when the run first reaches the wait,
     /// and a restart does not reset it. A limit of more than 36,500 days counts as 36,500 days.
     pub fn within(self, limit: Duration) -> Wait<'a, Option<M>> {
+        self.limited(Limit::After(limit.min(LONGEST)))
+    }
+
+    /// Waits until this instant at most, on the store's clock. A signal that arrived before the instant counts, also if the run reaches the wait later.
+    pub fn until(self, instant: impl Into<Timestamp>) -> Wait<'a, Option<M>> {
+        self.limited(at(instant.into()))
+    }
+
+    fn limited(self, limit: Limit) -> Wait<'a, Option<M>> {
         let SignalWait { saga, name, matching, read, reads } = self;
-        let kind = RequestKind::Signal { name, matching, within: Some(limit.min(LONGEST)), reads };
+        let kind = RequestKind::Signal { name, matching, limit: Some(limit), reads };
         ask(saga, kind, move |call, answer| match answer {
             Answer::Signal(payload) => read(call, payload),
             _ => Err(BodyFault::Mismatch { call }),
@@ -96,7 +105,7 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
     /// Waits until the signal comes. Only the deadline of the saga ends the wait before.
     pub fn forever(self) -> Wait<'a, M> {
         let SignalWait { saga, name, matching, read, reads } = self;
-        ask(saga, RequestKind::Signal { name, matching, within: None, reads }, move |call, answer| match answer {
+        ask(saga, RequestKind::Signal { name, matching, limit: None, reads }, move |call, answer| match answer {
             Answer::Signal(payload) => read(call, payload)?.ok_or(BodyFault::Mismatch { call }),
             _ => Err(BodyFault::Mismatch { call }),
         })
@@ -122,7 +131,20 @@ fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) -> Result<Opt
 
 /// Sleeps for this time on the store's clock. More than 36,500 days count as 36,500 days.
 pub fn sleep(saga: &mut Saga, length: Duration) -> Wait<'_, ()> {
-    ask(saga, RequestKind::Sleep { length: length.min(LONGEST) }, |call, answer| match answer {
+    sleep_for(saga, Limit::After(length.min(LONGEST)))
+}
+
+/// Sleeps until this instant on the store's clock. If it has passed, the body goes on at once.
+pub fn sleep_until(saga: &mut Saga, instant: impl Into<Timestamp>) -> Wait<'_, ()> {
+    sleep_for(saga, at(instant.into()))
+}
+
+fn at(instant: Timestamp) -> Limit {
+    Limit::At(instant.clamp(Timestamp(0), Timestamp::LATEST))
+}
+
+fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
+    ask(saga, RequestKind::Sleep { limit }, |call, answer| match answer {
         Answer::Slept => Ok(()),
         _ => Err(BodyFault::Mismatch { call }),
     })
@@ -219,6 +241,18 @@ pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S:
     match readable_inputs(saga, next) {
         Ok(inputs) => ask(saga, RequestKind::Again { inputs }, |call, _| Err(BodyFault::Mismatch { call })),
         Err(source) => cannot_ask(saga, "again", source),
+    }
+}
+
+/// Starts another saga that goes on by itself, and returns the ID of its run: `start_detached(cx, warranty(order)).await`.
+///
+/// - The run begins exactly once, in the same commit as the entry that records the call.
+/// - Nothing that happens to this saga reaches it: it is not undone, and it may outlive this run. The call cannot fail, so it may follow the pivot.
+pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, RunId> {
+    let name = S::DEFINITION.name;
+    match readable_inputs(saga, start) {
+        Ok(inputs) => ask(saga, RequestKind::Detach { saga: name, inputs }, value),
+        Err(source) => cannot_ask(saga, name, source),
     }
 }
 

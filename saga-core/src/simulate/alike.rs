@@ -202,6 +202,7 @@ impl Alike<'_> {
         let left_alone = step.undone.is_some() || step.consumed_by.is_some() || step.kept;
         self.is((&step.step, step.consumed_by, step.undone.is_some(), step.kept, step.neutralise));
         self.is(step.child.map(|child| (child.recalled, child.gone)));
+        self.is(run.has_lost(call));
         let forward = run.phase == RunPhase::Forward;
         match &step.status {
             StepStatus::Done { .. } if left_alone && !forward => {}

@@ -272,7 +272,9 @@ impl<'a> Play<'a> {
         let undecided = self.stage.with_run(row.run, undecided).await.ok()?;
         if let Some((call, name)) = undecided {
             self.decided.insert((row.run, call));
-            let messages = self.stage.messages_for(|known| known == name);
+            let messages = self.stage.messages_for(|known| {
+                name.strip_prefix(known).is_some_and(|chosen| chosen.is_empty() || chosen.starts_with('['))
+            });
             let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
             options.push(Choice::Nothing);
             let place = format!("the run waits for {name}");

@@ -9,7 +9,7 @@ use crate::contract::{Idempotency, Reversibility, StepContract};
 use crate::decide::State;
 use crate::definition::Definition;
 use crate::engine::key_of;
-use crate::journal::{ChildState, Phase, Reason, Run, RunPhase, StepStatus};
+use crate::journal::{CallState, ChildState, Phase, Reason, Run, RunPhase, StepStatus, start_of};
 use crate::run::{CallNumber, RunId};
 use crate::saga::AttemptCx;
 use crate::saga::table::UNRECORDABLE;
@@ -109,7 +109,11 @@ pub(crate) fn after(end: &End, definitions: &HashMap<&str, &'static Definition>)
             "an effect is there under `{stray}`, which is no call's key: pass `cx.key()` on as it is; if the other side wants it in another form, which must always be the same, tell the test, `.keys(..)`"
         ));
     }
-    all().find_map(|run| of_run(run, definitions.get(&*run.run.saga)?).or_else(|| of_children(run, &end.children)))
+    all().find_map(|run| {
+        of_run(run, definitions.get(&*run.run.saga)?)
+            .or_else(|| of_children(run, &end.children))
+            .or_else(|| of_detached(run, &end.children))
+    })
 }
 
 /// What a person is asked although nothing outside went wrong that could have led to it: the saga's own code did.
@@ -184,6 +188,18 @@ fn of_children(end: &End, children: &[End]) -> Option<String> {
     })
 }
 
+/// What is wrong with the runs that a run has started detached.
+fn of_detached(end: &End, others: &[End]) -> Option<String> {
+    end.run.calls.iter().find_map(|call| {
+        let CallState::Value(start) = call else { return None };
+        let run: RunId = start.value.read().ok().filter(|_| start.kind.starts_with(&start_of("")))?;
+        others
+            .iter()
+            .all(|other| other.run.id != run)
+            .then(|| format!("`{}` is in the journal, and that run never began", start.kind))
+    })
+}
+
 fn of_run(end: &End, definition: &Definition) -> Option<String> {
     let key = |call, step: &str, phase| end.world.sent_as(&key_of(end.run.id, call, step, phase));
     if let Some(wrong) = of_rest(end) {
@@ -252,6 +268,16 @@ fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> 
     }
     if there > 0 && contract.is_irreversible() && end.run.cause.is_some() {
         return Some("it is irreversible and there, and the run was undone behind it".to_owned());
+    }
+    let is_over = matches!(end.state, State::Completed | State::Waiting);
+    if there > 0
+        && is_over
+        && end.run.has_lost(call)
+        && contract.is_compensable()
+        && step.is_unsettled()
+        && end.run.open_undos().next().is_none()
+    {
+        return Some("its branch has lost, and it is left".to_owned());
     }
     if step.undone.is_some() {
         let words = "the journal says that it is undone, and it is there: its request arrived after the undo, and the other side accepted it. Let the \

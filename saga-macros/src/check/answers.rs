@@ -72,7 +72,9 @@ impl Finder<'_> {
             |step: &Path| step.segments.last().is_some_and(|last| mentions(failed.clone(), &last.ident.to_string()));
         if let Expr::Macro(side_by_side) = &*wait.base {
             let mut steps = Steps { handle: self.handle, found: Vec::new() };
-            if let Some(Ok(branches)) = Branches::of(&side_by_side.mac, &self.handle.to_string()) {
+            if let Some(Ok(branches)) = Branches::of(&side_by_side.mac, &self.handle.to_string())
+                && !branches.race(&side_by_side.mac)
+            {
                 branches.blocks().iter().for_each(|block| steps.visit_block(block));
             }
             let again = failed.to_string();
@@ -139,7 +141,7 @@ impl Visit<'_> for Finder<'_> {
     fn visit_stmt(&mut self, statement: &Stmt) {
         if let Stmt::Expr(Expr::Await(wait), Some(_)) = statement
             && let Expr::MethodCall(limit) = &*wait.base
-            && limit.method == "within"
+            && (limit.method == "within" || limit.method == "until")
             && is_signal(&limit.receiver)
         {
             self.errors.warn(limit.method.span(), messages::ANSWER_DROPPED);

@@ -23,7 +23,7 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Ident, Path, Type, TypePath};
 
-pub(crate) use saga::check as check_saga;
+pub(crate) use saga::{check as check_saga, check_part};
 pub(crate) use step::check as check_step;
 
 /// Whether a step has an effect that matters where it is left out or done twice, as only the compiler knows.

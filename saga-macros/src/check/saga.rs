@@ -28,6 +28,26 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     for input in &saga.inputs {
         forbidden::check_input(&input.ty, errors);
     }
+    body(saga, errors);
+    if let Some(keeps) =
+        saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
+    {
+        errors.at(keeps, messages::KEEPS_WITHOUT_AGAIN);
+    }
+}
+
+/// Reports everything that is wrong with a part.
+pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) {
+    for input in &part.item.signature.inputs {
+        if let syn::FnArg::Typed(input) = input {
+            forbidden::check_input(&input.ty, errors);
+        }
+    }
+    body(part, errors);
+}
+
+fn body(saga: &SagaModel, errors: &mut Errors) {
+    let signature = &saga.item.signature;
     if let Some(body) = &saga.body {
         forbidden::check(&signature.ident, &saga.inputs, body, errors);
         // What is wrong otherwise has to be mended first.
@@ -37,10 +57,9 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
             dropped::check(&saga.krate, handle, body, errors);
         }
     }
-    if let Some(keeps) =
-        saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
-    {
-        errors.at(keeps, messages::KEEPS_WITHOUT_AGAIN);
+    if errors.is_empty() && saga.body.is_some() {
+        let unused = saga.parts().iter().filter(|part| !saga.graph.paths.contains(part));
+        unused.for_each(|part| errors.at(part, messages::part_not_called(part)));
     }
     if saga.graph.nodes.len() > LONGEST_BODY {
         errors.at(&signature.ident, messages::too_long(&signature.ident, saga.graph.nodes.len()));

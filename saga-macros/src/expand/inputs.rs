@@ -19,7 +19,7 @@ pub(super) fn journal_name(name: &Ident) -> String {
 
 /// The form of an input: asks, at the user's type, for what it needs. With the same words wherever it stands: the compiler prints
 /// the same complaint once.
-fn form(krate: &Path, input: &Parameter) -> TokenStream {
+pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
     let name = journal_name(&input.name);
     let of = |form: &str, ty: &Type| {
         let span = ty.span();

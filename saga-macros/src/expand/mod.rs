@@ -1,14 +1,17 @@
 //! The last pass: from what the user meant to code. Decides the shape of the expansion; reports nothing.
 
 mod broken;
+mod hooks;
 mod inputs;
 mod main;
 mod outline;
+mod part;
 mod saga;
 mod step;
 mod text;
 
 pub(crate) use main::expand as expand_main;
+pub(crate) use part::expand as expand_part;
 
 use crate::errors::Errors;
 use crate::model::{SagaModel, StepModel};

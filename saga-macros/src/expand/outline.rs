@@ -44,6 +44,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
             }
             Kind::Fork => states.push('f'),
             Kind::Again => states.push('a'),
+            Kind::Race => states.push('r'),
             Kind::BranchEnd => states.push('n'),
             Kind::Joined => states.push('j'),
             Kind::Return(Returned::Ok) => states.push('o'),

@@ -1,7 +1,7 @@
 //! The expansion of `#[saga]`: a marker type, the caller, the machine as a constant, the user's body, and one assertion at
 //! every place where the order rules may find a fault.
 
-use super::{inputs, outline, text};
+use super::{hooks, inputs, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, krate_span as spanned};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
@@ -44,12 +44,19 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let (krate, item, graph) = (&saga.krate, &saga.item, &saga.graph);
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
-    let more = if graph.paths.len() > FALLBACKS { ", more::*" } else { "" };
-    let fallback = format!("#[allow(unused_imports)] use ::saga_core::fallback::{{*{more}}};");
-    let fallback = text::code(&saga.settings, &fallback);
+    let fallback = fallback(saga);
+    let hooks = hooks::of(saga);
+    let parts = (!graph.parts().is_empty()).then(|| {
+        let signals = signals_of_parts(krate, graph);
+        quote! {
+            const HAS_PARTS: bool = true;
+            fn signals_of_parts() -> ::std::vec::Vec<#krate::SignalShape> { [#(#signals),*].concat() }
+        }
+    });
     let steps = steps(&outline::steps(graph));
     let declared = text::code(&saga.settings, &declared(saga, &steps));
-    let (waits, shapes) = (waits(krate, graph), shapes(krate, graph));
+    let (waits, shapes) = (waits(krate, graph, "RECORDED"), shapes(graph));
+    let shapes = (!shapes.is_empty()).then(|| quote!(const SIGNALS: &'static [#krate::SignalShape] = &[#(#shapes),*];));
     // At the saga's name: a body that cannot move to another thread is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
@@ -58,12 +65,18 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let function = item.named(&inner);
     let begin = quote_spanned!(span=> #begun::generated::#begin(__saga, __inputs, #inner, #forms));
     let checked = saga.precise.as_ref().unwrap_or(graph);
-    let assertions = if sound { assertions(saga, checked) } else { Vec::new() };
-    let order = if assertions.is_empty() { String::new() } else { order(saga, &steps) };
-    let reading = (is_always_walked(saga) && !assertions.is_empty()).then(|| reading(saga, checked));
-    let besides = text::code(&saga.settings, &[registers(&steps), site(name), anything(graph), order].concat());
-    // What a mistake keeps from being read is not missed on top.
-    let awaits = if sound { awaits(krate, name, graph) } else { quote!(impl<M> #krate::Awaits<M> for #name {}) };
+    let assertions = if sound { assertions(saga, checked, "at") } else { Vec::new() };
+    let of = if is_always_walked(saga) { "read::<__Reading>".to_owned() } else { format!("of::<{name}, {steps}>") };
+    let order = if assertions.is_empty() { String::new() } else { order(saga, &of) };
+    let reading = (is_always_walked(saga) && !assertions.is_empty())
+        .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
+    let besides = text::code(&saga.settings, &[registers(graph), site(name), anything(graph), order].concat());
+    // What a mistake keeps from being read is not missed on top. The signals of parts are checked where they are sent.
+    let awaits = if sound && parts.is_none() {
+        awaits(krate, name, graph)
+    } else {
+        quote!(impl<M> #krate::Awaits<M> for #name {})
+    };
     let imports = imports(graph);
     quote! {
         #(#everywhere)*
@@ -71,6 +84,8 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             impl #krate::SagaType for #name {
                 #waits
                 #shapes
+                #parts
+                #hooks
                 type Output = #output;
                 type Error = #error;
                 #declared {
@@ -89,23 +104,38 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
 
 /// Whether the body has something that the shortcuts of `Order::of` do not know.
 fn is_always_walked(saga: &SagaModel) -> bool {
-    saga.precise.is_some() || saga.graph.is_endless()
+    saga.precise.is_some() || saga.graph.is_endless() || saga.graph.has_races() || !saga.parts().is_empty()
+}
+
+pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
+    let more = if saga.graph.paths.len() > FALLBACKS { ", more::*" } else { "" };
+    text::code(&saga.settings, &format!("#[allow(unused_imports)] use ::saga_core::fallback::{{*{more}}};"))
+}
+
+/// The signals of each part, as a list.
+pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> {
+    let of = |path: usize| {
+        let alias = alias(path, graph.paths[path].span());
+        quote!(<#alias as #krate::Part>::signals())
+    };
+    graph.parts().into_iter().map(of).collect()
 }
 
 /// The machine in short, and the head of the function that begins the body.
 fn declared(saga: &SagaModel, steps: &str) -> String {
     let outline = outline::of(saga, &saga.graph);
-    let (states, transitions) = size(&saga.graph);
+    let machine = machine(&saga.graph);
     format!(
         "const OUTLINE: &'static str = {outline:?};
         const STEPS: ::saga_core::definition::outline::Chain<::saga_core::definition::NodeKind> = ::saga_core::nodes::<{steps}>();
-        type Machine = ::saga_core::Machine<{states}, {transitions}>;
+        type Machine = {machine};
         fn body<'a>(__saga: &'a mut ::saga_core::Saga, __inputs: &::saga_core::InputReader<'_>) -> ::saga_core::Begun<'a, Self>"
     )
 }
 
 /// What follows on `impl RunsOn for` the saga, whose name the compiler shows where an engine cannot run it.
-fn registers(steps: &str) -> String {
+pub(super) fn registers(graph: &Graph) -> String {
+    let steps = steps(&[outline::steps(graph), graph.parts()].concat());
     format!(
         "where {steps}: ::saga_core::StepsOn<P> {{
             fn register(__table: &mut ::saga_core::StepTable<P>) {{
@@ -122,12 +152,7 @@ pub(super) fn site(name: &Ident) -> String {
 
 /// What the assertions ask. A function's name is a new variable in this pattern and matches; the fallback of that name is a constant, and does
 /// not.
-fn order(saga: &SagaModel, steps: &str) -> String {
-    let name = &saga.item.signature.ident;
-    let of = match is_always_walked(saga) {
-        true => "read::<__Reading>".to_owned(),
-        false => format!("of::<{name}, {steps}>"),
-    };
+pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
     format!(
@@ -137,31 +162,34 @@ fn order(saga: &SagaModel, steps: &str) -> String {
     )
 }
 
-/// The machine that the order rules are checked on, where it is not that of the fingerprint.
-fn reading(saga: &SagaModel, precise: &Graph) -> TokenStream {
-    let (krate, name) = (&saga.krate, &saga.item.signature.ident);
-    let outline = outline::of(saga, precise);
-    let (states, transitions) = size(precise);
-    let waits = waits(krate, precise);
+/// A type of this `name` for one reading of the body. `of_parts` names the reading of its parts.
+pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &str, steps: &TokenStream) -> TokenStream {
+    let (krate, name) = (&saga.krate, format_ident!("{name}"));
+    let outline = outline::of(saga, graph);
+    let machine = text::code(&saga.settings, &machine(graph));
+    let waits = waits(krate, graph, of_parts);
     quote! {
-        struct __Reading;
-        impl #krate::Reading for __Reading {
+        #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
+        pub struct #name;
+        impl #krate::Reading for #name {
             const OUTLINE: &'static str = #outline;
-            const STEPS: #krate::definition::outline::Chain<#krate::definition::NodeKind> = <#name as #krate::SagaType>::STEPS;
+            const STEPS: #krate::definition::outline::Chain<#krate::definition::NodeKind> = #steps;
             #waits
-            type Machine = #krate::Machine<#states, #transitions>;
+            type Machine = #machine;
         }
     }
 }
 
-/// The numbers of states and transitions.
-fn size(graph: &Graph) -> (usize, usize) {
-    (graph.nodes.len(), graph.nodes.iter().map(|node| node.next.len()).sum())
+/// The type that reads a machine with so many states and transitions.
+fn machine(graph: &Graph) -> String {
+    let transitions: usize = graph.nodes.iter().map(|node| node.next.len()).sum();
+    let machine = format!("::saga_core::Machine<{}, {transitions}>", graph.nodes.len());
+    if graph.parts().is_empty() { machine } else { format!("::saga_core::WithParts<{machine}>") }
 }
 
 /// Every awaited path as a type, under a fixed name. Where a path is only a function, it brings no type, and the fallback of
 /// the same name stands in: that turns "not a step" into a fault of the machine, with words of ours.
-fn imports(graph: &Graph) -> Option<TokenStream> {
+pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
     let named = |(index, path): (usize, &Path)| {
         let alias = alias(index, path.span());
         // Imports, unlike types, look at crate names too; a glob import of our `uuid` would be ambiguous with that crate.
@@ -177,7 +205,7 @@ fn imports(graph: &Graph) -> Option<TokenStream> {
 
 /// An empty macro of each path's own name is why an import of nothing is no error: rustc reports that name where it is called, and
 /// once is enough. They stand behind the user's body, which does not see them.
-fn anything(graph: &Graph) -> String {
+pub(super) fn anything(graph: &Graph) -> String {
     let names = graph.paths.iter().filter_map(Path::get_ident).filter(|name| *name != "uuid");
     names.map(|name| format!("#[allow(unused_macros)] macro_rules! {name} {{ () => {{}} }} ")).collect()
 }
@@ -187,7 +215,7 @@ fn alias(index: usize, span: Span) -> Ident {
 }
 
 /// The awaited steps as one type: as many as core has tuples for, and then more.
-fn steps(steps: &[usize]) -> String {
+pub(super) fn steps(steps: &[usize]) -> String {
     const TUPLE: usize = 12;
     let names: String = steps.iter().take(TUPLE).map(|path| format!("__s{path}, ")).collect();
     match steps.get(TUPLE..) {
@@ -197,8 +225,12 @@ fn steps(steps: &[usize]) -> String {
 }
 
 /// What is awaited besides, in the order of the text: each place by itself, because one may have an end and the next none.
-fn waits(krate: &Path, graph: &Graph) -> Option<TokenStream> {
+fn waits(krate: &Path, graph: &Graph, of_parts: &str) -> Option<TokenStream> {
     let places = graph.nodes.iter().filter_map(|node| match &node.kind {
+        Kind::Site(site) if site.is_part => {
+            let (alias, reading) = (alias(site.path, graph.paths[site.path].span()), format_ident!("{of_parts}"));
+            Some(quote!(<#alias as #krate::Part>::#reading))
+        }
         Kind::Site(site) if !site.is_step() => Some(awaited(graph, site)),
         _ => None,
     });
@@ -233,13 +265,12 @@ fn signals(graph: &Graph) -> Vec<(&Site, &AngleBracketedGenericArguments)> {
 }
 
 /// What a signal has to look like, for programs that send one.
-fn shapes(krate: &Path, graph: &Graph) -> Option<TokenStream> {
+pub(super) fn shapes(graph: &Graph) -> Vec<TokenStream> {
     let shape = |(site, generics): (&Site, _)| {
         let alias = alias(site.path, graph.paths[site.path].span());
         quote!(<#alias #generics>::SHAPE)
     };
-    let shapes: Vec<TokenStream> = signals(graph).into_iter().map(shape).collect();
-    (!shapes.is_empty()).then(|| quote!(const SIGNALS: &'static [#krate::SignalShape] = &[#(#shapes),*];))
+    signals(graph).into_iter().map(shape).collect()
 }
 
 fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
@@ -248,7 +279,7 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 }
 
 /// One assertion per place that can be at fault, each at the user's own tokens, so that each is reported by itself.
-fn assertions(saga: &SagaModel, graph: &Graph) -> Vec<TokenStream> {
+pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
     let leaves = places.filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok)));
     let leaf = |(index, node): (usize, &GraphNode)| {
@@ -257,7 +288,7 @@ fn assertions(saga: &SagaModel, graph: &Graph) -> Vec<TokenStream> {
             return assertion(&node.at, "turn_ends", quote!(#index, &[#(#keeps),*]));
         }
         let words = node.at.to_string().replace(' ', "");
-        assertion(&node.at, "at", quote!(#index, #words))
+        assertion(&node.at, method, quote!(#index, #words))
     };
     leaves.map(leaf).chain(signals_apart(graph)).collect()
 }

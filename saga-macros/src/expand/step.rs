@@ -294,7 +294,7 @@ fn node(krate: &Path, path: &Path) -> TokenStream {
     }}
 }
 
-/// One assertion per required path, apart from the contract: a contract that fails to evaluate would be reported by its users too.
+/// One assertion per required path and per named policy, apart from the contract: a contract that fails to evaluate would be reported by its users too.
 fn assertions(step: &StepModel) -> TokenStream {
     let everywhere = &step.item.attributes.everywhere;
     let assertion = |path: &Path| {
@@ -303,7 +303,12 @@ fn assertions(step: &StepModel) -> TokenStream {
         let words = path.to_token_stream().to_string().replace(' ', "");
         quote_spanned!(path.span()=> #(#everywhere)* const _: () = #krate::definition::can_be_required(#node, #words);)
     };
-    step.requires().into_iter().map(assertion).collect()
+    let places = [Some(&step.settings), step.settings.inside("compensable"), step.settings.inside("verifiable")];
+    let policies = places.into_iter().filter_map(|settings| settings?.path("retry")).map(|policy| {
+        let krate = krate_span(&step.krate, policy.span());
+        quote_spanned!(policy.span()=> #(#everywhere)* const _: () = #krate::contract::Retry::check(#policy);)
+    });
+    step.requires().into_iter().map(assertion).chain(policies).collect()
 }
 
 /// Two letters that most other names have otherwise.
@@ -336,6 +341,9 @@ fn idempotency(settings: &Settings) -> char {
 }
 
 fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Path) -> Option<TokenStream> {
+    if let Some(policy) = settings.path("retry") {
+        return Some(policy.to_token_stream());
+    }
     let retry = settings.inside("retry")?;
     let fields = [
         retry.number("times").map(|times| quote!(times: #times,)),

@@ -91,7 +91,9 @@ pub(crate) fn await_in_macro(path: &syn::Path, handle: &str) -> String {
                 "side by side is written `typed_sagas::join!({handle}, {{ .. }}, {{ .. }}).await`, each block a `Result`"
             )
         }
-        "select" => format!("a wait with a limit is written `signal::<YourSignal>({handle}).within(..).await`"),
+        "select" => format!(
+            "the first of several is written `typed_sagas::first!({handle}, {{ .. }}, {{ .. }}).await`, each block a `Result`"
+        ),
         _ => "await one step after the other, outside of a macro".to_owned(),
     };
     format!("what `{name}!` awaits cannot be read: {instead}")
@@ -372,3 +374,28 @@ pub(crate) const AGAIN_IN_A_BRANCH: &str =
     "a turn cannot end while other branches go on: let the branch give a value, and call `again` behind the branches";
 pub(crate) const KEEPS_WITHOUT_AGAIN: &str =
     "`keeps` names the effects that stay when the next turn begins, and this saga never calls `again`: remove it";
+
+pub(crate) const DETACHED_WITHOUT_SAGA: &str =
+    "say which saga, and with what: write `start_detached(cx, your_saga(..))`";
+pub(crate) const AFTER_UNDO_ITSELF: &str =
+    "a saga cannot follow its own undo, or it could begin anew without an end: name another saga";
+pub(crate) const PART_FORM: &str = "a part is an `async fn` without type parameters that returns a `Result`: write `async fn name(cx: &mut Saga, ..) -> Result<Output, Error>`";
+
+pub(crate) fn part_not_called(part: &syn::Path) -> String {
+    format!(
+        "this body never awaits `{}(..)`: write the path here as the call has it, or remove it",
+        part.to_token_stream().to_string().replace(' ', "")
+    )
+}
+
+pub(crate) fn evidence_in_a_race(name: &Ident) -> String {
+    format!(
+        "this branch may lose, and then nobody would have `{name}` any more: lend it, `&{name}`, and take it over behind the branches"
+    )
+}
+
+pub(crate) fn written_in_a_race(name: &Ident) -> String {
+    format!(
+        "if this branch loses, its steps are undone, and what it wrote to `{name}` would stay: let the branch give the value, `Ok(..)`"
+    )
+}

@@ -378,6 +378,6 @@ pub(crate) fn two_fields(ty: &proc_macro2::TokenStream) -> String {
 pub(crate) fn branches(handle: &str) -> String {
     format!(
         "these are no branches: write two to eight blocks that end in `Ok`, `join!({handle}, {{ Ok(step({handle}).await?) }}, {{ .. }})`, or \
-         `all!({handle}, item in items => {{ .. }})`, or with `at most 4`, which is 1 or more, behind the items"
+         `all!({handle}, item in items => {{ .. }})`; `first!` takes both forms, and `all!` takes `, at most 4`, which is 1 or more, and `, fail fast` behind the items"
     )
 }

@@ -1,4 +1,4 @@
-//! Branches of a body that go on side by side: `join!` and `all!`, awaited.
+//! Branches of a body that go on side by side: `join!`, `all!` and `first!`, awaited.
 //!
 //! Decides how they are read from the tokens, and where each leads. A branch is a body of its own: `?` and `return` leave the branch,
 //! and no jump leads out of it. What is no such macro with the handle in front is left to others.
@@ -10,10 +10,15 @@ use syn::{Block, Expr, ExprLit, Ident, Lit, Macro, Pat, Token};
 
 /// What stands between the parentheses.
 pub(crate) enum Branches {
-    /// `join!(cx, { .. }, { .. })`.
+    /// `join!(cx, { .. }, { .. })`, or the same of `first!`.
     Join(Vec<Block>),
-    /// `all!(cx, item in items, at most 4 => { .. })`.
-    All { item: Box<Pat>, items: Box<Expr>, most: Option<Box<Expr>>, branch: Block },
+    /// `all!(cx, item in items, at most 4 => { .. })`, or `first!(cx, item in items => { .. })`.
+    All { item: Box<Pat>, items: Box<Expr>, most: Option<Box<Expr>>, fails_fast: bool, branch: Block },
+}
+
+/// Whether the invocation is of `first!`.
+pub(crate) fn is_first(mac: &Macro) -> bool {
+    mac.path.segments.last().is_some_and(|last| last.ident == "first")
 }
 
 impl Branches {
@@ -23,6 +28,7 @@ impl Branches {
         let read: fn(ParseStream<'_>) -> syn::Result<Branches> = match name.as_str() {
             "join" => join,
             "all" => all,
+            "first" => first,
             _ => return None,
         };
         let mut tokens = mac.tokens.clone().into_iter();
@@ -39,6 +45,11 @@ impl Branches {
             read(input)
         };
         ours.then(|| parser.parse2(mac.tokens.clone()))
+    }
+
+    /// Whether one branch of this invocation can decide for all, so that the others lose.
+    pub(crate) fn race(&self, mac: &Macro) -> bool {
+        is_first(mac) || matches!(self, Branches::All { fails_fast: true, .. })
     }
 
     /// All that is written in them.
@@ -59,17 +70,30 @@ fn join(input: ParseStream<'_>) -> syn::Result<Branches> {
     }
 }
 
+fn first(input: ParseStream<'_>) -> syn::Result<Branches> {
+    if input.peek(syn::token::Brace) {
+        return join(input);
+    }
+    match all(input)? {
+        each @ Branches::All { most: None, fails_fast: false, .. } => Ok(each),
+        _ => Err(input.error("`=>`")),
+    }
+}
+
+/// Takes a comma and these two words, if they come next.
+fn says(input: ParseStream<'_>, words: [&str; 2]) -> syn::Result<bool> {
+    let read = |input: ParseStream<'_>| -> syn::Result<bool> {
+        input.parse::<Token![,]>()?;
+        Ok(input.parse::<Ident>()? == words[0] && input.parse::<Ident>()? == words[1])
+    };
+    if read(&input.fork()).unwrap_or(false) { read(input) } else { Ok(false) }
+}
+
 fn all(input: ParseStream<'_>) -> syn::Result<Branches> {
     let item = Box::new(Pat::parse_single(input)?);
     input.parse::<Token![in]>()?;
     let items = input.parse()?;
-    let most = if input.peek(Token![,]) {
-        input.parse::<Token![,]>()?;
-        for word in ["at", "most"] {
-            if input.parse::<Ident>()? != word {
-                return Err(input.error("`at most`"));
-            }
-        }
+    let most = if says(input, ["at", "most"])? {
         let most: Box<Expr> = input.parse()?;
         if matches!(&*most, Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) if number.base10_digits() == "0") {
             return Err(input.error("at most none"));
@@ -78,6 +102,7 @@ fn all(input: ParseStream<'_>) -> syn::Result<Branches> {
     } else {
         None
     };
+    let fails_fast = says(input, ["fail", "fast"])?;
     input.parse::<Token![=>]>()?;
-    Ok(Branches::All { item, items, most, branch: input.parse()? })
+    Ok(Branches::All { item, items, most, fails_fast, branch: input.parse()? })
 }

@@ -5,7 +5,7 @@ use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall};
 
 /// Waits whose value is no `Result`. A user's step of the same name is treated with more caution than it needs, no less.
-pub(super) const WAITS: &[&str] = &["signal", "sleep", "now", "new_uuid"];
+pub(super) const WAITS: &[&str] = &["signal", "sleep", "sleep_until", "now", "new_uuid"];
 
 /// The function that is called and awaited right here, if it is named by a path.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
@@ -35,7 +35,7 @@ pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident
 
 /// Whether a call of this name starts a run for which the body does not wait.
 pub(crate) fn starts_a_run(name: &syn::Ident, call: &ExprCall) -> bool {
-    name == "again" && saga_of(call).is_some()
+    name == "again" && saga_of(call).is_some() || name == "start_detached"
 }
 
 /// The step that is called and awaited right here.

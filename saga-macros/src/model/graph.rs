@@ -32,6 +32,8 @@ pub(crate) enum Kind {
     Joined,
     /// The turn ends, and the next one begins.
     Again,
+    /// The branches that begin next can lose.
+    Race,
     Return(Returned),
 }
 
@@ -48,12 +50,14 @@ pub(crate) struct Site {
     pub(crate) bounded: bool,
     /// A wait that says which signal it is for: `.matching(..)`, or `.any()`.
     pub(crate) chooses: bool,
+    /// The call of a part.
+    pub(crate) is_part: bool,
 }
 
 impl Site {
     /// Whether it is a step, for all that can be read, or a wait that needs nothing.
     pub(crate) fn is_step(&self) -> bool {
-        self.generics.is_none() && self.child.is_none()
+        self.generics.is_none() && self.child.is_none() && !self.is_part
     }
 }
 
@@ -166,6 +170,26 @@ impl Graph {
     /// Whether the body can begin again.
     pub(crate) fn is_endless(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Again))
+    }
+
+    pub(crate) fn has_races(&self) -> bool {
+        self.nodes.iter().any(|node| matches!(node.kind, Kind::Race))
+    }
+
+    /// The parts that it calls, each once: indices into its paths.
+    pub(crate) fn parts(&self) -> Vec<usize> {
+        let is_called = |path: &usize| {
+            self.nodes.iter().any(|node| matches!(&node.kind, Kind::Site(site) if site.is_part && site.path == *path))
+        };
+        (0..self.paths.len()).filter(is_called).collect()
+    }
+
+    /// Adds the start of the saga that follows an undo. It hangs on the first state, because an undo can begin anywhere.
+    pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
+        let (path, child) = (self.path(start_detached), Some(self.path(saga)));
+        let site = Site { path, child, generics: None, undone: None, bounded: true, chooses: false, is_part: false };
+        let from = Exit { from: 0, on: On::Any, label: "after an undo".to_owned() };
+        self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
     }
 
     /// Whether a node is an awaited call.

@@ -4,21 +4,22 @@ use super::graph::{Graph, Kind};
 use super::krate::krate;
 use super::parameters::{self, Parameter, Passed};
 use super::spelled_out;
-use super::walk::Walk;
+use super::walk::{Around, Walk};
 use crate::errors::Errors;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
 use crate::table::Place;
 use proc_macro2::{Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
-use syn::{Block, FnArg, Ident, Pat, Token, Type};
+use syn::spanned::Spanned;
+use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, parse_quote_spanned};
 
-/// A saga as declared.
+/// A saga, or a part, as declared.
 pub(crate) struct SagaModel {
     pub(crate) item: FunctionItem,
     pub(crate) settings: Settings,
     /// The path of saga-core.
-    pub(crate) krate: syn::Path,
+    pub(crate) krate: Path,
     /// The name of `cx: &mut Saga`.
     pub(crate) handle: Option<Ident>,
     pub(crate) inputs: Vec<Parameter>,
@@ -70,14 +71,73 @@ impl SagaModel {
         }
         let krate = krate(&settings);
         let result = parameters::ending(&item.signature, &krate, Place::Saga, errors);
+        let mut saga = SagaModel {
+            item,
+            settings,
+            krate,
+            handle,
+            inputs,
+            result,
+            body: None,
+            graph: Graph::default(),
+            precise: None,
+            callable: errors.count() == before,
+        };
+        saga.read_body(false, errors);
+        saga.callable &=
+            saga.item.signature.generics.params.is_empty() && saga.item.signature.generics.where_clause.is_none();
+        saga.add_after_undo(errors);
+        saga
+    }
+
+    /// Understands a part. Its inputs and its result are not journaled, so they may have any type.
+    pub(crate) fn of_part(item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
+        let (krate, signature) = (krate(&settings), &item.signature);
+        let handle = signature.inputs.first().and_then(handle);
+        let is_generic = signature.generics.lifetimes().count() < signature.generics.params.len();
+        let result = match &signature.output {
+            ReturnType::Type(_, ty) if handle.is_some() && signature.asyncness.is_some() && !is_generic => {
+                let ended =
+                    |side: TokenStream| parse_quote_spanned!(ty.span()=> <#ty as #krate::generated::Ended>::#side);
+                let error = parameters::arguments(ty, "Result").and_then(|sides| sides.get(1).cloned());
+                Some((ended(quote!(Output)), error.unwrap_or_else(|| ended(quote!(Error)))))
+            }
+            _ => None,
+        };
+        let callable = result.is_some();
+        let mut part = SagaModel {
+            item,
+            settings,
+            krate,
+            handle,
+            inputs: Vec::new(),
+            result,
+            body: None,
+            graph: Graph::default(),
+            precise: None,
+            callable,
+        };
+        if callable {
+            part.read_body(true, errors);
+        } else {
+            errors.at(&part.item.signature.ident, messages::PART_FORM);
+        }
+        part
+    }
+
+    /// The parts that the attribute names.
+    pub(crate) fn parts(&self) -> &[Path] {
+        self.settings.paths("parts").map_or(&[], Vec::as_slice)
+    }
+
+    fn read_body(&mut self, is_part: bool, errors: &mut Errors) {
+        let parts = self.parts().to_vec();
+        errors.not_about(&parts);
+        let SagaModel { item, handle, result, .. } = self;
         let instrumented = super::tokens::mentions(item.body.clone(), "__tracing_attr_span");
         if instrumented {
             errors.at(&item.signature.ident, messages::INSTRUMENTED);
         }
-        let callable = errors.count() == before
-            && item.signature.asyncness.is_some()
-            && item.signature.generics.params.is_empty()
-            && item.signature.generics.where_clause.is_none();
         // A body that cannot be parsed is half-typed: the compiler says so, in its own words.
         let mut body: Option<Block> = syn::parse2(item.body.clone()).ok().filter(|_| !instrumented);
         if let Some(body) = &mut body
@@ -88,7 +148,11 @@ impl SagaModel {
         let mut leaves_out = false;
         let (graph, precise) = match (&mut body, &handle) {
             (Some(body), Some(handle)) => {
-                let read = Walk::body(&item.signature.ident, &handle.to_string(), body, errors);
+                let read = Walk::body(
+                    Around { name: &item.signature.ident, handle: &handle.to_string(), parts: &parts, is_part },
+                    body,
+                    errors,
+                );
                 leaves_out = read.leaves_out;
                 if read.placed.put_into(body, errors) {
                     item.body = body.to_token_stream();
@@ -106,9 +170,22 @@ impl SagaModel {
         if let Some((_, error)) = &result
             && graph.nodes.iter().any(|node| matches!(node.kind, Kind::Fork))
         {
-            item.body = with_error(item.body, error);
+            item.body = with_error(item.body.clone(), error);
         }
-        SagaModel { item, settings, krate, handle, inputs, result, body, graph, precise, callable }
+        self.callable &= !instrumented && item.signature.asyncness.is_some();
+        (self.body, self.graph, self.precise) = (body, graph, precise);
+    }
+
+    fn add_after_undo(&mut self, errors: &mut Errors) {
+        let Some(next) = self.settings.start("after_undo").filter(|_| !self.graph.nodes.is_empty()) else { return };
+        if next.saga.is_ident(&self.item.signature.ident) {
+            return errors.at(&next.saga, messages::AFTER_UNDO_ITSELF);
+        }
+        let krate = &self.krate;
+        let start_detached: Path = parse_quote!(#krate::start_detached);
+        for graph in std::iter::once(&mut self.graph).chain(&mut self.precise) {
+            graph.add_after_undo(&start_detached, &next.saga);
+        }
     }
 }
 

@@ -88,10 +88,11 @@ impl VisitMut for Writer<'_> {
                 blocks.iter_mut().for_each(|block| self.branch(block));
                 quote!(#handle, #(#blocks),*)
             }
-            Branches::All { item, items, most, mut branch } => {
+            Branches::All { item, items, most, fails_fast, mut branch } => {
                 self.branch(&mut branch);
                 let most = most.map(|most| quote!(, at most #most));
-                quote!(#handle, #item in #items #most => #branch)
+                let fails_fast = fails_fast.then(|| quote!(, fail fast));
+                quote!(#handle, #item in #items #most #fails_fast => #branch)
             }
         };
         if self.wrote {

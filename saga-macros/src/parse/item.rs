@@ -63,6 +63,12 @@ impl FunctionItem {
         head.parse2(trees.into_iter().collect())
     }
 
+    /// The user's function, with all its attributes and its visibility.
+    pub(crate) fn as_written(&self) -> TokenStream {
+        let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, body } = self;
+        quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
+    }
+
     /// The user's function, private, under this name.
     pub(crate) fn named(&self, name: &Ident) -> TokenStream {
         if *name == self.signature.ident {

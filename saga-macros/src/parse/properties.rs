@@ -10,7 +10,7 @@ use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::ext::IdentExt;
 use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
-use syn::{Ident, Lit, LitStr, Path, Token};
+use syn::{Expr, ExprCall, Ident, Lit, LitStr, Pat, Path, Token};
 
 /// The properties of one place.
 pub(crate) struct Settings {
@@ -40,6 +40,27 @@ pub(crate) enum Value {
     Inside(Settings),
     Paths(Vec<Path>),
     Names(Vec<Ident>),
+    Start(Box<StartCall>),
+}
+
+/// The call of another saga in an attribute.
+pub(crate) struct StartCall {
+    /// The parameter of the closure around it, if there is one.
+    pub(crate) parameter: Option<Pat>,
+    pub(crate) saga: Path,
+    pub(crate) call: ExprCall,
+}
+
+impl StartCall {
+    fn of(expr: Expr) -> Option<StartCall> {
+        let (parameter, call) = match expr {
+            Expr::Closure(closure) if closure.inputs.len() == 1 => (closure.inputs.first().cloned(), *closure.body),
+            call => (None, call),
+        };
+        let Expr::Call(call) = call else { return None };
+        let Expr::Path(saga) = &*call.func else { return None };
+        Some(StartCall { parameter, saga: saga.path.clone(), call })
+    }
 }
 
 macro_rules! getters {
@@ -99,6 +120,7 @@ impl Settings {
         inside: Inside -> Settings;
         paths: Paths -> Vec<Path>;
         names: Names -> Vec<Ident>;
+        start: Start -> StartCall;
     }
 }
 
@@ -165,6 +187,12 @@ fn value(
         Takes::Nothing => Value::Nothing,
         Takes::MaybeInside(_) if input.is_empty() => Value::Nothing,
         Takes::Switch if input.is_empty() => Value::Switch(true),
+        Takes::Inside(Place::Retry) if input.peek(Token![=]) => {
+            Value::Path(after_equals(input, Path::parse_mod_style, wrong)?)
+        }
+        Takes::Start => {
+            Value::Start(Box::new(StartCall::of(after_equals(input, |input| input.parse(), wrong)?).ok_or_else(wrong)?))
+        }
         Takes::Inside(place) | Takes::MaybeInside(place) => {
             Value::Inside(read(place, in_parentheses(input, wrong)?, errors))
         }

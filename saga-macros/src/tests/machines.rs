@@ -26,6 +26,7 @@ fn machine(body: &str) -> Vec<String> {
         Kind::BranchEnd => format!("end{index}"),
         Kind::Joined => "joined".to_owned(),
         Kind::Again => "again".to_owned(),
+        Kind::Race => "race".to_owned(),
     };
     let edge = |edge: &crate::model::GraphEdge| match edge.on {
         On::Any => name(edge.to),

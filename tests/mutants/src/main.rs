@@ -6,7 +6,7 @@
 mod sagas;
 
 use saga_core::simulate::{Counterexample, Summary, World, explore};
-use sagas::{Decision, approval, held, moved, pair, patience, payment, told, trip, twice, undone, waiting};
+use sagas::{Decision, approval, held, moved, pair, patience, payment, race, told, trip, twice, undone, waiting};
 use std::process::ExitCode;
 
 type Walked = Result<Summary, Box<Counterexample>>;
@@ -22,6 +22,7 @@ const WALKS: &[Walk] = &[
     ("twice", || explore(twice).environment(World::clone).signal(Decision(true)).faults(1).run()),
     ("told", || explore(told).environment(World::clone).run()),
     ("pair", || explore(pair).environment(World::clone).faults(1).run()),
+    ("race", || explore(race).environment(World::clone).faults(1).run()),
     ("trip", || explore(trip).environment(World::clone).child::<payment>().run()),
     ("waiting", || {
         let setup = explore(waiting).environment(World::clone).child::<patience>();

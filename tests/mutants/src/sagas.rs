@@ -218,3 +218,8 @@ pub async fn waiting(cx: &mut Saga) -> Result<u64, Unhappy> {
     board(cx).await?;
     Ok(child(cx, patience()).await?)
 }
+
+#[saga(version = 1, owner = "desk")]
+pub async fn race(cx: &mut Saga) -> Result<u64, Unhappy> {
+    saga_core::first!(cx, { Ok(*pay(cx).await?) }, { Ok(*board(cx).await?) }).await
+}

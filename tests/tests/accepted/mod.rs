@@ -33,6 +33,7 @@ pub mod named_by_a_macro;
 pub mod names_like_macros;
 pub mod names_of_generated_code;
 pub mod own_now;
+pub mod parts;
 pub mod private_steps;
 pub mod renamed_crate;
 pub mod renamed_imports;

@@ -4,7 +4,7 @@
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{
-    Done, Made, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep, step, time::days,
+    Done, Made, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, now, saga, signal, sleep_until, step, time::days,
 };
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
@@ -21,8 +21,7 @@ pub enum NotSold {
 #[saga(version = 1, owner = "sales")]
 pub async fn offer(cx: &mut Saga, ends: Timestamp) -> Result<u64, NotSold> {
     let price = hold_price(cx).await?;
-    let today = now(cx).await;
-    signal::<Accepted>(cx).within(ends.since(today)).await.ok_or(NotSold::Expired)?;
+    signal::<Accepted>(cx).until(ends).await.ok_or(NotSold::Expired)?;
     Ok(sell(cx, price).await?.into_inner())
 }
 
@@ -45,7 +44,7 @@ pub async fn sell(cx: &StepCx<Gateway>, _price: Done<hold_price>) -> Result<u64,
 #[saga(version = 1, owner = "accounting")]
 pub async fn statement(cx: &mut Saga) -> Result<u64, StepError<GatewayError>> {
     let today = now(cx).await;
-    sleep(cx, end_of_month(today).since(today)).await;
+    sleep_until(cx, end_of_month(today)).await;
     Ok(send_statement(cx).await?.into_inner())
 }
 
@@ -112,7 +111,7 @@ mod tests {
 
         let run = engine.start(statement()).await?;
         until_it_waits(&run).await?;
-        clock.set("2026-02-01T00:00:01.000000Z".parse().unwrap());
+        clock.set("2026-02-01T00:00:00.000000Z".parse().unwrap());
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
         // ANCHOR_END: clock
 

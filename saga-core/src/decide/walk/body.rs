@@ -5,7 +5,7 @@
 use super::world::{BEFORE_PIVOT, Script};
 use crate::contract::StepContract;
 use crate::decide::BodyState;
-use crate::exchange::{Answer, Reads, Request, RequestKind, WrittenInputs};
+use crate::exchange::{Answer, Limit, Reads, Request, RequestKind, WrittenInputs};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use std::collections::VecDeque;
@@ -32,8 +32,8 @@ impl Body {
             inputs: WrittenInputs { payload: Payload::from_bytes(*b"{}"), needs: Vec::new(), consumes: Vec::new() },
         };
         let wait = || {
-            let (within, reads) = (Some(Duration::from_secs(60)), Reads(|_| Ok(None)));
-            RequestKind::Signal { name: "go", matching: None, within, reads }
+            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), Reads(|_| Ok(None)));
+            RequestKind::Signal { name: "go", matching: None, limit, reads }
         };
         let (mut beside, mut alone) = (Vec::new(), Vec::new());
         if script.branches > 1 {

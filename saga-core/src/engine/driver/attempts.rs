@@ -99,6 +99,14 @@ impl Attempts {
         forward.for_each(|attempt| attempt.cancelled.say());
     }
 
+    /// Tells the steps of these calls that nobody wants their outcome any more. Returns those that were not sent yet, and never will be.
+    pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<Perform> {
+        let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.contains(&call);
+        let under_way = self.under_way.iter().filter(|attempt| is_lost(attempt.began.call, attempt.began.phase));
+        under_way.for_each(|attempt| attempt.cancelled.say());
+        self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect()
+    }
+
     /// Gives up all that goes on.
     pub(super) fn interrupt(&mut self) -> Vec<Began> {
         self.under_way.drain(..).map(|attempt| attempt.began).collect()

@@ -120,5 +120,5 @@ pub(super) fn asks(entry: &Entry) -> bool {
 
 /// Whether another run begins with the entry.
 pub(super) fn begins(entry: &Entry) -> bool {
-    matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. })
+    matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. } | Entry::Detached { .. })
 }

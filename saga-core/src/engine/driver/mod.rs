@@ -6,6 +6,7 @@
 //! The driver has four parts that know nothing of each other: the [`BodyDriver`] with the user's body, the [`JournalBuffer`] with what is still to be
 //! stored, the [`Attempts`], and the [`Inbox`]. It asks them in turn.
 
+mod after_undo;
 mod attempts;
 mod body;
 mod inbox;
@@ -200,7 +201,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
                 return Ok(Some(Pause::Until(Some(shared.clock.now().plus(suspects::AGAIN)))));
             }
-            Next::Write(entries) => {
+            Next::Write(mut entries) => {
+                self.add_run_after_undo(shared, &mut entries)?;
                 // A review, or the beginning of a child, is written by an append: what creates a run does nothing else. It is decided once more then.
                 let appends = |entry: &Entry| asks(entry) || begins(entry);
                 if self.create.is_some() && entries.iter().any(appends) {
@@ -208,9 +210,14 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 }
                 for entry in self.checked(shared, entries) {
                     let start = to_perform(&entry);
+                    let not_sent = match &entry {
+                        Entry::BranchesLost { lost, .. } => self.attempts.withdraw(lost),
+                        _ => Vec::new(),
+                    };
                     if self.write(shared, entry)? {
                         start.into_iter().for_each(|start| self.attempts.will_begin(start));
                     }
+                    self.record_not_sent(shared, not_sent, "another branch was first")?;
                 }
             }
             Next::Poll => self.poll(shared),

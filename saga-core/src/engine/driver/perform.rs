@@ -54,25 +54,30 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Records the attempts that this worker did not make although the journal says that they began: its lease had ended. Nobody has to find out
     /// what became of them.
     pub(super) fn record_unsent(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
-        for Perform { call, phase, attempt } in shared.unsent.take(self.id()) {
+        self.record_not_sent(
+            shared,
+            shared.unsent.take(self.id()),
+            "the worker lost its lease before it sent this attempt",
+        )?;
+        self.journal.are_facts();
+        Ok(())
+    }
+
+    pub(super) fn record_not_sent(&mut self, shared: &Shared<P>, starts: Vec<Perform>, why: &str) -> Result<(), Stop> {
+        for Perform { call, phase, attempt } in starts {
             let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
                 continue;
             };
             let is_running = self.run.running().any(|running| running == (call, phase));
             let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
             let contract = step.contract();
-            let report = FailureReport::seen(
-                Class::Transient,
-                "not_sent",
-                "the worker lost its lease before it sent this attempt",
-            );
+            let report = FailureReport::seen(Class::Transient, "not_sent", why);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
             let asked = shared.clock.now();
             for entry in outcome(&self.run, contract, call, phase, unsent, asked, shared.jitter()) {
                 self.write(shared, entry)?;
             }
         }
-        self.journal.are_facts();
         Ok(())
     }
 
@@ -191,7 +196,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         failed: Outcome,
     ) -> Result<(), Stop> {
         let Began { call, phase, mut failures, .. } = ended;
-        let is_wanted = !shared.is_stopping() && (phase == Phase::Undo || !self.is_to_stop(shared));
+        let is_wanted =
+            !shared.is_stopping() && (phase == Phase::Undo || !self.is_to_stop(shared) && !self.run.has_lost(call));
         let attempt = self.run.step(call).map_or(1, |step| step.attempts(phase).started);
         if !failures.add(when) {
             return self.record(shared, ended, failed);

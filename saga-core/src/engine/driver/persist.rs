@@ -54,7 +54,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         shared.leases.arrived(self.id(), last);
         let known = self.inbox.items.len();
         self.read_inbox(shared).await?;
-        let waits = |entry: &Entry| matches!(entry, Entry::WaitStarted { .. } | Entry::WaitElapsed { .. });
+        let waits = |entry: &Entry| {
+            matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
+        };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
         let is_signal = |item: &Item| matches!(item.command, Command::Signal { .. });
         Ok(!waits && self.inbox.items[known..].iter().all(is_signal))

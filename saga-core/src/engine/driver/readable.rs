@@ -12,11 +12,14 @@ use std::sync::Arc;
 impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
     pub(super) fn cannot_be_journaled(&self, shared: &Shared<P>, entry: &mut Entry) -> Option<String> {
-        if let Entry::BeganAgain { inputs, .. } = entry {
+        if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
             let error = shared.seal.seal("all inputs together", inputs).err()?;
             return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
         }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
+        if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
+            return Some(format!("`{step}` is given the result of a branch that has lost, and whose steps are undone"));
+        }
         if let Err(error) = shared.seal.seal("all inputs together", inputs) {
             return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));
         }

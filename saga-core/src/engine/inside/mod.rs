@@ -161,6 +161,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     }
 
     fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Asked<()>, ClientError> {
+        crate::saga::check_sent_to::<S, M>();
         let message = Payload::proven(message)?;
         let post = self.handle.client.signal_item(self.run(), M::NAME, message.clone(), once)?;
         Ok(Asked::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })

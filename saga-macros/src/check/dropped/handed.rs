@@ -4,7 +4,7 @@ use super::held::{Call, CallId, Value};
 use super::syntax::ends_in;
 use super::{Inside, Reading, Walk};
 use crate::messages;
-use crate::model::{Branches, called, mentions};
+use crate::model::{Branches, called, is_first, mentions};
 use quote::ToTokens;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -165,6 +165,7 @@ impl Walk<'_> {
         settled.iter().for_each(|call| _ = self.state.there.remove(call));
         let left = parts.iter().flat_map(Value::all).filter(|call| self.calls[*call].hears.is_none()).collect();
         let holds = match items {
+            _ if is_first(mac) => parts.into_iter().fold(Value::default(), Value::and),
             Some(_) => Value { is_list: true, ..parts.pop().unwrap_or_default() },
             None => Value { parts, ..Value::default() },
         };

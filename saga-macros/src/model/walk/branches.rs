@@ -3,29 +3,50 @@
 use super::sides::MOST_WAYS;
 use super::{Reading, Walk, exit, not_followed};
 use crate::messages;
-use crate::model::branches::Branches;
+use crate::model::branches::{Branches, is_first};
 use crate::model::graph::{Exit, Frontier, Kind, Outcome};
 use crate::model::{bindings, conditional};
 use quote::quote;
 use std::ops::Range;
 use syn::spanned::Spanned;
-use syn::{Block, Expr, Stmt};
+use syn::{Block, Expr, Macro, Stmt};
 
 impl Walk<'_> {
     /// The value is `Ok` where all branches came to their ends, and `Err` on every way on which one of them failed.
-    pub(super) fn branches(&mut self, branches: &Branches, mut from: Frontier) -> Outcome {
+    pub(super) fn branches(&mut self, branches: &Branches, mac: &Macro, mut from: Frontier) -> Outcome {
         if let Branches::All { items, most, .. } = branches {
             for before in [Some(items), most.as_ref()].into_iter().flatten() {
                 from = self.expr(before, from).all();
             }
         }
         self.leaves_out = true;
+        if branches.race(mac) {
+            self.refuse_what_outlives_a_branch(branches);
+            from = vec![exit(self.graph.place(Kind::Race, quote!(), from))];
+        }
         let fork = self.graph.place(Kind::Fork, quote!(), from);
         let outer = std::mem::take(&mut self.branch_states);
-        let outcome = self.side_by_side(branches, fork);
+        let outcome = match branches {
+            Branches::Join(blocks) if is_first(mac) => self.one_of(blocks, fork),
+            _ => self.side_by_side(branches, fork),
+        };
         let inner = std::mem::replace(&mut self.branch_states, outer);
         self.warn_of_shared_signals(branches, &inner);
         outcome
+    }
+
+    /// The branches share one end, because only the steps of one of them stay.
+    fn one_of(&mut self, blocks: &[Block], fork: usize) -> Outcome {
+        let mut ended = Outcome::default();
+        for block in blocks {
+            let (tail, early) = self.inside(block, fork);
+            ended.join(tail);
+            ended.join(early);
+        }
+        let Outcome { ok, err, other } = ended;
+        let end = self.graph.place(Kind::BranchEnd, quote!(), [ok, other.clone()].concat());
+        let joined = self.graph.place(Kind::Joined, quote!(), vec![exit(end)]);
+        Outcome { ok: vec![exit(joined)], err: [err, other].concat(), other: Frontier::new() }
     }
 
     fn side_by_side(&mut self, branches: &Branches, fork: usize) -> Outcome {

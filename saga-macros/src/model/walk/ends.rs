@@ -3,7 +3,7 @@
 use super::{Walk, exit};
 use crate::messages;
 use crate::model::calls::{called, is_handle};
-use crate::model::graph::{Frontier, Kind, On, Outcome, Returned};
+use crate::model::graph::{Exit, Frontier, Kind, On, Outcome, Returned};
 use quote::{ToTokens, quote};
 use syn::Expr;
 
@@ -34,6 +34,8 @@ impl Walk<'_> {
             })
             && is_handle(call.args.first(), &self.handle)
             && self.branch_ends.is_empty()
+            && !self.is_part
+            && !self.parts.contains(step)
         {
             self.placed.instead_of(value, value, messages::EVIDENCE_RETURNED);
         }
@@ -60,9 +62,13 @@ impl Walk<'_> {
             }
             return;
         }
+        // A part may return an error behind the pivot, which is a fault of this place.
+        let is_refusal = |exit: &Exit| {
+            exit.on == On::Refused && !matches!(&self.graph.nodes[exit.from].kind, Kind::Site(site) if site.is_part)
+        };
         let shared = match returned {
             Returned::Ok => &mut self.completed,
-            Returned::Err if from.iter().all(|exit| exit.on == On::Refused) => &mut self.refused,
+            Returned::Err if from.iter().all(is_refusal) => &mut self.refused,
             _ => {
                 self.graph.place(Kind::Return(returned), at, from);
                 return;

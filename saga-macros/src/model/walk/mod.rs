@@ -11,6 +11,7 @@ mod control;
 mod ends;
 mod expressions;
 mod macros;
+mod races;
 mod sides;
 mod sites;
 mod turns;
@@ -36,6 +37,17 @@ pub(super) enum Reading {
     Precise,
 }
 
+/// What the walk knows of the function around a body.
+#[derive(Clone, Copy)]
+pub(super) struct Around<'a> {
+    pub(super) name: &'a Ident,
+    /// The name of the handle, the body's first parameter.
+    pub(super) handle: &'a str,
+    /// The parts that its attribute names.
+    pub(super) parts: &'a [syn::Path],
+    pub(super) is_part: bool,
+}
+
 /// What a body was read into.
 pub(super) struct Read {
     pub(super) graph: Graph,
@@ -57,6 +69,9 @@ pub(super) struct Walk<'a> {
     pub(super) saga: Ident,
     /// The name of the handle, the body's first parameter.
     pub(super) handle: String,
+    pub(super) parts: &'a [syn::Path],
+    /// Whether the body is that of a part, which may return evidence.
+    pub(super) is_part: bool,
     pub(super) scopes: Vec<Scope>,
     /// Where the branches around this place end by `?` and `return`, the innermost last.
     pub(super) branch_ends: Vec<Outcome>,
@@ -73,6 +88,8 @@ pub(super) struct Walk<'a> {
     /// Variables that hold the evidence of a step, by the paths of all steps whose effects are undone with it: the step itself, and those whose
     /// effects it took over. Nothing stands for a step that cannot be told.
     pub(super) evidence: HashMap<String, Vec<Option<syn::Path>>>,
+    /// Variables that were bound to the evidence of a step, also those that are not followed.
+    pub(super) done: std::collections::HashSet<String>,
     /// Lists that are not empty, as the body has asked.
     pub(super) filled: std::collections::HashSet<String>,
     /// Names that are bound more than once: they are not followed.
@@ -100,18 +117,18 @@ pub(super) struct Scope {
 
 impl<'a> Walk<'a> {
     /// Reads a whole body.
-    pub(super) fn body(saga: &Ident, handle: &str, body: &Block, errors: &'a mut Errors) -> Read {
+    pub(super) fn body(around: Around<'a>, body: &Block, errors: &'a mut Errors) -> Read {
         conditional::refuse(body, errors);
         let mut placed = Placed::default();
-        bindings::refuse(body, handle, errors, &mut placed);
-        let mut walk = Walk::new(Reading::Recorded, saga, handle, body, errors);
+        bindings::refuse(body, around.handle, errors, &mut placed);
+        let mut walk = Walk::new(Reading::Recorded, around, body, errors);
         walk.placed = placed;
         walk.whole(body);
         let Walk { graph, placed, tells_more, leaves_out, .. } = walk;
         let precise = tells_more.then(|| {
             // The mistakes have been reported.
             let mut errors = Errors::default();
-            let mut walk = Walk::new(Reading::Precise, saga, handle, body, &mut errors);
+            let mut walk = Walk::new(Reading::Precise, around, body, &mut errors);
             walk.graph.paths.clone_from(&graph.paths);
             walk.whole(body);
             walk.graph
@@ -120,14 +137,16 @@ impl<'a> Walk<'a> {
         Read { graph, precise, placed, leaves_out }
     }
 
-    fn new(reading: Reading, saga: &Ident, handle: &str, body: &Block, errors: &'a mut Errors) -> Walk<'a> {
+    fn new(reading: Reading, around: Around<'a>, body: &Block, errors: &'a mut Errors) -> Walk<'a> {
         Walk {
             graph: Graph::default(),
             reading,
             tells_more: false,
             errors,
-            saga: saga.clone(),
-            handle: handle.to_owned(),
+            saga: around.name.clone(),
+            handle: around.handle.to_owned(),
+            parts: around.parts,
+            is_part: around.is_part,
             scopes: Vec::new(),
             branch_ends: Vec::new(),
             branch_states: Vec::new(),
@@ -137,6 +156,7 @@ impl<'a> Walk<'a> {
             ways: 1,
             evidence: HashMap::new(),
             filled: std::collections::HashSet::new(),
+            done: std::collections::HashSet::new(),
             rebound: not_followed(reading, body),
             declared: bindings::declared(body),
             astray: false,

@@ -15,7 +15,7 @@ use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
 
 /// What may be said of a wait for a signal before it is awaited.
-const WAITED: &[&str] = &["within", "forever", "matching", "any"];
+const WAITED: &[&str] = &["within", "until", "forever", "matching", "any"];
 
 impl Walk<'_> {
     pub(super) fn awaited(&mut self, wait: &ExprAwait, mut from: Frontier) -> Outcome {
@@ -24,7 +24,7 @@ impl Walk<'_> {
             && let Some(branches) = Branches::of(&invocation.mac, &self.handle)
         {
             return match branches {
-                Ok(branches) => self.branches(&branches, from),
+                Ok(branches) => self.branches(&branches, &invocation.mac, from),
                 Err(_) => {
                     self.placed.instead_of(base, &invocation.mac.path, messages::branches(&self.handle));
                     Outcome::unknown(from)
@@ -80,9 +80,12 @@ impl Walk<'_> {
         if is(&["again"]) && saga_of(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
             return self.again(function, from);
         }
-        let child = match is(&["child"]).then(|| saga_of(call)) {
+        let child = match is(&["child", "start_detached"]).then(|| saga_of(call)) {
             Some(None) => {
-                self.errors.at(function, messages::CHILD_WITHOUT_SAGA);
+                self.errors.at(
+                    function,
+                    if is(&["child"]) { messages::CHILD_WITHOUT_SAGA } else { messages::DETACHED_WITHOUT_SAGA },
+                );
                 return Outcome::unknown(from);
             }
             Some(Some(saga)) if saga.is_ident(&self.saga) => {
@@ -91,7 +94,8 @@ impl Walk<'_> {
             }
             child => child.flatten(),
         };
-        let value_is_plain = generics.is_some() || !chained.is_empty() || is(WAITS);
+        let value_is_plain = generics.is_some() || !chained.is_empty() || is(WAITS) || is(&["start_detached"]);
+        let is_part = self.parts.contains(&path);
         let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
         let child = child.map(|saga| self.graph.path(saga));
         let chooses = chained.iter().any(|call| call.method == "matching" || call.method == "any");
@@ -112,7 +116,8 @@ impl Walk<'_> {
         let path = self.graph.path(&path);
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();
-        let site = |undone: Option<usize>| Site { path, bounded, chooses, generics: generics.clone(), child, undone };
+        let site =
+            |undone: Option<usize>| Site { path, bounded, chooses, generics: generics.clone(), child, undone, is_part };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         // What the step had taken over is undone behind it. Only the first place is checked.
         for taken in &undone[1..] {

@@ -18,6 +18,7 @@ pub(super) struct Seen {
     sides: HashMap<String, bool>,
     evidence: HashMap<String, Vec<Option<syn::Path>>>,
     filled: HashSet<String>,
+    done: HashSet<String>,
 }
 
 impl Walk<'_> {
@@ -48,6 +49,7 @@ impl Walk<'_> {
             self.sides.remove(&name);
             self.evidence.remove(&name);
             self.filled.remove(&name);
+            self.done.remove(&name);
         }
     }
 
@@ -55,7 +57,12 @@ impl Walk<'_> {
     pub(super) fn binds(&mut self, pat: &Pat, value: &Expr) {
         self.forget(names(pat));
         for name in names(pat) {
-            let step = step_behind(pat, value, &self.handle).filter(|_| !self.rebound.contains(&name));
+            let step = step_behind(pat, value, &self.handle);
+            let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
+            if step.is_some_and(|(step, _)| !is_child(step) && !self.parts.contains(step)) {
+                self.done.insert(name.clone());
+            }
+            let step = step.filter(|_| !self.rebound.contains(&name));
             let effects = match step {
                 Some((step, call)) => self.undone_with(step, call),
                 None if may_hold_evidence(value, &self.evidence) => vec![None],
@@ -89,11 +96,18 @@ impl Walk<'_> {
             sides: self.sides.clone(),
             evidence: self.evidence.clone(),
             filled: self.filled.clone(),
+            done: self.done.clone(),
         }
     }
 
     pub(super) fn see(&mut self, seen: Seen) {
-        Seen { results: self.results, sides: self.sides, evidence: self.evidence, filled: self.filled } = seen;
+        Seen {
+            results: self.results,
+            sides: self.sides,
+            evidence: self.evidence,
+            filled: self.filled,
+            done: self.done,
+        } = seen;
     }
 
     pub(super) fn variable(&mut self, name: &Ident, from: Frontier) -> Outcome {

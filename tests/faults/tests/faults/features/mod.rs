@@ -1,4 +1,5 @@
 //! Features that each store implements for itself, played on all of them. These tests are not in the list of faults.
 
+mod races;
 mod schedules;
 mod turns;

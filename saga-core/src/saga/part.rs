@@ -1,0 +1,40 @@
+//! The trait behind `#[part]`, and the machine of a body that calls parts. Used by generated code.
+
+use super::kind::{MachineOf, SignalShape};
+use super::machine::{Read, Reading};
+use crate::definition::{Checked, Definition, NodeKind, Spliced, part_node};
+use std::marker::PhantomData;
+
+/// A piece of a body that several sagas share.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a part",
+    label = "declare it with `#[part]`, or remove it from `parts(..)`"
+)]
+pub trait Part {
+    /// Its body, as fingerprints cover it.
+    type Recorded: Reading;
+    /// Its body, as the order rules are checked on it.
+    type Precise: Reading;
+    /// Its call in a recorded reading.
+    const RECORDED: NodeKind = part_node(&<<Self::Recorded as Reading>::Machine as Read<Self::Recorded>>::MACHINE);
+    /// Its call in a precise reading.
+    const PRECISE: NodeKind = part_node(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
+
+    /// The signals for which it and its own parts wait.
+    fn signals() -> Vec<SignalShape>;
+}
+
+/// The machine `M` with its parts in place.
+#[derive(Debug)]
+pub struct WithParts<M>(PhantomData<M>);
+
+impl<S, M: MachineOf<S>> MachineOf<S> for WithParts<M> {
+    const DEFINITION: Definition = Spliced::definition(&Spliced::of(&M::DEFINITION), &M::DEFINITION);
+    const CHECKED: Checked = Checked::with_parts(&<Self as MachineOf<S>>::DEFINITION, &M::DEFINITION);
+    const SOUND: bool = <Self as MachineOf<S>>::CHECKED.is_sound();
+}
+
+impl<R, M: Read<R>> Read<R> for WithParts<M> {
+    const MACHINE: Definition = Spliced::definition(&Spliced::of(&M::MACHINE), &M::MACHINE);
+    const CHECKED: Checked = Checked::with_parts(&<Self as Read<R>>::MACHINE, &M::MACHINE);
+}
