@@ -62,10 +62,11 @@ pub use saga::{
     WithParts, compared, consumed, generated, items, lent, needed, nodes, owned, text,
 };
 pub use saga::{
-    Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found, Made, Matching,
-    NotAStep, PlainFailure, Provides, RunsOn, Saga, SagaType, SentTo, Signal, SignalWait, Site, SiteOn, Start, Step,
-    StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx, UndoReason, again, child, fallback, new_uuid,
-    now, signal, sleep, sleep_until, start_detached, undo,
+    Answers, AskedOf, Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found,
+    Made, Matching, NotAStep, PlainFailure, Provides, Reply, Request, RunsOn, Saga, SagaType, SentTo, Shows, Signal,
+    SignalWait, Site, SiteOn, Start, Step, StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx,
+    UndoReason, again, answer_request, child, fallback, new_uuid, now, request, show_state, signal, sleep, sleep_until,
+    start_detached, undo,
 };
 #[cfg(feature = "schedules")]
 #[doc(hidden)]
@@ -85,6 +86,7 @@ pub mod inside {
 /// documentation of `typed-sagas`.
 #[doc(hidden)]
 pub mod documented {
+    pub use crate::saga::told::{answer_request, request, show_state};
     pub use crate::saga::waits::{again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
     pub use crate::saga::{Failure, Signal};
 }

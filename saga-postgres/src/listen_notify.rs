@@ -1,4 +1,4 @@
-//! Tells the other stores of a schema that runs have become due, and hears it from them: `NOTIFY` and `LISTEN`.
+//! Tells the other stores of a schema that runs have become due or have news, and hears it from them: `NOTIFY` and `LISTEN`.
 //!
 //! Decides that this holds up nobody. It happens after the commit and on a connection of its own: a commit that notifies has a lock of the
 //! whole server while it waits for the disk. Nothing depends on it. Whoever missed a hint finds the runs at its next look.
@@ -6,12 +6,42 @@
 use crate::fault::Fault;
 use crate::session::Session;
 use crate::session::in_time;
-use sqlx::postgres::{PgConnectOptions, PgListener, PgPoolOptions};
+use saga_core::RunId;
+use saga_core::store::News;
+use sqlx::postgres::{PgConnectOptions, PgListener, PgNotification, PgPoolOptions};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
-/// All schemas of a database use it; the payload says which one is meant.
-const CHANNEL: &str = "typed_sagas";
+/// Says that runs are due. All schemas of a database use it; the payload says which one is meant.
+const DUE: &str = "typed_sagas";
+
+/// Says that runs have news. The payload has the schema and a line break, and then the runs with spaces between them, or nothing for all runs.
+const NEWS: &str = "typed_sagas_news";
+
+/// So many runs are named in one notification, whose payload has to be shorter than 8,000 bytes.
+const MOST_RUNS: usize = 200;
+
+/// What waits to be said.
+#[derive(Default)]
+struct Unsaid {
+    due: bool,
+    /// One more than [`MOST_RUNS`] stands for all.
+    runs: Vec<RunId>,
+}
+
+impl Unsaid {
+    fn notifications(self, schema: &str) -> Vec<(&'static str, String)> {
+        let named = if self.runs.len() > MOST_RUNS { &[][..] } else { &self.runs };
+        let named: Vec<String> = named.iter().map(RunId::to_string).collect();
+        let news = (!self.runs.is_empty()).then(|| (NEWS, format!("{schema}\n{}", named.join(" "))));
+        news.into_iter().chain(self.due.then(|| (DUE, schema.to_owned()))).collect()
+    }
+}
+
+fn locked(unsaid: &Mutex<Unsaid>) -> MutexGuard<'_, Unsaid> {
+    unsaid.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// After each hint, said or heard: what comes meanwhile is one hint. However much is started, no idle worker looks more than twenty times a
 /// second because of it.
@@ -24,25 +54,54 @@ const AGAIN: (Duration, Duration) = (Duration::from_millis(50), Duration::from_s
 #[derive(Clone)]
 pub(crate) struct Hints {
     say: mpsc::Sender<()>,
+    unsaid: Arc<Mutex<Unsaid>>,
     heard: watch::Sender<()>,
+    news: News,
 }
 
 impl Hints {
     pub(crate) fn start(server: &PgConnectOptions, schema: &str, within: Duration) -> Hints {
         // One that waits to be said says it for all.
         let (say, to_say) = mpsc::channel(1);
-        let heard = watch::Sender::new(());
+        let hints = Hints { say, unsaid: Arc::default(), heard: watch::Sender::new(()), news: News::default() };
         let session = Session::of(server, within).named("typed-sagas listen");
-        let (schema, heard_too) = (schema.to_owned(), heard.clone());
-        let task = Task { session, within, schema, to_say, owed: false, heard: heard_too, pause: AGAIN.0 };
+        let Hints { unsaid, heard, news, .. } = hints.clone();
+        let task = Task {
+            session,
+            within,
+            schema: schema.to_owned(),
+            to_say,
+            unsaid,
+            owed: Vec::new(),
+            heard,
+            news,
+            pause: AGAIN.0,
+        };
         tokio::spawn(task.run());
-        Hints { say, heard }
+        hints
     }
 
     /// Runs have become due by what was committed.
     pub(crate) fn say(&self) {
+        locked(&self.unsaid).due = true;
         // Full is as good as sent.
         let _ = self.say.try_send(());
+    }
+
+    /// These runs have news by what was committed.
+    pub(crate) fn tell(&self, runs: &[RunId]) {
+        if runs.is_empty() {
+            return;
+        }
+        self.news.tell(runs);
+        let unsaid = &mut locked(&self.unsaid).runs;
+        let room = MOST_RUNS + 1 - unsaid.len();
+        unsaid.extend(runs.iter().take(room));
+        let _ = self.say.try_send(());
+    }
+
+    pub(crate) fn news(&self) -> News {
+        self.news.clone()
     }
 
     /// Ends when somebody said so after this was called.
@@ -61,9 +120,11 @@ struct Task {
     within: Duration,
     schema: String,
     to_say: mpsc::Receiver<()>,
-    /// It was to be said, and the connection was lost over it.
-    owed: bool,
+    unsaid: Arc<Mutex<Unsaid>>,
+    /// The channels and payloads that are being said. They stay here if the connection is lost over them.
+    owed: Vec<(&'static str, String)>,
     heard: watch::Sender<()>,
+    news: News,
     /// Before the next try to connect.
     pause: Duration,
 }
@@ -102,25 +163,43 @@ impl Task {
         let pool = pool.connect_with(self.session.server().clone()).await?;
         let mut listener = PgListener::connect_with(&pool).await?;
         listener.eager_reconnect(false);
-        in_time(self.within, listener.listen(CHANNEL)).await?;
+        in_time(self.within, listener.listen_all([DUE, NEWS])).await?;
         // Whatever was said while nobody listened.
         self.heard.send_replace(());
+        self.news.tell_of_all();
         Ok(listener)
+    }
+
+    fn hear(&self, said: &PgNotification) {
+        let Some(rest) = said.payload().strip_prefix(&self.schema) else { return };
+        match (said.channel(), rest.strip_prefix('\n')) {
+            (DUE, None) if rest.is_empty() => self.heard.send_replace(()),
+            (NEWS, Some("")) => self.news.tell_of_all(),
+            (NEWS, Some(runs)) => {
+                self.news.tell(&runs.split(' ').filter_map(|run| run.parse().ok()).collect::<Vec<RunId>>())
+            }
+            _ => {}
+        }
     }
 
     /// Until the store is dropped.
     async fn serve(&mut self, listener: &mut PgListener) -> Result<(), Fault> {
         loop {
             let mut said = None;
-            if self.owed {
-                let say = sqlx::query("SELECT pg_notify($1, $2)").bind(CHANNEL).bind(&self.schema);
+            if !self.owed.is_empty() {
+                let (channels, payloads): (Vec<&str>, Vec<String>) = self.owed.iter().cloned().unzip();
+                let say = sqlx::query(
+                    "SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) n (channel, payload)",
+                )
+                .bind(channels)
+                .bind(payloads);
                 in_time(self.within, say.execute(&mut *listener)).await?;
-                self.owed = false;
+                self.owed.clear();
             } else {
                 tokio::select! {
                     asked = self.to_say.recv() => match asked {
                         Some(()) => {
-                            self.owed = true;
+                            self.owed = std::mem::take(&mut *locked(&self.unsaid)).notifications(&self.schema);
                             continue;
                         }
                         None => return Ok(()),
@@ -134,9 +213,7 @@ impl Task {
             }
             // Also what was said here: a worker of this process may not know of it yet.
             let buffered = std::iter::from_fn(|| listener.next_buffered());
-            if said.into_iter().chain(buffered).filter(|one| one.payload() == self.schema).count() > 0 {
-                self.heard.send_replace(());
-            }
+            said.into_iter().chain(buffered).for_each(|one| self.hear(&one));
             self.pause = AGAIN.0;
             tokio::time::sleep(PAUSE).await;
         }

@@ -71,7 +71,7 @@ impl PgOptions {
         self
     }
 
-    /// Sets whether processes notify each other of due runs, with `NOTIFY` and `LISTEN` on a dedicated connection. The default is `true`. Without it,
+    /// Sets whether processes notify each other of due runs, ends and answers, with `NOTIFY` and `LISTEN` on a dedicated connection. The default is `true`. Without it,
     /// or behind a pooler that does not support it, workers find such runs when they next look: see `Settings::poll`.
     #[must_use]
     pub fn listen(mut self, listen: bool) -> PgOptions {

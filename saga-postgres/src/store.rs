@@ -18,7 +18,7 @@ use saga_core::outbox::Targets;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, NewRun, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter,
+    MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter,
     QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
     StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
 };
@@ -187,15 +187,19 @@ impl Store for PgStore {
             if writes.is_empty() {
                 return Ok(Vec::new());
             }
+            let news = News::among(&writes);
             let units = writes.into_iter().map(|write| Unit::Write(Arc::new(write))).collect();
             let answers = self.writer.perform(units).await?;
+            self.hints.iter().for_each(|hints| hints.tell(&news));
             Ok(answers.into_iter().map(|answer| answer.and_then(Outcome::written)).collect())
         })
     }
 
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
         Box::pin(async move {
+            let ended = append.run;
             let answer = self.writer.perform(vec![Unit::Again(Arc::new((append, next)))]).await?.pop();
+            self.hints.iter().for_each(|hints| hints.tell(&[ended]));
             Ok(answer
                 .ok_or_else(|| StoreError::Unavailable("the writer gave no answer".to_owned()))?
                 .and_then(Outcome::written))
@@ -224,6 +228,10 @@ impl Store for PgStore {
             self.cursor.saw(&claim.definitions, from, seen, began.elapsed());
             Ok(claimed)
         })
+    }
+
+    fn news(&self) -> Option<News> {
+        self.hints.as_ref().map(Hints::news)
     }
 
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

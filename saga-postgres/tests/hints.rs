@@ -108,3 +108,18 @@ async fn only_what_others_can_take_up_is_said() {
     say(&cluster.url(), "NOTIFY typed_sagas, 'since then'").await;
     assert_eq!(listener.recv().await.unwrap().payload(), "since then");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_hears_which_run_has_ended_in_another_process() {
+    use saga_core::store::Store;
+    let cluster = Cluster::start().unwrap();
+    let _worker = worker(PgStore::open(&cluster.url()).await.unwrap(), Duration::from_millis(50)).await;
+    let store = PgStore::open(&cluster.url()).await.unwrap();
+    let mut listener = store.news().unwrap().listen();
+    wait_until!(number(&cluster.url(), &format!("{LISTENING} AND query LIKE 'LISTEN%' AND state = 'idle'")).await == 2);
+    let run = Client::new(Arc::new(store)).start(order()).await.unwrap();
+    run.send(Go).await.unwrap();
+    let named = async { while listener.next().await.runs() != Some(&[run.run()]) {} };
+    tokio::time::timeout(Duration::from_secs(60), named).await.unwrap();
+    assert_eq!(run.status().await.unwrap().state, State::Completed);
+}

@@ -24,6 +24,7 @@ mod fault;
 mod filter;
 mod inside;
 mod log;
+mod news;
 mod notices;
 mod operator;
 mod options;

@@ -1,6 +1,7 @@
 //! The store: each request is a piece of work for the writer or for a reader. Decides which of the two.
 
 use crate::connection::{Purpose, connect, named};
+use crate::news::SharedNews;
 use crate::options::{Place, SqliteOptions};
 use crate::readers::Readers;
 use crate::transaction::{SqliteTransaction, Steps};
@@ -11,7 +12,7 @@ use saga_core::decide::State;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, NewRun, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter,
+    MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter,
     QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
     StoredEntry, TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
 };
@@ -32,6 +33,7 @@ pub struct SqliteStore {
     pub(crate) steps: Steps,
     pub(crate) clock: Arc<dyn Clock>,
     pace: Arc<Pace>,
+    news: Arc<SharedNews>,
 }
 
 impl fmt::Debug for SqliteStore {
@@ -84,8 +86,9 @@ impl SqliteStore {
         newest.map_err(|error| named(&place, error))?;
         let writer = Writer::start(connection, place.clone(), watch.clone(), patience)?;
         let steps = Steps::at(place.clone(), watch.clone(), patience);
+        let news = Arc::new(SharedNews::at(&place));
         let readers = Readers::new(place, watch, patience, readers, &writer);
-        Ok(SqliteStore { writer, readers, steps, clock, pace: Arc::default() })
+        Ok(SqliteStore { writer, readers, steps, clock, pace: Arc::default(), news })
     }
 
     /// Work for the writer; it is given the time at which its transaction has the lock.
@@ -140,17 +143,23 @@ impl Store for SqliteStore {
             // Kept until the answer, so that they are freed here: the writer's thread is the one for which everybody waits.
             let kept = Arc::new(writes);
             let writes = Arc::clone(&kept);
-            self.write_guarded(Urgency::Next, move |connection, now, guard| {
+            let written = self.write_guarded(Urgency::Next, move |connection, now, guard| {
                 write::batch(connection, &writes, now, guard)
-            })
-            .await
+            });
+            written.await.inspect(|_| self.news.tell(&News::among(&kept)))
         })
     }
 
+    fn news(&self) -> Option<News> {
+        self.news.channel()
+    }
+
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
-        self.write_guarded(Urgency::Next, move |connection, now, guard| {
+        let ended = append.run;
+        let written = self.write_guarded(Urgency::Next, move |connection, now, guard| {
             work::answer(alone(connection, guard, || write::begin_again(connection, &append, &next, now))?)
-        })
+        });
+        Box::pin(async move { written.await.inspect(|_| self.news.tell(&[ended])) })
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {

@@ -7,6 +7,7 @@ use std::path::Path;
 
 /// Cases where rustc's own words are the better ones; the macro stays silent.
 const BY_RUSTC: &[&str] = &[
+    "request_answered_twice",
     "awaits_another_saga",
     "check_of_wrong_shape",
     "child_does_not_exist",
@@ -27,6 +28,8 @@ const BY_RUSTC: &[&str] = &[
 
 /// What our traits say through `#[diagnostic::on_unimplemented]`.
 const OUR_TRAITS: &[&str] = &[
+    "never answers",
+    "never shows a state",
     "does not say by which field a wait can choose",
     "cannot be journaled",
     "does not say what its failures prove",

@@ -12,6 +12,7 @@
 //! | steps and sagas | [`macro@step`], [`macro@saga`] and [`macro@part`], with all their properties |
 //! | what a step is given, and gives | [`StepCx`], [`Done`], [`Found`], [`derive@Failure`], [`PlainFailure`] |
 //! | what a saga may await | steps, [`signal()`], [`sleep()`], [`sleep_until()`], [`now()`], [`new_uuid()`], [`child()`], [`start_detached()`], [`again()`], [`join!`], [`all`], [`first!`] |
+//! | what a saga tells others | [`show_state()`], [`request()`], [`answer_request()`] |
 //! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
 //! | looking after runs | [`operator`], and the `saga` command |
 //! | messages to others | [`outbox`], [`participant`] |
@@ -37,7 +38,8 @@ pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 // What the macros write, and former names. The names below go first.
 #[doc(inline)]
 pub use saga_core::documented::{
-    Failure, Signal, again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo,
+    Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, sleep, sleep_until,
+    start_detached, undo,
 };
 #[cfg(feature = "simulate")]
 #[doc(inline)]
@@ -48,12 +50,13 @@ pub use saga_core::store::MemoryStore;
 pub use saga_core::*;
 #[doc(inline)]
 pub use saga_core::{
-    Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError, CodecError, DecodeError, Done,
-    EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled, LARGEST_PAYLOAD,
-    Made, Matching, Notice, Notifier, NotifyError, OutcomeOrReview, Payload, PayloadCodec, PayloadError, PlainFailure,
-    Provides, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, SignalWait, Start, StartRun,
-    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason,
-    all, contract, decide, definition, first, inside, join, journal, operator, outbox, participant, store, time,
+    Answers, AskedOf, Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError, CodecError,
+    DecodeError, Done, EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled,
+    LARGEST_PAYLOAD, Made, Matching, Notice, Notifier, NotifyError, OutcomeOrReview, Payload, PayloadCodec,
+    PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo,
+    Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord, StepView,
+    Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, contract, decide, definition, first, inside, join,
+    journal, operator, outbox, participant, store, time,
 };
 
 #[cfg(feature = "console")]

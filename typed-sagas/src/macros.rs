@@ -205,7 +205,7 @@ pub use saga_macros::typed_step as step;
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
 /// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
 /// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
-/// [`first!`](crate::first) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
+/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
 /// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
 ///
 /// | property | means |

@@ -32,6 +32,8 @@ pub mod own_transaction;
 pub mod parts;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
+#[path = "../examples/requests.rs"]
+pub mod requests;
 #[path = "../examples/reviews.rs"]
 pub mod reviews;
 #[path = "../examples/schedules.rs"]

@@ -3,7 +3,9 @@
 use super::{JOURNAL_LIMIT, Next, Situation, waits};
 use crate::contract::Class;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
-use crate::journal::{CallState, Entry, LOST, NEVER_BEGAN, Reason, StepStatus, WaitKind, start_of, undo_of};
+use crate::journal::{
+    CallState, Entry, LOST, NEVER_BEGAN, Reason, SHOWN, StepStatus, WaitKind, answer_to, start_of, undo_of,
+};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
@@ -79,6 +81,10 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             Next::Write(vec![Entry::Detached { call: Some(call), saga, run, inputs }])
         }
         RequestKind::Withdraw { calls } => Next::Write(vec![Entry::BranchesLost { call, lost: calls.clone() }]),
+        RequestKind::Show { state } => Next::Write(vec![Entry::StateShown { call, state: state.clone() }]),
+        RequestKind::Reply { to, answer } => {
+            Next::Write(vec![Entry::RequestAnswered { call, request: *to, answer: answer.clone() }])
+        }
         RequestKind::Withdrawn => drawn(call, NEVER_BEGAN, &()),
         RequestKind::Undo { undone } => drawn(call, &undo_of(*undone), &()),
         RequestKind::Again { inputs } => {
@@ -127,7 +133,7 @@ fn answer(request: &Request, known: &CallState) -> Next {
             (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
         },
         (RequestKind::Undo { undone }, CallState::Value(drawn)) if drawn.undoes() == Some(*undone) => {
-            Next::Answer(request.call, Answer::Undone)
+            Next::Answer(request.call, Answer::Nothing)
         }
         (asked, CallState::Value(drawn)) => match (asked, drawn.kind.as_str()) {
             (RequestKind::Now, "now") | (RequestKind::Uuid, "new_uuid") => {
@@ -136,7 +142,12 @@ fn answer(request: &Request, known: &CallState) -> Next {
             (RequestKind::Detach { saga, .. }, kind) if kind == start_of(saga) => {
                 Next::Answer(request.call, Answer::Value(drawn.value.clone()))
             }
-            (RequestKind::Withdraw { .. }, LOST) => Next::Answer(request.call, Answer::Withdrawn),
+            (RequestKind::Withdraw { .. }, LOST) | (RequestKind::Show { .. }, SHOWN) => {
+                Next::Answer(request.call, Answer::Nothing)
+            }
+            (RequestKind::Reply { to, .. }, kind) if kind == answer_to(*to) => {
+                Next::Answer(request.call, Answer::Nothing)
+            }
             (_, kind) => diverged(format!("`{kind}`")),
         },
     }
@@ -153,6 +164,8 @@ fn name(request: &Request) -> String {
         RequestKind::Again { .. } => "the next turn".to_owned(),
         RequestKind::Detach { saga, .. } => format!("the start of `{saga}`"),
         RequestKind::Withdraw { .. } | RequestKind::Withdrawn => "the end of a race".to_owned(),
+        RequestKind::Show { .. } => "`show_state`".to_owned(),
+        RequestKind::Reply { to, .. } => format!("the answer to the request of call {to}"),
         RequestKind::Now => "`now`".to_owned(),
         RequestKind::Uuid => "`new_uuid`".to_owned(),
     }

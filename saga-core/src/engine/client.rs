@@ -98,7 +98,7 @@ impl Client {
 
     /// Puts a signal into a run's inbox whose type is known to whoever calls.
     pub(crate) async fn hand(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
-        self.post(self.signal_item(run, name, payload, None)?).await
+        self.post(self.signal_item(run, name, payload, None)?).await.map(drop)
     }
 
     pub(super) fn signal_item(
@@ -128,7 +128,8 @@ impl Client {
         Ok(InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once: None })
     }
 
-    pub(super) async fn post(&self, post: InboxPost) -> Result<(), ClientError> {
+    /// Returns the number of the item in the inbox.
+    pub(super) async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
         let run = post.run;
         match self.writer.write(Write::Post(post)).await?? {
             Written::Posted { number, .. } => {
@@ -136,7 +137,7 @@ impl Client {
                     leases.arrived(run, number);
                 }
                 self.due.notify_one();
-                Ok(())
+                Ok(number)
             }
             _ => Err(StoreError::Unavailable("the store gave an unexpected answer to a post".to_owned()).into()),
         }

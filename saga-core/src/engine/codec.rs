@@ -233,6 +233,8 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::TurnBegan { .. }
         | Entry::BeganAgain { .. }
         | Entry::Detached { .. }
+        | Entry::StateShown { .. }
+        | Entry::RequestAnswered { .. }
         | Entry::StartDelayed { .. }
         | Entry::ChildRecalled { .. }
         | Entry::Held { .. }

@@ -3,19 +3,17 @@
 //! Decides when those who wait look into the store, for runs on which nobody works here: one of them asks for all, and the next takes over when it has
 //! its answer.
 
+use super::looks::{FIRST, Looks, WITHOUT_NEWS};
 use crate::journal::End;
 use crate::run::RunId;
-use crate::store::{Store, StoreError};
+use crate::store::{Heard, Store, StoreError};
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-/// The time between two looks for one run: doubled with each, from the first to the last of these.
-const LOOK: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(250));
-
-/// The same where the runtime skips every wait, as in tests: each look takes longer than the time that it waits for.
+/// The longest time between two looks where the runtime skips every wait, as in tests: each look takes longer than the time that it waits for.
 const SELDOM: Duration = Duration::from_secs(600);
 
 /// How a run ended.
@@ -30,8 +28,8 @@ pub(crate) struct Completion {
 #[derive(Debug, Default)]
 pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
-    /// Who asks for all.
-    turn: tokio::sync::Mutex<()>,
+    /// Who has this asks for all. It keeps the hints that come while nobody does.
+    turn: tokio::sync::Mutex<Option<Looks>>,
     /// Somebody more waits.
     came: Notify,
 }
@@ -54,7 +52,7 @@ struct Waited {
 
 impl Waited {
     fn new() -> Waited {
-        Waited { told: watch::Sender::default(), pause: LOOK.0, next: Instant::now() + LOOK.0 }
+        Waited { told: watch::Sender::default(), pause: FIRST, next: Instant::now() + FIRST }
     }
 }
 
@@ -64,14 +62,24 @@ impl Awaited {
         self.kept = self.runs.len();
     }
 
+    /// Makes the runs due that a hint is about.
+    fn hear(&mut self, heard: &Heard, now: Instant) {
+        match heard.runs() {
+            None => self.runs.values_mut().for_each(|waited| waited.next = now),
+            Some(runs) => {
+                runs.iter().for_each(|run| self.runs.get_mut(run).into_iter().for_each(|waited| waited.next = now))
+            }
+        }
+    }
+
     /// The runs to be looked for now, or when that is. Those that are soon to be looked for are taken along.
-    fn due(&mut self, now: Instant) -> Result<Vec<RunId>, Option<Instant>> {
+    fn due(&mut self, now: Instant, longest: Duration) -> Result<Vec<RunId>, Option<Instant>> {
         let next = self.runs.values().map(|waited| waited.next).min();
         if next.is_none_or(|next| next > now) {
             return Err(next);
         }
         self.drop_those_who_left();
-        let longest = if self.skips { SELDOM } else { LOOK.1 };
+        let longest = if self.skips { SELDOM } else { longest };
         let due = self.runs.iter_mut().filter(|(_, waited)| waited.next <= now + waited.pause / 2);
         let look = |(run, waited): (&RunId, &mut Waited)| {
             waited.pause = (waited.pause * 2).min(longest);
@@ -113,17 +121,19 @@ impl CompletionWaiters {
     /// # Errors
     /// When the store fails. It never ends otherwise.
     pub(crate) async fn look(&self, store: &dyn Store, is_here: impl Fn(RunId) -> bool) -> StoreError {
-        let _turn = self.turn.lock().await;
+        let mut turn = self.turn.lock().await;
+        let looks = turn.get_or_insert_with(|| Looks::at(store));
         loop {
-            let mut runs = match self.with(|awaited| awaited.due(Instant::now())) {
+            let mut runs = match self.with(|awaited| awaited.due(Instant::now(), looks.longest_pause())) {
                 Ok(runs) => runs,
                 Err(next) => {
                     let (began, really) = (Instant::now(), std::time::Instant::now());
                     tokio::select! {
                         () = self.came.notified() => {}
+                        heard = looks.heard() => self.with(|awaited| awaited.hear(&heard, Instant::now())),
                         () = sleep_until(next) => {}
                     }
-                    if began.elapsed() > really.elapsed() + LOOK.1 / 4 {
+                    if began.elapsed() > really.elapsed() + WITHOUT_NEWS / 4 {
                         self.with(|awaited| awaited.skips = true);
                     }
                     continue;
@@ -162,7 +172,7 @@ mod tests {
         }
         let end = Instant::now() + Duration::from_secs(10);
         while Instant::now() < end {
-            match ends.with(|awaited| awaited.due(Instant::now())) {
+            match ends.with(|awaited| awaited.due(Instant::now(), WITHOUT_NEWS)) {
                 Ok(runs) => looks += usize::from(!runs.is_empty()),
                 Err(next) => tokio::time::sleep_until(next.unwrap()).await,
             }
@@ -170,6 +180,9 @@ mod tests {
         assert!((35..150).contains(&looks), "{looks} looks in 10 seconds");
         drop(waiting);
         tokio::time::advance(Duration::from_secs(1)).await;
-        assert!(ends.with(|awaited| awaited.due(Instant::now())).unwrap().is_empty(), "nobody waits any more");
+        assert!(
+            ends.with(|awaited| awaited.due(Instant::now(), WITHOUT_NEWS)).unwrap().is_empty(),
+            "nobody waits any more"
+        );
     }
 }

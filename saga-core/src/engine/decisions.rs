@@ -33,6 +33,6 @@ impl Client {
             return quarantine::decide(self, run, decision, by, note).await;
         }
         let command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };
-        self.post(self.item(run, InboxKind::Decision { review }, command, by, note)?).await
+        self.post(self.item(run, InboxKind::Decision { review }, command, by, note)?).await.map(drop)
     }
 }

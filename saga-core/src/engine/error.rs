@@ -47,6 +47,14 @@ pub enum ClientError {
         /// The reason, and what the workers read.
         why: String,
     },
+    /// A request gets no answer, now or later.
+    #[error("the request `{request}` gets no answer: {why}")]
+    Unanswered {
+        /// The name of the request.
+        request: &'static str,
+        /// The reason.
+        why: &'static str,
+    },
     /// There is no such schedule, or it cannot do what was asked.
     #[error("schedule `{name}`: {why}")]
     Schedule {

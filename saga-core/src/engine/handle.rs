@@ -257,10 +257,10 @@ impl<S: SagaType> Handle<S> {
         Ok(row.ok_or(Refused::NoSuchRun(self.run))?)
     }
 
-    /// Posts to a run, and again to the next turn if it has begun meanwhile.
-    async fn post(&self, mut item: InboxPost) -> Result<(), ClientError> {
+    /// Posts to a run, and again to the next turn if it has begun meanwhile. Returns that run, and the number in its inbox.
+    async fn post(&self, mut item: InboxPost) -> Result<(RunId, u64), ClientError> {
         loop {
-            let posted = self.client.post(item.clone()).await;
+            let posted = self.client.post(item.clone()).await.map(|number| (item.run, number));
             let is_gone =
                 matches!(posted, Err(ClientError::Refused(Refused::AlreadyEnded { .. } | Refused::NoSuchRun(_))));
             if !is_gone {
@@ -335,7 +335,7 @@ impl<S: SagaType> Handle<S> {
         if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
             return Ok(CancelAnswer::AlreadyUnwinding);
         }
-        CancelAnswer::of(self.post(self.client.cancel_item(row.run, by, reason)?).await)
+        CancelAnswer::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
     }
 
     /// Sends a signal to the run. The signal is stored when this returns, and the run gets it when it waits for one. Signals arrive in the
@@ -347,7 +347,7 @@ impl<S: SagaType> Handle<S> {
     /// [`Refused::AlreadyEnded`] when the run has ended, because nothing would ever receive the signal; [`ClientError::Signal`] when the saga's workers
     /// were built with another version of `M`, and could not read it.
     pub fn send<M: SentTo<S>>(&self, message: M) -> Sending<'_> {
-        Box::pin(self.deliver(message, None))
+        Box::pin(async move { self.deliver(message, None).await.map(drop) })
     }
 
     /// Sends a signal at most once: a second call with the same `once` does nothing, even after the run has ended. `once` has 1 to 255 bytes
@@ -356,10 +356,15 @@ impl<S: SagaType> Handle<S> {
     /// # Errors
     /// As [`Handle::send`]; [`Refused::BadText`] if `once` is something else.
     pub fn send_once<M: SentTo<S>>(&self, once: &str, message: M) -> Sending<'_> {
-        Box::pin(self.deliver(message, Some(once.to_owned())))
+        let delivered = self.deliver(message, Some(once.to_owned()));
+        Box::pin(async move { delivered.await.map(drop) })
     }
 
-    async fn deliver<M: Signal>(&self, message: M, once: Option<String>) -> Result<(), ClientError> {
+    pub(super) async fn deliver<M: Signal>(
+        &self,
+        message: M,
+        once: Option<String>,
+    ) -> Result<(RunId, u64), ClientError> {
         crate::saga::check_sent_to::<S, M>();
         let payload = Payload::proven(&message)?;
         // A later turn may run another version.

@@ -20,10 +20,12 @@ mod handle;
 pub(crate) mod inside;
 mod leases;
 mod local_start;
+mod looks;
 mod notify;
 pub(crate) mod quarantine;
 mod random;
 mod registry;
+mod requests;
 mod rest;
 #[cfg(feature = "schedules")]
 pub(crate) mod schedules;

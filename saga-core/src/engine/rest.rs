@@ -5,6 +5,7 @@
 use super::client::Client;
 use super::error::ClientError;
 use super::handle::{Handle, RunOutcome};
+use super::looks::Looks;
 use super::registry::definition_of;
 use super::status::Status;
 use crate::decide::State;
@@ -12,7 +13,6 @@ use crate::definition::Definition;
 use crate::saga::SagaType;
 use crate::store::{Refused, RunRow};
 use std::pin::Pin;
-use std::time::Duration;
 
 /// What a run came to: its end, or a review.
 #[must_use = "a run that needs a person does not go on by itself"]
@@ -39,13 +39,16 @@ impl<S: SagaType> Handle<S> {
     }
 
     async fn review(&self) -> Result<Status, ClientError> {
-        let mut pause = Duration::from_millis(10);
+        let (definition, mut looks) = (definition_of::<S>(), Looks::at(&*self.client.store));
+        // The review may be of a child.
+        let has_children = definition.children().next().is_some();
         loop {
-            if let Some(row) = self.client.needs_a_person(self.row().await?, definition_of::<S>()).await? {
+            let row = self.row().await?;
+            let run = row.run;
+            if let Some(row) = self.client.needs_a_person(row, definition).await? {
                 return Status::of(&*self.client.store, row).await;
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(Duration::from_millis(500));
+            looks.wait(|heard| has_children || heard.concerns(run)).await;
         }
     }
 }

@@ -57,6 +57,14 @@ pub(crate) enum RequestKind {
         saga: &'static str,
         inputs: Payload,
     },
+    Show {
+        state: Payload,
+    },
+    /// Answers the request that the wait `to` has received.
+    Reply {
+        to: CallNumber,
+        answer: Payload,
+    },
     /// The branches that made these calls have lost a race.
     Withdraw {
         calls: Vec<CallNumber>,
@@ -98,8 +106,8 @@ pub(crate) enum Answer {
     Failed(StepErrorRecord),
     Signal(Option<Payload>),
     Slept,
-    Undone,
-    Withdrawn,
+    /// What was asked for is done, and has no value.
+    Nothing,
     Value(Payload),
 }
 

@@ -328,6 +328,22 @@ pub enum Entry {
         /// Its parameters.
         inputs: Payload,
     },
+    /// The body shows a value to others, in place of the one before. Since journal format 2.
+    StateShown {
+        /// The call.
+        call: CallNumber,
+        /// The value.
+        state: Payload,
+    },
+    /// The body answers a request. Since journal format 2.
+    RequestAnswered {
+        /// The call.
+        call: CallNumber,
+        /// The wait that received the request.
+        request: CallNumber,
+        /// The answer.
+        answer: Payload,
+    },
 }
 
 impl Entry {
@@ -366,6 +382,8 @@ impl Entry {
             Entry::WaitStartedUntil { .. } => "wait_started_until",
             Entry::BranchesLost { .. } => "branches_lost",
             Entry::Detached { .. } => "detached",
+            Entry::StateShown { .. } => "state_shown",
+            Entry::RequestAnswered { .. } => "request_answered",
         }
     }
 
@@ -396,6 +414,8 @@ impl Entry {
             | Entry::WaitStarted { call, .. }
             | Entry::WaitStartedUntil { call, .. }
             | Entry::BranchesLost { call, .. }
+            | Entry::StateShown { call, .. }
+            | Entry::RequestAnswered { call, .. }
             | Entry::SignalReceived { call, .. }
             | Entry::WaitElapsed { call }
             | Entry::ValueDrawn { call, .. } => Some(*call),

@@ -34,6 +34,8 @@ impl Run {
             delayed_until: None,
             turn: 1,
             next_turn: None,
+            previous_turn: None,
+            shown: None,
             first_input: None,
             deadline: deadline.map(|span| at.plus(span)),
             parent: *parent,
@@ -121,7 +123,8 @@ impl Run {
                 self.delay(*delay, at);
                 Ok(())
             }
-            Entry::TurnBegan { turn, first_input, .. } => {
+            Entry::TurnBegan { turn, previous, first_input } => {
+                self.previous_turn = Some(*previous);
                 (self.turn, self.first_input) = (*turn, Some(Box::new(first_input.clone())));
                 Ok(())
             }
@@ -252,6 +255,8 @@ impl Run {
             }
             Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
             Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
+            Entry::StateShown { call, state } => self.show(*call, state),
+            Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request),
             Entry::BranchesLost { call, lost } => self.lose(*call, lost),
             Entry::Detached { call, saga, run, .. } => self.detach(*call, saga, *run),
             Entry::SignalReceived { call, signal, payload } => {

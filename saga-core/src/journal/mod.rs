@@ -13,6 +13,7 @@ mod review;
 mod starts;
 mod state;
 mod terms;
+mod told;
 mod undos;
 mod waits;
 
@@ -24,5 +25,6 @@ pub(crate) use starts::start_of;
 pub(crate) use state::RULES;
 pub use state::{Attempts, CallState, ChildState, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState};
 pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
+pub(crate) use told::{SHOWN, answer_to};
 pub(crate) use undos::{LOST, NEVER_BEGAN};
 pub(crate) use undos::{undo_of, undone_by};

@@ -26,6 +26,7 @@ impl Entry {
             Entry::ReviewSettled { decision, .. } => decision.payload_mut(),
             Entry::ChildReported { report, .. } => report.payload_mut(),
             Entry::TurnBegan { first_input: payload, .. } | Entry::BeganAgain { inputs: payload, .. } => Some(payload),
+            Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } => Some(payload),
             Entry::Held { output } => Some(output),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {

@@ -34,6 +34,10 @@ pub struct Run {
     pub turn: u64,
     /// The run of the next turn, if it has begun.
     pub next_turn: Option<RunId>,
+    /// The run of the turn before, if there is one.
+    pub previous_turn: Option<RunId>,
+    /// The state that its body showed last.
+    pub shown: Option<Box<Payload>>,
     /// In a later turn: the digest of the first turn's input.
     pub(crate) first_input: Option<Box<Payload>>,
     /// Until when forward work may go on.

@@ -254,6 +254,8 @@ fn words(entry: &Entry) -> String {
         },
         Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
         Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
+        Entry::StateShown { .. } => "shows its state".to_owned(),
+        Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {
             let calls: Vec<String> = lost.iter().map(ToString::to_string).collect();
             format!("another branch was first: these calls end, and are undone: {}", calls.join(", "))

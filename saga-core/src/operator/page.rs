@@ -47,6 +47,11 @@ pub struct RunPage {
 }
 
 impl RunPage {
+    /// The state that its body showed last, as JSON text, as far as it may be shown.
+    pub fn shown_state(&self) -> Option<&str> {
+        self.moments.iter().rfind(|entry| entry.kind == "state_shown")?.payload.as_deref()
+    }
+
     /// The runs that it follows or has started, other than its parent and its children, each with what it is to this run: `previous turn`, `next turn`,
     /// `started by this run`.
     pub fn related(&self) -> Vec<(&'static str, RunId)> {

@@ -71,6 +71,10 @@ waits! {
     new_uuid "w--UU" => NodeKind::Value("new_uuid");
     /// The type behind [`crate::undo()`]. The order rules look at it as at a step that requires others.
     undo "w-!UD" => NodeKind::Value("undo");
+    /// The type behind [`crate::show_state()`].
+    show_state "w--SS" => NodeKind::Value("show the state");
+    /// The type behind [`crate::answer_request()`].
+    answer_request "w--AR" => NodeKind::Value("answer the request");
     /// The type behind [`crate::again()`]. `#[saga]` asks for it only where it is misused.
     again "" => NodeKind::NotJournaled("again");
     /// What stands where a body awaits something that is neither a step nor a wait.
@@ -88,6 +92,10 @@ impl<M: Signal> signal<M> {
     /// Its name and its shape. Found before that of [`NotASignal`] likewise.
     pub const SHAPE: SignalShape = (M::NAME, M::shape);
 }
+
+/// The type behind [`crate::request()`].
+#[allow(non_camel_case_types)]
+pub type request<M> = signal<M>;
 
 /// Stands in where the awaited type is no signal: the body itself says so, and once is enough.
 pub trait NotASignal {

@@ -22,13 +22,16 @@ mod plain;
 mod race;
 pub(crate) mod step;
 pub(crate) mod table;
+pub(crate) mod told;
 pub(crate) mod transaction;
 pub(crate) mod waits;
 
 pub use after_undo::{AfterUndo, AnyStart, UndoReason};
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
-pub use await_point::{again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
+pub use await_point::{
+    again, answer_request, child, new_uuid, now, request, show_state, signal, sleep, sleep_until, start_detached, undo,
+};
 pub(crate) use by_number::{by_number_of_inputs, offer};
 pub use call::Call;
 pub(crate) use context::{AttemptCx, Cancelled, EnvironmentOf, Home};
@@ -49,6 +52,7 @@ pub use race::Race;
 pub(crate) use step::{Act, Acted, Acting, Answered, StoreFailure};
 pub use step::{Attempt, Step};
 pub use table::StepTable;
+pub use told::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, show_state};
 pub use waits::{SignalWait, again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
 
 pub use crate::exchange::{

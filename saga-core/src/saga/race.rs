@@ -3,8 +3,8 @@
 //! Decides which branch that is. A body gets one answer at a time, in the order of the journal, so a replay finds the same branch.
 
 use super::join::Branch;
-use super::waits::{Wait, ask};
-use crate::exchange::{Answer, BodyFault, RequestKind, Saga, Scope};
+use super::waits::{Wait, ask, nothing};
+use crate::exchange::{RequestKind, Saga, Scope};
 use crate::run::CallNumber;
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -143,9 +143,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         let mut calls: Vec<CallNumber> = self.scopes.iter().flat_map(|scope| scope.take_calls()).collect();
         calls.sort_unstable();
         if !calls.is_empty() {
-            let undone =
-                |call, answer| if answer == Answer::Withdrawn { Ok(()) } else { Err(BodyFault::Mismatch { call }) };
-            ask(&mut self.saga, RequestKind::Withdraw { calls }, undone).await;
+            ask(&mut self.saga, RequestKind::Withdraw { calls }, nothing).await;
         }
         result
     }

@@ -60,11 +60,11 @@ pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
 #[must_use = "say how long to wait, `.within(..)` or `.forever()`, and await it"]
 #[derive(Debug)]
 pub struct SignalWait<'a, M> {
-    saga: &'a mut Saga,
-    name: &'static str,
-    matching: Option<String>,
-    read: fn(CallNumber, Option<Payload>) -> Result<Option<M>, BodyFault>,
-    reads: Reads,
+    pub(super) saga: &'a mut Saga,
+    pub(super) name: &'static str,
+    pub(super) matching: Option<String>,
+    pub(super) read: fn(CallNumber, Option<Payload>) -> Result<Option<M>, BodyFault>,
+    pub(super) reads: Reads,
 }
 
 impl<'a, M: Send + 'a> SignalWait<'a, M> {
@@ -121,11 +121,11 @@ impl<'a, M: Send + 'a> IntoFuture for SignalWait<'a, M> {
     }
 }
 
-fn reads<M: Signal>(payload: &Payload) -> Result<Option<String>, PayloadError> {
+pub(super) fn reads<M: Signal>(payload: &Payload) -> Result<Option<String>, PayloadError> {
     payload.read::<M>().map(|message| message.chosen_by())
 }
 
-fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) -> Result<Option<M>, BodyFault> {
+pub(super) fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) -> Result<Option<M>, BodyFault> {
     payload.map(|payload| payload.read().map_err(|source| BodyFault::Recorded { call, source })).transpose()
 }
 
@@ -226,7 +226,7 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
     written.consumes("made", &made);
     match written.finish() {
         Ok(_) => ask(saga, RequestKind::Undo { undone: made.call() }, |call, answer| match answer {
-            Answer::Undone => Ok(Ok(())),
+            Answer::Nothing => Ok(Ok(())),
             _ => Err(BodyFault::Mismatch { call }),
         }),
         Err(source) => cannot_ask(saga, "undo", source),
@@ -266,7 +266,7 @@ fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload,
 }
 
 /// A body that cannot go on from here: what it gives cannot be journaled.
-fn cannot_ask<'a, T: Send + 'a>(saga: &'a mut Saga, step: &'static str, source: EncodeError) -> Wait<'a, T> {
+pub(super) fn cannot_ask<'a, T: Send + 'a>(saga: &'a mut Saga, step: &'static str, source: EncodeError) -> Wait<'a, T> {
     let mut fault = Some(BodyFault::Inputs { call: saga.exchange.next_call(), step, source });
     Box::pin(poll_fn(move |_| {
         if let Some(fault) = fault.take() {
@@ -284,6 +284,11 @@ pub fn now(saga: &mut Saga) -> Wait<'_, Timestamp> {
 /// Returns a random UUID. The journal keeps it, so a replay gets the same one.
 pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
     ask(saga, RequestKind::Uuid, value)
+}
+
+/// Reads the answer to a request that gives no value.
+pub(super) fn nothing(call: CallNumber, answer: Answer) -> Result<(), BodyFault> {
+    if answer == Answer::Nothing { Ok(()) } else { Err(BodyFault::Mismatch { call }) }
 }
 
 fn value<T: crate::journaled::Journaled>(call: CallNumber, answer: Answer) -> Result<T, BodyFault> {

@@ -28,6 +28,7 @@ pub mod group_commit;
 mod kinds;
 pub mod limits;
 mod memory;
+mod news;
 mod operators;
 mod pace;
 mod rows;
@@ -45,6 +46,7 @@ pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
 pub use error::{Refused, StoreError};
 pub use fairness::{TenantLimits, in_turn};
 pub use memory::MemoryStore;
+pub use news::{Heard, Listener, News};
 pub use operators::{
     BatchRow, Change, MachineRow, MessageAction, NewBatch, OperatorStore, PausedRow, QuestionFilter, QuestionRow,
     UndeliveredRow,
@@ -151,6 +153,12 @@ pub trait Store: Any + Send + Sync {
     /// A hint and no more: it may come for nothing, and it may not come. A store that hears of nothing never ends it.
     fn changed(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(std::future::pending())
+    }
+
+    /// The channel on which this store tells of the writes that [`News::among`] picks, and of each turn that ends, whichever process made them. Without one,
+    /// those who wait for a run ask the store four times a second.
+    fn news(&self) -> Option<News> {
+        None
     }
 
     /// Prolongs all leases of a worker by `lease` from now, in one statement, and keeps the worker in the list of live

@@ -10,6 +10,7 @@ mod key;
 mod loops;
 mod macros;
 mod passed;
+mod replies;
 mod saga;
 mod step;
 

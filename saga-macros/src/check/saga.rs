@@ -1,9 +1,9 @@
 //! The rules of a saga's declaration that syntax alone can tell. Order is decided by the compiler, from the machine.
 
-use super::{answers, dropped, forbidden, loops};
+use super::{answers, dropped, forbidden, loops, replies};
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::SagaModel;
+use crate::model::{Kind, SagaModel, Site};
 
 /// Reports everything that is wrong with a saga's declaration.
 pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
@@ -52,6 +52,8 @@ fn body(saga: &SagaModel, errors: &mut Errors) {
         forbidden::check(&signature.ident, &saga.inputs, body, errors);
         // What is wrong otherwise has to be mended first.
         if let Some(handle) = saga.handle.as_ref().filter(|_| errors.is_empty()) {
+            replies::check(handle, body, errors);
+            requests_as_signals(saga, errors);
             answers::check(&saga.krate, handle, body, saga.settings.micros("deadline").copied(), errors);
             loops::check(&saga.krate, handle, body, errors);
             dropped::check(&saga.krate, handle, body, errors);
@@ -63,6 +65,18 @@ fn body(saga: &SagaModel, errors: &mut Errors) {
     }
     if saga.graph.nodes.len() > LONGEST_BODY {
         errors.at(&signature.ident, messages::too_long(&signature.ident, saga.graph.nodes.len()));
+    }
+}
+
+fn requests_as_signals(saga: &SagaModel, errors: &mut Errors) {
+    let requests = saga.graph.requests();
+    for node in &saga.graph.nodes {
+        if let Kind::Site(site @ Site { generics: Some(signal), .. }) = &node.kind
+            && requests.contains(&signal)
+            && !saga.graph.is_request(site)
+        {
+            errors.at(&node.at, messages::REQUEST_AS_A_SIGNAL);
+        }
     }
 }
 

@@ -27,6 +27,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     let (generics, types, clause) = generics.split_for_impl();
     let mut chosen: Option<(Member, Type)> = None;
+    let mut answer: Option<Type> = None;
     let mut called = syn::ext::IdentExt::unraw(name).to_string();
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("signal")) {
         let parsed = attribute.parse_nested_meta(|meta| {
@@ -43,6 +44,9 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 let field = field
                     .ok_or_else(|| syn::Error::new_spanned(&member, messages::no_such_field(&meta.path, &member)))?;
                 chosen = Some((member, field.ty.clone()));
+                Ok(())
+            } else if meta.path.is_ident("answer") {
+                answer = Some(meta.value()?.parse()?);
                 Ok(())
             } else if meta.path.is_ident("crate") {
                 meta.value()?.parse::<syn::Path>().map(drop)
@@ -66,7 +70,10 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let matching = chosen
         .as_ref()
         .map(|(_, ty)| quote!(impl #generics #krate::Matching for #name #types #clause { type Field = #ty; }));
+    let request =
+        answer.map(|ty| quote!(impl #generics #krate::Request for #name #types #clause { type Answer = #ty; }));
     quote! {
+        #request
         impl #generics #krate::Signal for #name #types #clause {
             const NAME: &'static str = #called;
             #chosen_by

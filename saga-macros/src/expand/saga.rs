@@ -72,11 +72,12 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
         .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
     let besides = text::code(&saga.settings, &[registers(graph), site(name), anything(graph), order].concat());
     // What a mistake keeps from being read is not missed on top. The signals of parts are checked where they are sent.
-    let awaits = if sound && parts.is_none() {
-        awaits(krate, name, graph)
-    } else {
-        quote!(impl<M> #krate::Awaits<M> for #name {})
+    let awaits = match sound && parts.is_none() {
+        true => awaits(krate, name, graph),
+        false => quote!(impl<M> #krate::Awaits<M> for #name {} impl<M> #krate::Answers<M> for #name {}),
     };
+    let shows =
+        graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
     let imports = imports(graph);
     quote! {
         #(#everywhere)*
@@ -95,6 +96,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             }
             impl<P> #krate::RunsOn<P> for #name #besides
             #awaits
+            #shows
             #imports
             #reading
             #(#assertions)*
@@ -275,7 +277,8 @@ pub(super) fn shapes(graph: &Graph) -> Vec<TokenStream> {
 
 fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
     let arguments = signals(graph).into_iter().map(|(_, generics)| &generics.args);
-    arguments.map(|arguments| quote!(impl #krate::Awaits<#arguments> for #name {})).collect()
+    let requests = graph.requests().into_iter().map(|generics| &generics.args);
+    quote!(#(impl #krate::Awaits<#arguments> for #name {})* #(impl #krate::Answers<#requests> for #name {})*)
 }
 
 /// One assertion per place that can be at fault, each at the user's own tokens, so that each is reported by itself.

@@ -399,3 +399,28 @@ pub(crate) fn written_in_a_race(name: &Ident) -> String {
         "if this branch loses, its steps are undone, and what it wrote to `{name}` would stay: let the branch give the value, `Ok(..)`"
     )
 }
+
+pub(crate) const STATE_WITHOUT_TYPE: &str = "say which type the saga shows: write `show_state::<YourState>(cx, ..)`";
+pub(crate) const STATE_IN_A_PART: &str =
+    "each saga shows a type of its own, so a part cannot: show the state in the saga, before or behind the part";
+pub(crate) const REPLY_DROPPED: &str = "somebody waits for the answer to this request: bind it as `(request, reply)`, and call `answer_request(cx, reply, ..).await`";
+pub(crate) const REQUEST_AS_A_SIGNAL: &str = "this body answers that type elsewhere, and this wait would take a request and leave it unanswered: use `request` here too";
+
+pub(crate) fn second_state(first: &impl ToTokens) -> String {
+    format!(
+        "this saga shows `{}` already, and a saga shows one type: make both variants of an enum",
+        first.to_token_stream()
+    )
+}
+
+pub(crate) fn left_unanswered(reply: &Ident) -> String {
+    format!(
+        "this leaves before the request is answered: call `answer_request(cx, {reply}, ..).await` first; an answer may be a `Result`"
+    )
+}
+
+pub(crate) fn not_answered(reply: &Ident) -> String {
+    format!(
+        "on some path the request is not answered, and somebody waits for that: call `answer_request(cx, {reply}, ..).await` on each"
+    )
+}

@@ -5,7 +5,8 @@ use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall};
 
 /// Waits whose value is no `Result`. A user's step of the same name is treated with more caution than it needs, no less.
-pub(super) const WAITS: &[&str] = &["signal", "sleep", "sleep_until", "now", "new_uuid"];
+pub(super) const WAITS: &[&str] =
+    &["signal", "sleep", "sleep_until", "now", "new_uuid", "show_state", "answer_request"];
 
 /// The function that is called and awaited right here, if it is named by a path.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
@@ -28,9 +29,14 @@ pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)
 /// The step, or `undo`, whose `Result` an awaited call gives. A wait gives something else.
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
-    let step = &step.segments.last()?.ident;
-    let is_wait = WAITS.iter().any(|wait| step == wait) || starts_a_run(step, call);
+    let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
+    let is_wait = WAITS.iter().any(|wait| step == wait) || is_request(step, arguments) || starts_a_run(step, call);
     (!is_wait && matches!(call.args.first(), Some(Expr::Path(first)) if first.path.is_ident(handle))).then_some(step)
+}
+
+/// Whether it is `request::<M>`. A step may have that name, but no type parameter.
+pub(crate) fn is_request(name: &syn::Ident, arguments: &syn::PathArguments) -> bool {
+    name == "request" && !arguments.is_none()
 }
 
 /// Whether a call of this name starts a run for which the body does not wait.

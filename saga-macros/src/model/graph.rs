@@ -9,6 +9,8 @@ pub(crate) struct Graph {
     pub(crate) nodes: Vec<GraphNode>,
     /// The distinct awaited paths, without generic arguments.
     pub(crate) paths: Vec<Path>,
+    /// The type that the body shows as its state.
+    pub(crate) state: Option<AngleBracketedGenericArguments>,
 }
 
 /// One state.
@@ -170,6 +172,25 @@ impl Graph {
     /// Whether the body can begin again.
     pub(crate) fn is_endless(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Again))
+    }
+
+    /// Whether it is a wait for a request.
+    pub(crate) fn is_request(&self, site: &Site) -> bool {
+        site.generics.is_some() && self.paths[site.path].segments.last().is_some_and(|last| last.ident == "request")
+    }
+
+    /// The types of the requests that the body waits for, each once.
+    pub(crate) fn requests(&self) -> Vec<&AngleBracketedGenericArguments> {
+        let mut requests = Vec::new();
+        for node in &self.nodes {
+            if let Kind::Site(site @ Site { generics: Some(request), .. }) = &node.kind
+                && self.is_request(site)
+                && !requests.contains(&request)
+            {
+                requests.push(request);
+            }
+        }
+        requests
     }
 
     pub(crate) fn has_races(&self) -> bool {

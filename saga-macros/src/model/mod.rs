@@ -20,7 +20,7 @@ mod walk;
 
 pub(crate) use bindings::{all_names, names};
 pub(crate) use branches::{Branches, is_first};
-pub(crate) use calls::{answers_with_a_result, called, child_called, starts_a_run, step_called};
+pub(crate) use calls::{answers_with_a_result, called, child_called, is_request, starts_a_run, step_called};
 #[cfg(test)]
 pub(crate) use graph::GraphEdge;
 pub(crate) use graph::{Graph, GraphNode, Kind, On, Returned, Site};

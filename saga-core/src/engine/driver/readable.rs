@@ -16,6 +16,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             let error = shared.seal.seal("all inputs together", inputs).err()?;
             return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
         }
+        if let Entry::StateShown { state: told, .. } | Entry::RequestAnswered { answer: told, .. } = entry {
+            return shared.seal.seal("a state or an answer", told).err().map(|error| error.to_string());
+        }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
             return Some(format!("`{step}` is given the result of a branch that has lost, and whose steps are undone"));

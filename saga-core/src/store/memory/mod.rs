@@ -20,7 +20,7 @@ use super::rows::{
     RunRow, StoredEntry, WorkerRow,
 };
 use super::writes::{Append, Claim, NewRun, SetAside, Write, Written};
-use super::{Pace, Refused, ScheduleStore, Store, StoreError, StoreFuture};
+use super::{News, Pace, Refused, ScheduleStore, Store, StoreError, StoreFuture};
 use crate::decide::State;
 use crate::run::{RunId, Timestamp};
 use state::Runs;
@@ -34,6 +34,7 @@ pub struct MemoryStore {
     runs: Arc<Mutex<Runs>>,
     clock: Arc<dyn Clock>,
     pace: Arc<Pace>,
+    news: News,
 }
 
 impl Default for MemoryStore {
@@ -50,7 +51,7 @@ impl MemoryStore {
 
     /// An empty store with another clock.
     pub fn with_clock(clock: impl Clock) -> MemoryStore {
-        MemoryStore { runs: Arc::default(), clock: Arc::new(clock), pace: Arc::default() }
+        MemoryStore { runs: Arc::default(), clock: Arc::new(clock), pace: Arc::default(), news: News::default() }
     }
 
     /// A store that holds the same, shares nothing with this one, and has another clock: for whoever looks at every way in which
@@ -58,7 +59,12 @@ impl MemoryStore {
     #[cfg(feature = "conformance")]
     pub fn fork(&self, clock: impl Clock) -> MemoryStore {
         let runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        MemoryStore { runs: Arc::new(Mutex::new(runs)), clock: Arc::new(clock), pace: Arc::default() }
+        MemoryStore {
+            runs: Arc::new(Mutex::new(runs)),
+            clock: Arc::new(clock),
+            pace: Arc::default(),
+            news: News::default(),
+        }
     }
 
     /// Does `work` alone, at one instant; the answer is ready at once.
@@ -75,11 +81,21 @@ impl Store for MemoryStore {
     }
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        self.with(|runs, now| writes.into_iter().map(|write| runs.write(write, now)).collect())
+        let news = News::among(&writes);
+        let written = self.with(|runs, now| writes.into_iter().map(|write| runs.write(write, now)).collect());
+        self.news.tell(&news);
+        written
+    }
+
+    fn news(&self) -> Option<News> {
+        Some(self.news.clone())
     }
 
     fn begin_again(&self, append: Append, next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
-        self.with(|runs, now| runs.begin_again(append, next, now))
+        let ended = append.run;
+        let written = self.with(|runs, now| runs.begin_again(append, next, now));
+        self.news.tell(&[ended]);
+        written
     }
 
     fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {

@@ -88,7 +88,8 @@ impl Walk<'_> {
             self.state.undo(&left);
             return Value::default();
         }
-        if name == "child" || crate::model::starts_a_run(name, call) {
+        if name == "child" || name == "show_state" || name == "answer_request" || crate::model::starts_a_run(name, call)
+        {
             return Value::default();
         }
         self.handed_on.extend(&left);

@@ -68,7 +68,7 @@ impl Walk<'_> {
             from = self.expr(argument, from).all();
         }
         let mut path = function.path.clone();
-        let generics = path.segments.last_mut().and_then(|last| match std::mem::take(&mut last.arguments) {
+        let mut generics = path.segments.last_mut().and_then(|last| match std::mem::take(&mut last.arguments) {
             PathArguments::AngleBracketed(generics) => Some(generics),
             _ => None,
         });
@@ -76,6 +76,9 @@ impl Walk<'_> {
         if generics.is_none() && is(&["signal"]) {
             self.errors.at(function, messages::SIGNAL_WITHOUT_TYPE);
             return Outcome::unknown(from);
+        }
+        if is(&["show_state"]) {
+            self.shows(function, generics.take());
         }
         if is(&["again"]) && saga_of(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
             return self.again(function, from);
@@ -129,6 +132,18 @@ impl Walk<'_> {
             return Outcome::unknown(end(On::Any));
         }
         Outcome { ok: end(On::Done), err: end(On::Refused), other: Vec::new() }
+    }
+
+    /// A saga shows one type, so that whoever reads its state knows which.
+    fn shows(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
+        match (state, &self.graph.state) {
+            _ if self.is_part => self.errors.at(at, messages::STATE_IN_A_PART),
+            (None, _) => self.errors.at(at, messages::STATE_WITHOUT_TYPE),
+            (Some(state), Some(known)) if state != *known => {
+                self.errors.at(&state.args, messages::second_state(&known.args))
+            }
+            (state, _) => self.graph.state = state,
+        }
     }
 
     /// An awaited thing that is no call with the handle.

@@ -1,0 +1,79 @@
+//! Requests and states over turns, races and cancels, on each store.
+
+use crate::harness::{everywhere, until_sent, with_one_worker};
+use crate::steps::{Act, Failed, book};
+use saga_core::{ClientError, Saga, Signal, again, answer_request, first, request, saga, show_state, signal};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(answer = u32)]
+pub struct Add(u32);
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Enough;
+
+#[saga(version = 1, owner = "me")]
+pub async fn counter(cx: &mut Saga, sum: u32) -> Result<(), Failed> {
+    let (Add(more), reply) = request::<Add>(cx).forever().await;
+    show_state::<u32>(cx, sum + more).await;
+    answer_request(cx, reply, sum + more).await;
+    again(cx, counter(sum + more)).await
+}
+
+#[test]
+fn each_request_gets_its_own_answer_over_all_turns_and_the_state_needs_no_worker() {
+    everywhere(async |store, remote| {
+        let workers = store.workers(&remote, |engine| engine.saga::<counter>()).await;
+        let run = store.client().start(counter(0)).await.unwrap();
+        assert_eq!(run.shown_state().await.unwrap(), None);
+        assert_eq!(run.ask_once("first", Add(100)).await.unwrap(), 100);
+        let (one, two, three) = tokio::join!(run.ask(Add(1)), run.ask(Add(1)), run.ask_once("other", Add(1)));
+        let mut answers = [one.unwrap(), two.unwrap(), three.unwrap()];
+        answers.sort_unstable();
+        assert_eq!(answers, [101, 102, 103]);
+        for worker in workers {
+            worker.stop(Duration::from_secs(20)).await;
+        }
+        assert_eq!(run.ask_once("first", Add(100)).await.unwrap(), 100);
+        assert_eq!(run.shown_state().await.unwrap(), Some(103));
+    });
+}
+
+#[test]
+fn who_asks_hears_that_no_answer_will_come() {
+    #[saga(version = 1, owner = "me")]
+    pub async fn desk(cx: &mut Saga) -> Result<(), Failed> {
+        first!(
+            cx,
+            {
+                let (Add(_), reply) = request::<Add>(cx).forever().await;
+                let booked = book(cx, "slow").await.is_ok();
+                answer_request(cx, reply, booked.into()).await;
+                Ok(())
+            },
+            {
+                signal::<Enough>(cx).forever().await;
+                Ok(())
+            }
+        )
+        .await?;
+        signal::<Enough>(cx).forever().await;
+        Ok(())
+    }
+    with_one_worker(async |store, remote| {
+        remote.script("book", &[Act::Hold]);
+        let _worker = store.worker(&remote, |engine| engine.saga::<desk>()).await;
+        let run = store.client().start(desk()).await.unwrap();
+        let (lost, ()) = tokio::join!(run.ask(Add(1)), async {
+            until_sent(&remote, "book", 1).await;
+            run.send(Enough).await.unwrap();
+        });
+        assert!(matches!(lost, Err(ClientError::Unanswered { why, .. }) if why.contains("lost a race")), "{lost:?}");
+        remote.release("book");
+        run.send_once("unread", Add(1)).await.unwrap();
+        assert_eq!(run.cancel("anna", "").await.unwrap(), saga_core::CancelAnswer::Accepted);
+        let undone = run.ask_once("unread", Add(1)).await;
+        assert!(matches!(undone, Err(ClientError::Unanswered { why, .. }) if why.contains("undone")), "{undone:?}");
+    });
+}

@@ -1,0 +1,16 @@
+use saga_tests::prelude::*;
+use typed_sagas::{answer_request, request};
+
+#[derive(Serialize, Deserialize, Signal)]
+#[signal(answer = bool)]
+pub struct IsFree(u64);
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    let (asked, reply) = request::<IsFree>(cx).forever().await;
+    reserve(cx, asked.0).await?;
+    answer_request(cx, reply, true).await;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+use typed_sagas::Handle;
+
+pub async fn caller(run: Handle<reservation>) {
+    let _ = run.shown_state::<u32>().await;
+}
+
+fn main() {}
