@@ -195,6 +195,7 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
         }
         Takes::Path => (" = a::b::c".to_owned(), None),
         Takes::Start => (" = |why| a::b(c, why)".to_owned(), None),
+        Takes::Labels => ("(a: u64 = b.c, d: String = e)".to_owned(), None),
         Takes::Word(word) => (format!(" = {word}"), None),
         Takes::Quoted(text) => (format!(" = \"{text}\""), None),
         Takes::Inside(place) | Takes::MaybeInside(place) => {

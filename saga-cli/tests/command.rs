@@ -5,6 +5,8 @@
 mod audit;
 #[path = "command/batch.rs"]
 mod batch;
+#[path = "command/labels.rs"]
+mod labels;
 #[path = "command/schedules.rs"]
 mod schedules;
 #[path = "command/typed.rs"]

@@ -4,6 +4,7 @@
 mod checks;
 mod filters;
 mod known;
+mod labels;
 mod login;
 mod once;
 mod schedules;

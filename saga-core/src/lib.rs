@@ -58,15 +58,15 @@ pub use saga::transaction::{Begin, NoTransaction, Open, Worked, begin};
 #[doc(hidden)]
 pub use saga::{
     AfterUndo, All, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Given, Input, InputReader,
-    InputWriter, Join, Machine, More, Order, Part, Race, Reading, SignalShape, Steps, StepsOn, UndoContext, UndoOutput,
-    WithParts, compared, consumed, generated, items, lent, needed, nodes, owned, text,
+    InputWriter, Join, Labels, Machine, More, Order, Part, Race, Reading, SignalShape, Steps, StepsOn, UndoContext,
+    UndoOutput, WithParts, compared, consumed, generated, items, lent, needed, nodes, owned, text,
 };
 pub use saga::{
     Answers, AskedOf, Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found,
-    Made, Matching, NotAStep, PlainFailure, Provides, Reply, Request, RunsOn, Saga, SagaType, SentTo, Shows, Signal,
-    SignalWait, Site, SiteOn, Start, Step, StepCx, StepError, StepErrorRecord, StepTable, Unanswered, UndoCx,
-    UndoReason, again, answer_request, child, fallback, new_uuid, now, request, show_state, signal, sleep, sleep_until,
-    start_detached, undo,
+    Label, Labelled, Made, Matching, NotAStep, Ordered, PlainFailure, Provides, Reply, Request, RunsOn, Saga, SagaType,
+    SentTo, Shows, Signal, SignalWait, Site, SiteOn, Start, Step, StepCx, StepError, StepErrorRecord, StepTable,
+    Unanswered, UndoCx, UndoReason, again, answer_request, child, fallback, new_uuid, now, request, show_state, signal,
+    sleep, sleep_until, start_detached, undo,
 };
 #[cfg(feature = "schedules")]
 #[doc(hidden)]

@@ -45,6 +45,8 @@ pub(crate) enum Takes {
     Path,
     /// `= other_saga(..)`, or a closure with one parameter that makes such a call.
     Start,
+    /// `(name: Type = expression, ..)`.
+    Labels,
     /// `= word`, this word only.
     Word(&'static str),
     /// `= "text"`, this text only.
@@ -112,6 +114,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
     row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
+    row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];

@@ -1,13 +1,14 @@
-//! Which runs a list has, as a condition on `saga_runs r` with twelve values.
+//! Which runs a list has, as a condition on `saga_runs r` with fifteen values.
 
 use crate::instant::Instant;
+use crate::statements::Statements;
 use crate::words::kept;
 use saga_core::store::RunFilter;
 use sqlx::postgres::{PgArguments, Postgres};
 use sqlx::query::Query;
 
 /// `lower` with the collation "C" knows the Latin alphabet only, as promised.
-pub(crate) const WANTED: &str = r#"
+const WANTED: &str = r#"
     ($1::text[] IS NULL OR r.state = ANY($1)) AND ($2::text IS NULL OR r.saga = $2)
     AND ($3::bigint IS NULL OR r.version = $3) AND ($4::text IS NULL OR r.tenant = $4)
     AND ($5::text IS NULL OR r.key = $5) AND ($6::text IS NULL OR r.step = $6)
@@ -21,11 +22,47 @@ pub(crate) const WANTED: &str = r#"
     AND ($10::timestamptz IS NULL OR r.created >= $10) AND ($11::timestamptz IS NULL OR r.created < $11)
     AND ($12::timestamptz IS NULL OR r.updated < $12)"#;
 
-/// Puts the twelve values in.
-pub(crate) fn bound<'q>(
-    query: Query<'q, Postgres, PgArguments>,
-    filter: &'q RunFilter,
-) -> Query<'q, Postgres, PgArguments> {
+/// The rest of the condition, without labels and with them. They are two statements, because one plan for both would not use the index. The values are the
+/// first and the last term of each range, and the number of the label that it is for.
+const LABELS: [&str; 2] = [
+    "$13::text[] = $14::text[] AND cardinality($15::bigint[]) = 0",
+    r#"r.run = ANY(ARRAY(
+        SELECT j.run FROM unnest($13::text[], $14::text[], $15::bigint[]) w (first, last, label), LATERAL (
+            SELECT run FROM {schema}.saga_journal WHERE kind = 'labelled' AND step COLLATE "C" BETWEEN w.first AND w.last OFFSET 0) j
+        GROUP BY j.run HAVING count(DISTINCT w.label) = (SELECT max(label) FROM unnest($15::bigint[]) label)))"#,
+];
+
+/// A statement in two forms, around the whole condition: without labels, and with them.
+pub(crate) struct Filtered([String; 2]);
+
+impl Filtered {
+    pub(crate) fn around(statement: impl Fn(&str) -> String) -> Filtered {
+        Filtered(LABELS.map(|labels| statement(&format!("{WANTED} AND {labels}"))))
+    }
+
+    /// The form that fits the filter, with its values.
+    pub(crate) fn query(
+        &'static self,
+        statements: &Statements,
+        filter: &RunFilter,
+    ) -> Query<'static, Postgres, PgArguments> {
+        let (filter, labels) = filter.labels_apart();
+        let (mut firsts, mut lasts, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
+        for (label, number) in labels.iter().zip(1_i64..) {
+            // An empty range, so that a label without any still counts.
+            for (first, last) in label.ranges().iter().map(|(first, last)| (&**first, &**last)).chain([("b", "a")]) {
+                firsts.push(kept(first).into_owned());
+                lasts.push(kept(last).into_owned());
+                numbers.push(number);
+            }
+        }
+        let query = sqlx::query(statements.get(&self.0[usize::from(!labels.is_empty())]));
+        bound(query, &filter).bind(firsts).bind(lasts).bind(numbers)
+    }
+}
+
+/// Puts the first twelve values in.
+fn bound<'q>(query: Query<'q, Postgres, PgArguments>, filter: &RunFilter) -> Query<'q, Postgres, PgArguments> {
     let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
     query
         .bind((!states.is_empty()).then_some(states))

@@ -25,7 +25,7 @@ const PENDING_ENTRY: &str =
     "SELECT bodies[1] FROM {schema}.saga_pending_runs WHERE xact = pg_current_xact_id() AND run = $1";
 
 const ADD_RUN: &str =
-    "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, NULL))";
+    "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, NULL))";
 
 const ADD_ITEM: &str = "SELECT {schema}.saga_add_item($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 
@@ -127,6 +127,7 @@ impl OpenTransaction for Open<'_> {
             .bind(maybe(new.head.why.as_ref()))
             .bind(column(&new.entries, |entry| entry.kind))
             .bind(column(&new.entries, |entry| entry.body.as_slice()))
+            .bind(column(&new.entries, |entry| entry.step.as_deref()))
             .bind(due_at)
             .bind(span(due_after))
             .bind(self.now);

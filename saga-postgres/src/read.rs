@@ -1,7 +1,7 @@
 //! Reads: journals, inboxes, lists and numbers. A row that cannot be read is left out of a list and logged.
 
 use crate::fault::Fault;
-use crate::filter::{WANTED, bound};
+use crate::filter::Filtered;
 use crate::instant::Instant;
 use crate::rows::{self, Columns, ENTRY, ENTRY_COLUMNS, ITEM, REVIEW, RUN, UNCONSUMED, whole};
 use crate::statements::Statements;
@@ -125,11 +125,12 @@ pub(crate) async fn find(
     Ok(listed(&found, rows::whole_run).pop())
 }
 
-static LIST: LazyLock<String> = LazyLock::new(|| {
-    format!(
-        "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE {WANTED}
-         ORDER BY r.created DESC, r.run DESC OFFSET $13 LIMIT $14"
-    )
+static LIST: LazyLock<Filtered> = LazyLock::new(|| {
+    Filtered::around(|wanted| {
+        format!(
+            "SELECT {RUN}, {UNCONSUMED} FROM {{schema}}.saga_runs r WHERE {wanted} ORDER BY r.created DESC, r.run DESC OFFSET $16 LIMIT $17"
+        )
+    })
 });
 
 pub(crate) async fn list(
@@ -138,7 +139,7 @@ pub(crate) async fn list(
     filter: &RunFilter,
     page: Page,
 ) -> Result<Vec<RunRow>, Fault> {
-    let query = bound(sqlx::query(statements.get(&LIST)), filter).bind(whole(page.skip)).bind(rows::page(page.limit));
+    let query = LIST.query(statements, filter).bind(whole(page.skip)).bind(rows::page(page.limit));
     Ok(listed(&query.fetch_all(connection).await?, rows::whole_run))
 }
 

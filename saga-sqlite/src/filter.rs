@@ -2,7 +2,7 @@
 
 use rusqlite::types::Value;
 use saga_core::decide::State;
-use saga_core::store::RunFilter;
+use saga_core::store::{LabelFilter, RunFilter};
 
 /// A condition on `saga_runs r`, with what stands in it.
 pub(crate) struct Wanted {
@@ -14,11 +14,13 @@ pub(crate) struct Wanted {
 
 impl Wanted {
     pub(crate) fn by(filter: &RunFilter) -> Wanted {
+        let (filter, labels) = &filter.labels_apart();
         let RunFilter { states, saga, version, tenant, key, step, text, reason, reference, .. } = filter;
         let only_open = !states.is_empty() && states.iter().all(|state| !state.is_terminal());
-        // A key is found at once; few runs are open: sort them. Otherwise walk from the newest.
+        // A key and labels are found at once; few runs are open: sort them. Otherwise walk from the newest.
         let index = match (key, only_open) {
             (Some(_), _) if tenant.is_some() => "",
+            _ if !labels.is_empty() => "",
             (_, true) => "INDEXED BY saga_runs_open",
             (_, false) => "INDEXED BY saga_runs_created",
         };
@@ -50,7 +52,21 @@ impl Wanted {
             "instr(lower(r.key || char(10) || coalesce(r.error, '') || char(10) || coalesce(r.why, '')), ?) > 0",
             text.as_ref().map(|text| text.to_ascii_lowercase()),
         );
+        labels.iter().for_each(|label| wanted.and_label(label));
         wanted
+    }
+
+    fn and_label(&mut self, label: &LabelFilter) {
+        self.sql.push_str(" AND r.run IN (SELECT NULL WHERE 0");
+        for (first, last) in label.ranges() {
+            self.values.extend([first.clone().into(), last.clone().into()]);
+            let last = self.values.len();
+            self.sql.push_str(&format!(
+                " UNION ALL SELECT run FROM saga_journal INDEXED BY saga_journal_labels WHERE kind = 'labelled' AND step BETWEEN ?{} AND ?{last}",
+                last - 1
+            ));
+        }
+        self.sql.push(')');
     }
 
     fn and(&mut self, condition: &str, value: Option<impl Into<Value>>) {

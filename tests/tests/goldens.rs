@@ -7,6 +7,7 @@ use std::path::Path;
 
 /// Cases where rustc's own words are the better ones; the macro stays silent.
 const BY_RUSTC: &[&str] = &[
+    "labels_that_are_unknown",
     "request_answered_twice",
     "awaits_another_saga",
     "check_of_wrong_shape",
@@ -28,6 +29,7 @@ const BY_RUSTC: &[&str] = &[
 
 /// What our traits say through `#[diagnostic::on_unimplemented]`.
 const OUR_TRAITS: &[&str] = &[
+    "a label cannot be",
     "never answers",
     "never shows a state",
     "does not say by which field a wait can choose",

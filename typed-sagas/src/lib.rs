@@ -52,11 +52,11 @@ pub use saga_core::*;
 pub use saga_core::{
     Answers, AskedOf, Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError, CodecError,
     DecodeError, Done, EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled,
-    LARGEST_PAYLOAD, Made, Matching, Notice, Notifier, NotifyError, OutcomeOrReview, Payload, PayloadCodec,
-    PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo,
-    Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord, StepView,
-    Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, contract, decide, definition, first, inside, join,
-    journal, operator, outbox, participant, store, time,
+    LARGEST_PAYLOAD, Label, Labelled, Made, Matching, Notice, Notifier, NotifyError, Ordered, OutcomeOrReview, Payload,
+    PayloadCodec, PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType,
+    Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord,
+    StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, contract, decide, definition, first, inside,
+    join, journal, operator, outbox, participant, store, time,
 };
 
 #[cfg(feature = "console")]

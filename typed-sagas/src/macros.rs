@@ -216,6 +216,7 @@ pub use saga_macros::typed_step as step;
 /// | `keeps(charge)` | in an endless saga: the steps and children whose effects stay for good when the next turn begins |
 /// | `after_undo = \|why\| other(input, why)` | a saga that starts when a run has been undone. Its call may use the inputs, and a [`UndoReason`](crate::UndoReason) |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
+/// | `labels(customer: String = order.customer)` | values from the inputs by which lists find its runs; see [`Label`](crate::Label) |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};

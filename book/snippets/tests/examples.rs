@@ -22,6 +22,8 @@ pub mod evidence;
 pub mod first_of;
 #[path = "../examples/first_saga.rs"]
 pub mod first_saga;
+#[path = "../examples/labels.rs"]
+pub mod labels;
 #[path = "../examples/outbox.rs"]
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]

@@ -69,6 +69,9 @@ pub(crate) struct Filter {
     /// Only runs with a review about this reference of the other side
     #[arg(long, value_parser = Filled::new())]
     pub(crate) reference: Option<String>,
+    /// Only runs with this label, for example customer=C-17 or 'cents>=1000'; can be repeated
+    #[arg(long, value_name = "CONDITION")]
+    pub(crate) label: Vec<saga_core::store::LabelFilter>,
     /// Only runs that began at least this long ago, for example 2d
     #[arg(long, value_parser = humantime::parse_duration)]
     pub(crate) older_than: Option<Duration>,

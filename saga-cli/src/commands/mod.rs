@@ -130,7 +130,7 @@ impl Filter {
             Some(named) if named.is_empty() && !self.all => open_states(),
             named => named.unwrap_or_default(),
         };
-        RunFilter {
+        let filter = RunFilter {
             states,
             saga: self.saga.clone(),
             version: self.version,
@@ -143,6 +143,7 @@ impl Filter {
             created_before: self.older_than.map(|span| now.minus(span)),
             still_since: self.still_for.map(|span| now.minus(span)),
             ..RunFilter::default()
-        }
+        };
+        self.label.iter().cloned().fold(filter, RunFilter::label)
     }
 }

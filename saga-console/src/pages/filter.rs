@@ -26,7 +26,8 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     let reasons = Reason::ALL.map(Reason::name).join(", ");
     let before = |text: &str| span(text).map(|span| now.minus(span));
     const SPAN: &str = "a number and s, m, h or d, such as 2h";
-    RunFilter {
+    let labels = query.values("label", "a condition such as customer=C-17 or cents>=1000", |text| text.parse().ok());
+    let filter = RunFilter {
         states: if every || !states.is_empty() { states } else { open_states() },
         saga: query.text("saga"),
         version: query.value("version", "a number such as 2", version),
@@ -39,7 +40,8 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
         created_from: query.value("within", SPAN, before),
         created_before: query.value("older", SPAN, before),
         still_since: query.value("still", SPAN, before),
-    }
+    };
+    labels.into_iter().fold(filter, RunFilter::label)
 }
 
 /// `90s`, `5m`, `2h`, `7d`.
@@ -71,6 +73,10 @@ pub(crate) fn form(query: &Fields) -> Markup {
             (field(query, "saga", "Saga"))
             (field(query, "key", "Key"))
             (field(query, "step", "At step"))
+            // One more than are filled in, for a further condition.
+            @for condition in query.all("label").chain([""]) {
+                label { span { "Label" } input name="label" value=(condition) placeholder="name=value" autocomplete="off"; }
+            }
             (choice(query, "reason", "Review reason", "any", Reason::ALL.map(|reason| (reason.name(), words::reason(reason)))))
             button type="submit" { "Show" }
             details.more open[is_open] {

@@ -106,6 +106,21 @@ impl Checked {
         }
     }
 
+    /// Ends the compilation if one of the `names` in the expression of a label is redacted.
+    #[track_caller]
+    #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
+    pub(crate) const fn label_of(&self, names: &[&str]) {
+        if let Some((step, name)) = self.definition.redactor_of(names) {
+            let text = Text::new()
+                .and("`")
+                .and(step)
+                .and("` redacts `")
+                .and(name)
+                .and("`, and a label is stored and shown in clear text: make the label from another value");
+            panic!("{}", text.as_str())
+        }
+    }
+
     /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other types: a
     /// run's inbox knows signals by name only.
     #[track_caller]

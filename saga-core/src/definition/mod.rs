@@ -213,6 +213,30 @@ impl Definition {
         self.steps().iter().any(|step| !step.redacted.is_empty()) || self.children().any(Definition::redacts)
     }
 
+    /// A step of it, or of a child of it, that redacts a value with one of these names; and that name.
+    const fn redactor_of(&self, names: &[&str]) -> Option<(&'static str, &'static str)> {
+        let mut node = 0;
+        while node < self.nodes.len() {
+            match self.nodes[node].kind {
+                NodeKind::Child { definition, .. } if let Some(found) = definition.redactor_of(names) => {
+                    return Some(found);
+                }
+                NodeKind::Step(step) => {
+                    let mut redacted = step.redacted;
+                    while let [name, others @ ..] = redacted {
+                        if turns::is_among(name, names) {
+                            return Some((step.name, *name));
+                        }
+                        redacted = others;
+                    }
+                }
+                _ => {}
+            }
+            node += 1;
+        }
+        None
+    }
+
     /// Whether branches may go on side by side.
     pub fn has_branches(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, NodeKind::Fork))

@@ -70,7 +70,7 @@ const fn when_done(kind: &NodeKind, name: &str, open: u8, is_the_call: bool) -> 
     }
 }
 
-const fn is_among(name: &str, names: &[&str]) -> bool {
+pub(super) const fn is_among(name: &str, names: &[&str]) -> bool {
     match names {
         [] => false,
         [first, others @ ..] => same_text(name, first) || is_among(name, others),

@@ -12,6 +12,7 @@ use crate::definition::Definition;
 use crate::journal::{Delay, Entry, Parent, Run};
 use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
+use crate::saga::Labels;
 use crate::store::{DefinitionRow, Due, InboxKind, InboxPost, LeaseAction, NewRun, Relative};
 
 /// What stands in place of the digest of an input that is coded.
@@ -57,6 +58,12 @@ impl Beginning {
         };
         self.add(Entry::StartDelayed { delay }, seal)?;
         self.new.then = LeaseAction::Release(due);
+        Ok(self)
+    }
+
+    /// The same run, with the entries that describe it.
+    pub(super) fn with_notes(mut self, labels: Option<Labels>, seal: &Seal) -> Result<Beginning, String> {
+        super::notes::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, seal))?;
         Ok(self)
     }
 

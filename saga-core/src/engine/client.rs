@@ -12,7 +12,9 @@ use crate::decide::Command;
 use crate::journal::Run;
 use crate::payload::Payload;
 use crate::run::RunId;
-use crate::store::{InboxKind, InboxPost, Page, Refused, ReviewRow, Store, StoreError, Write, Written, after};
+use crate::store::{
+    InboxKind, InboxPost, Page, Refused, ReviewRow, RunFilter, RunRow, Store, StoreError, Write, Written, after,
+};
 use std::fmt;
 use std::sync::Arc;
 use tokio::sync::Notify;
@@ -65,6 +67,14 @@ impl Client {
     /// The store.
     pub fn store(&self) -> &Arc<dyn Store> {
         &self.store
+    }
+
+    /// Lists runs, newest first: `client.runs(RunFilter::default().label(order::customer().is("C-17")), Page::first(50))`.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<RunRow>, ClientError> {
+        Ok(self.store.list(filter, page).await?)
     }
 
     /// Lists the open reviews, oldest first: decisions that wait for a person. For the next page use [`Client::reviews_after`]: `page` counts rows, and

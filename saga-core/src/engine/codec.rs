@@ -28,6 +28,7 @@ pub(crate) enum LoadError {
 pub(crate) fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Result<NewEntry, String> {
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
+        Entry::Labelled { name, value } => Some(value.term(name)),
         _ => entry.call().and_then(|call| run?.step(call)).map(|step| step.step.clone()),
     };
     if let Some(payload) = entry.payload_mut() {
@@ -233,6 +234,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::TurnBegan { .. }
         | Entry::BeganAgain { .. }
         | Entry::Detached { .. }
+        | Entry::Labelled { .. }
         | Entry::StateShown { .. }
         | Entry::RequestAnswered { .. }
         | Entry::StartDelayed { .. }

@@ -21,6 +21,7 @@ pub(crate) mod inside;
 mod leases;
 mod local_start;
 mod looks;
+mod notes;
 mod notify;
 pub(crate) mod quarantine;
 mod random;

@@ -8,7 +8,7 @@ use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::RunId;
 use crate::saga::table::{AnyStep, StepTable};
-use crate::saga::{self, AfterUndo, RunsOn, SagaType, can_begin};
+use crate::saga::{self, AfterUndo, Labels, RunsOn, SagaType, can_begin};
 use crate::shape::JsonShape;
 use crate::store::DefinitionRow;
 use std::any::TypeId;
@@ -21,6 +21,7 @@ pub(crate) struct Registered<P> {
     pub(crate) row: DefinitionRow,
     pub(crate) steps: StepTable<P>,
     pub(crate) after_undo: Option<AfterUndo>,
+    pub(crate) labels: Option<Labels>,
     build: fn(RunId, Payload) -> Body,
     begins: fn(RunId, &Payload) -> Result<(), DecodeError>,
     output: fn(&Payload) -> Result<(), PayloadError>,
@@ -42,6 +43,7 @@ impl<P> Registered<P> {
             row: row_of::<S>(),
             steps,
             after_undo: S::AFTER_UNDO,
+            labels: S::LABELS,
             build: Body::of::<S>,
             begins: can_begin::<S>,
             output: |output| output.read::<S::Output>().map(drop),
@@ -109,6 +111,7 @@ impl<P> Registry<P> {
                 row: saga.row.clone(),
                 steps: saga.steps.wrapped(&wrap),
                 after_undo: saga.after_undo,
+                labels: saga.labels,
                 build: saga.build,
                 begins: saga.begins,
                 output: saga.output,

@@ -86,7 +86,7 @@ impl<S: SagaType> StartRun<S> {
         let key = key.unwrap_or_else(|| run.to_string());
         let known = Known { run, tenant: tenant.unwrap_or_default(), key };
         children::beginning(definition_of::<S>(), row_of::<S>(), known, &inputs, None, seal, now)
-            .and_then(|beginning| beginning.delayed(delay, seal))
+            .and_then(|beginning| beginning.delayed(delay, seal)?.with_notes(S::LABELS, seal))
             .map_err(ClientError::Journal)
     }
 }

@@ -3,6 +3,7 @@
 //! Instants are not in here: the store stamps each entry, and spans count from that stamp, so that no process's own clock is
 //! ever stored (MailFathom#1989).
 
+use super::label::LabelValue;
 use super::micros;
 use super::review::{Action, Decision, Reason};
 use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
@@ -344,6 +345,13 @@ pub enum Entry {
         /// The answer.
         answer: Payload,
     },
+    /// The run has a label. Stores index these entries by their [`step`](crate::store::NewEntry::step). Since journal format 2.
+    Labelled {
+        /// The label's name.
+        name: String,
+        /// Its value. It is no payload: a codec does not encode it.
+        value: LabelValue,
+    },
 }
 
 impl Entry {
@@ -384,6 +392,7 @@ impl Entry {
             Entry::Detached { .. } => "detached",
             Entry::StateShown { .. } => "state_shown",
             Entry::RequestAnswered { .. } => "request_answered",
+            Entry::Labelled { .. } => "labelled",
         }
     }
 

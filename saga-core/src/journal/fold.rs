@@ -36,6 +36,7 @@ impl Run {
             next_turn: None,
             previous_turn: None,
             shown: None,
+            labels: Vec::new(),
             first_input: None,
             deadline: deadline.map(|span| at.plus(span)),
             parent: *parent,
@@ -255,6 +256,10 @@ impl Run {
             }
             Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
             Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
+            Entry::Labelled { name, value } => {
+                self.labels.push((name.clone(), value.clone()));
+                Ok(())
+            }
             Entry::StateShown { call, state } => self.show(*call, state),
             Entry::RequestAnswered { call, request, .. } => self.answer(*call, *request),
             Entry::BranchesLost { call, lost } => self.lose(*call, lost),

@@ -40,6 +40,7 @@ impl Entry {
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::StartDelayed { .. }
+            | Entry::Labelled { .. }
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }

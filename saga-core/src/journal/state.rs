@@ -1,5 +1,6 @@
 //! The state of a run, as its journal gives it.
 
+use super::label::LabelValue;
 use super::review::Review;
 use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
 use crate::definition::Fingerprint;
@@ -38,6 +39,8 @@ pub struct Run {
     pub previous_turn: Option<RunId>,
     /// The state that its body showed last.
     pub shown: Option<Box<Payload>>,
+    /// Its labels, by name.
+    pub labels: Vec<(String, LabelValue)>,
     /// In a later turn: the digest of the first turn's input.
     pub(crate) first_input: Option<Box<Payload>>,
     /// Until when forward work may go on.

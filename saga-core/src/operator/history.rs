@@ -127,6 +127,8 @@ pub(super) fn history(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Ve
             Err(broken) => (format!("cannot be read: {broken}"), None),
         };
         let StoredEntry { sequence, at, kind, call, step, .. } = stored.clone();
+        // There it is the term for the index.
+        let step = step.filter(|_| kind != "labelled");
         HistoryEntry { sequence, at, kind, call, step, words, payload }
     };
     page.iter().map(describe).collect()
@@ -254,6 +256,7 @@ fn words(entry: &Entry) -> String {
         },
         Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
         Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
+        Entry::Labelled { name, value } => format!("{name} = {value}"),
         Entry::StateShown { .. } => "shows its state".to_owned(),
         Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {

@@ -47,6 +47,11 @@ pub struct RunPage {
 }
 
 impl RunPage {
+    /// Its labels, each as `name = value`.
+    pub fn labels(&self) -> impl Iterator<Item = &str> {
+        self.moments.iter().filter(|entry| entry.kind == "labelled").map(|entry| entry.words.as_str())
+    }
+
     /// The state that its body showed last, as JSON text, as far as it may be shown.
     pub fn shown_state(&self) -> Option<&str> {
         self.moments.iter().rfind(|entry| entry.kind == "state_shown")?.payload.as_deref()

@@ -2,6 +2,7 @@
 
 use super::after_undo::{AfterUndo, AnyStart};
 use super::inputs::{InputReader, InputWriter};
+use super::label::Labels;
 use super::message::Signal;
 use super::table::StepTable;
 use crate::definition::outline::Chain;
@@ -102,6 +103,9 @@ pub trait SagaType: Sized + 'static {
     /// The saga that begins when a run is undone.
     #[doc(hidden)]
     const AFTER_UNDO: Option<AfterUndo> = None;
+    /// Its labels.
+    #[doc(hidden)]
+    const LABELS: Option<Labels> = None;
     /// What reads that.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;

@@ -84,6 +84,14 @@ impl Order {
         }
     }
 
+    /// Ends the compilation if one of the `names` in the expression of a label is redacted.
+    #[track_caller]
+    pub const fn label_of(self, names: &[&str]) {
+        if let Order(Some(checked)) = self {
+            checked.label_of(names);
+        }
+    }
+
     /// Ends the compilation if the turn that ends at node `index` may leave an undo open, other than those of `keeps`.
     #[track_caller]
     pub const fn turn_ends(self, index: usize, keeps: &[&str]) {

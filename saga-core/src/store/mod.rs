@@ -26,6 +26,7 @@ mod fairness;
 #[doc(hidden)]
 pub mod group_commit;
 mod kinds;
+pub(crate) mod labels;
 pub mod limits;
 mod memory;
 mod news;
@@ -45,6 +46,7 @@ pub use audit::Changed;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
 pub use error::{Refused, StoreError};
 pub use fairness::{TenantLimits, in_turn};
+pub use labels::{BadLabelFilter, LabelFilter};
 pub use memory::MemoryStore;
 pub use news::{Heard, Listener, News};
 pub use operators::{

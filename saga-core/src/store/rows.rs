@@ -253,7 +253,8 @@ pub struct RunFilter {
     pub text: Option<String>,
     /// Only with an open review for this reason.
     pub reason: Option<Reason>,
-    /// Only with a review, open or settled, whose last error has this reference of the other side.
+    /// Only with a review, open or settled, whose last error has this reference of the other side. [`RunFilter::label`] keeps its conditions behind this
+    /// text, so set it first.
     pub reference: Option<String>,
     /// Only created at this instant or later.
     pub created_from: Option<Timestamp>,

@@ -52,7 +52,7 @@ pub struct NewEntry {
     pub kind: &'static str,
     /// The call it is about.
     pub call: Option<CallNumber>,
-    /// The step it is about.
+    /// The step it is about. In a `labelled` entry: the term by which [`RunFilter::label`](super::RunFilter::label) finds the run.
     pub step: Option<String>,
     /// The entry, as JSON text.
     pub body: Vec<u8>,

@@ -5,7 +5,7 @@ use super::{hooks, inputs, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, krate_span as spanned};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
-use quote::{format_ident, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{AngleBracketedGenericArguments, Path, Type};
 
@@ -45,7 +45,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let fallback = fallback(saga);
-    let hooks = hooks::of(saga);
+    let (hooks, labels) = (hooks::of(saga), hooks::label_functions(saga));
     let parts = (!graph.parts().is_empty()).then(|| {
         let signals = signals_of_parts(krate, graph);
         quote! {
@@ -97,6 +97,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             impl<P> #krate::RunsOn<P> for #name #besides
             #awaits
             #shows
+            #labels
             #imports
             #reading
             #(#assertions)*
@@ -106,7 +107,11 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
 
 /// Whether the body has something that the shortcuts of `Order::of` do not know.
 fn is_always_walked(saga: &SagaModel) -> bool {
-    saga.precise.is_some() || saga.graph.is_endless() || saga.graph.has_races() || !saga.parts().is_empty()
+    saga.precise.is_some()
+        || saga.graph.is_endless()
+        || saga.graph.has_races()
+        || !saga.parts().is_empty()
+        || saga.settings.get("labels").is_some()
 }
 
 pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
@@ -293,7 +298,12 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
         let words = node.at.to_string().replace(' ', "");
         assertion(&node.at, method, quote!(#index, #words))
     };
-    leaves.map(leaf).chain(signals_apart(graph)).collect()
+    let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
+        let value = label.value.to_token_stream();
+        let names = hooks::names_in(value.clone());
+        assertion(&value, "label_of", quote!(&[#(#names),*]))
+    });
+    leaves.map(leaf).chain(signals_apart(graph)).chain(labels).collect()
 }
 
 /// One assertion per further type of signal: its name is none of the earlier ones. Types that are written differently are

@@ -41,6 +41,24 @@ pub(crate) enum Value {
     Paths(Vec<Path>),
     Names(Vec<Ident>),
     Start(Box<StartCall>),
+    Labels(Vec<Label>),
+}
+
+/// `name: Type = value`.
+pub(crate) struct Label {
+    pub(crate) name: Ident,
+    pub(crate) ty: syn::Type,
+    pub(crate) value: Expr,
+}
+
+impl Label {
+    fn parse(input: ParseStream<'_>) -> syn::Result<Label> {
+        let name = input.parse()?;
+        input.parse::<Token![:]>()?;
+        let ty = input.parse()?;
+        input.parse::<Token![=]>()?;
+        Ok(Label { name, ty, value: input.parse()? })
+    }
 }
 
 /// The call of another saga in an attribute.
@@ -121,6 +139,7 @@ impl Settings {
         paths: Paths -> Vec<Path>;
         names: Names -> Vec<Ident>;
         start: Start -> StartCall;
+        labels: Labels -> Vec<Label>;
     }
 }
 
@@ -200,6 +219,10 @@ fn value(
             let parser = Punctuated::<Path, Token![,]>::parse_terminated;
             let paths = parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?;
             Value::Paths(paths.into_iter().collect())
+        }
+        Takes::Labels => {
+            let parser = |input: ParseStream<'_>| input.parse_terminated(Label::parse, Token![,]);
+            Value::Labels(parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?.into_iter().collect())
         }
         Takes::Names => {
             let parser = Punctuated::<Ident, Token![,]>::parse_terminated;

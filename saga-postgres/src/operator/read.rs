@@ -2,7 +2,7 @@
 
 use super::arranged::{PROPOSAL, proposal};
 use crate::fault::Fault;
-use crate::filter::{WANTED, bound};
+use crate::filter::Filtered;
 use crate::read::listed;
 use crate::rows::{self, Columns, REVIEW, REVIEW_COLUMNS, whole};
 use crate::statements::Statements;
@@ -16,15 +16,18 @@ use sqlx::postgres::PgRow;
 use std::sync::LazyLock;
 use uuid::Uuid;
 
-static COUNT: LazyLock<String> =
-    LazyLock::new(|| format!("SELECT r.state, count(*) FROM {{schema}}.saga_runs r WHERE {WANTED} GROUP BY r.state"));
+static COUNT: LazyLock<Filtered> = LazyLock::new(|| {
+    Filtered::around(|wanted| {
+        format!("SELECT r.state, count(*) FROM {{schema}}.saga_runs r WHERE {wanted} GROUP BY r.state")
+    })
+});
 
 pub(crate) async fn count(
     connection: &mut PgConnection,
     statements: &Statements,
     filter: &RunFilter,
 ) -> Result<Vec<(State, u64)>, Fault> {
-    let rows = bound(sqlx::query(statements.get(&COUNT)), filter).fetch_all(connection).await?;
+    let rows = COUNT.query(statements, filter).fetch_all(connection).await?;
     let mut counts = listed(&rows, |row| {
         let from = &mut Columns::of(row);
         Ok((from.state()?, from.number()?))

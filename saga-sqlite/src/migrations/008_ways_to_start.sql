@@ -15,3 +15,6 @@ CREATE INDEX saga_schedules_waiting ON saga_schedules (waits_for) WHERE waits_fo
 -- Set on the items with a `once` when their turn of an endless saga ends: its tenant, a line break, and its key. Later turns find them by it.
 ALTER TABLE saga_inbox ADD COLUMN turn_of TEXT;
 CREATE INDEX saga_inbox_earlier_turns ON saga_inbox (turn_of, once) WHERE turn_of IS NOT NULL;
+
+-- A run has one entry for each label. Its `step` is the label's name, type and value, written so that values sort as texts.
+CREATE INDEX saga_journal_labels ON saga_journal (step, run) WHERE kind = 'labelled';

@@ -121,7 +121,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Drives the run until it rests, ends, or is no longer this worker's.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared<P>) -> Exit<P> {
-        let mut begun = self.record_unsent(shared);
+        let mut begun = self.record_notes(shared).and_then(|()| self.record_unsent(shared));
         loop {
             let turned = match std::mem::replace(&mut begun, Ok(())) {
                 Ok(()) => self.turn(shared).await,
@@ -138,6 +138,16 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 return Exit::Gone;
             }
         }
+    }
+
+    /// Writes what describes the run, where its start could not.
+    fn record_notes(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+        if self.create.is_none() && self.run.open_review().is_none() && self.run.ended().is_none() {
+            for entry in super::notes::missing(&self.run, self.registered.labels) {
+                self.write(shared, entry)?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether the run goes on here after something went wrong.

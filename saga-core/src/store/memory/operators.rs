@@ -147,8 +147,9 @@ impl Runs {
     }
 
     pub(super) fn count(&self, filter: &RunFilter) -> Vec<(State, u64)> {
+        let is_wanted = self.wanted(filter);
         let mut counts = State::ALL.map(|state| (state, 0));
-        for held in self.runs.values().filter(|held| self.is_wanted(held, filter)) {
+        for held in self.runs.values().filter(|held| is_wanted(held)) {
             if let Some((_, count)) = counts.iter_mut().find(|(state, _)| *state == held.row.state) {
                 *count += 1;
             }
@@ -156,8 +157,18 @@ impl Runs {
         counts.into_iter().filter(|(_, count)| *count > 0).collect()
     }
 
-    /// Whether a run is in a list.
-    pub(super) fn is_wanted(&self, held: &Held, filter: &RunFilter) -> bool {
+    /// Tells whether a run is in a list.
+    pub(super) fn wanted(&self, filter: &RunFilter) -> impl Fn(&Held) -> bool {
+        let (filter, labels) = filter.labels_apart();
+        move |held| {
+            let terms =
+                || held.journal.iter().filter(|entry| entry.kind == "labelled").filter_map(|entry| entry.step.as_ref());
+            let fits = |(first, last): &(String, String)| terms().any(|term| first <= term && term <= last);
+            self.is_wanted(held, &filter) && labels.iter().all(|label| label.ranges().iter().any(fits))
+        }
+    }
+
+    fn is_wanted(&self, held: &Held, filter: &RunFilter) -> bool {
         let row = &held.row;
         let is = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
         let asked = |wanted: &dyn Fn(&ReviewRow) -> bool| {

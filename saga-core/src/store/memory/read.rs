@@ -30,8 +30,9 @@ impl Runs {
     }
 
     pub(super) fn list(&self, filter: &RunFilter, page: Page) -> Vec<RunRow> {
+        let is_wanted = self.wanted(filter);
         let newest_first = self.created.iter().rev().filter_map(|(_, run)| self.runs.get(run));
-        part(newest_first.filter(|held| self.is_wanted(held, filter)), page).map(Held::read).collect()
+        part(newest_first.filter(|held| is_wanted(held)), page).map(Held::read).collect()
     }
 
     pub(super) fn reviews(&self, only_open: bool, page: Page) -> Vec<ReviewRow> {

@@ -14,6 +14,7 @@ CREATE UNLOGGED TABLE {schema}.saga_pending_runs (
     -- The first entries of the journal.
     kinds        text[]  NOT NULL,
     bodies       bytea[] NOT NULL,
+    steps        text[],
     -- The run is due at this instant, or this long after the commit.
     due_at       timestamptz,
     due_after    interval NOT NULL,
@@ -108,8 +109,8 @@ BEGIN
         RAISE serialization_failure USING
             MESSAGE = format('somebody started a run with the key %L while this transaction was open: repeat the transaction', added.key);
     END IF;
-    INSERT INTO {schema}.saga_journal (run, sequence, at, kind, body)
-    SELECT added.run, e.sequence, stamp, e.kind, e.body FROM unnest(added.kinds, added.bodies) WITH ORDINALITY e (kind, body, sequence);
+    INSERT INTO {schema}.saga_journal (run, sequence, at, kind, step, body)
+    SELECT added.run, e.sequence, stamp, e.kind, e.step, e.body FROM unnest(added.kinds, added.steps, added.bodies) WITH ORDINALITY e (kind, step, body, sequence);
 END $$;
 
 CREATE FUNCTION {schema}.saga_commit_item(item {schema}.saga_pending_items) RETURNS void LANGUAGE plpgsql AS $$

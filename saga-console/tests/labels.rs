@@ -1,0 +1,24 @@
+//! Runs by their labels, and the state that a run shows.
+
+use crate::shop::{get, shop};
+use axum::http::StatusCode;
+use saga_core::{Engine, PlainFailure, Saga, saga, show_state};
+
+#[saga(version = 1, owner = "me", labels(customer: String = customer))]
+async fn sale(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {
+    show_state::<String>(cx, format!("sold to {customer}")).await;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_label_finds_its_run_and_stays_text() {
+    let shop = shop().await;
+    let engine = Engine::builder(shop.engine.store().clone(), ()).saga::<sale>().start().await.unwrap();
+    engine.start(sale("ben".to_owned())).key("other-sale").await.unwrap();
+    let run = engine.start(sale("<i>anna".to_owned())).key("this-sale").await.unwrap();
+    let list = get(&shop.app, "vera viewer", "/runs?state=all&label=customer%3D%3Ci%3Eanna").await.text;
+    assert!(list.contains("this-sale") && !list.contains("other-sale") && !list.contains("<i>"), "{list}");
+    let page = get(&shop.app, "adam admin", &format!("/runs/{}", run.run())).await.text;
+    assert!(page.contains("customer = &lt;i&gt;anna") && page.contains("Shows") && !page.contains("<i>"), "{page}");
+    assert_ne!(get(&shop.app, "vera viewer", "/runs?label=customer").await.status, StatusCode::OK);
+}
