@@ -46,6 +46,7 @@ pub use engine::StartHere;
 pub use engine::aloud::speak_up;
 #[cfg(feature = "schedules")]
 pub use engine::schedules::{NewSchedule, Schedule, ScheduleStatus};
+pub use engine::trace;
 pub use engine::{
     BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
     NotifyError, OutcomeOrReview, PayloadCodec, RunOutcome, Sending, Settings, StartRun, Status, StepView, Uncommitted,

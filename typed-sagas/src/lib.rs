@@ -15,6 +15,7 @@
 //! | what a saga tells others | [`show_state()`], [`request()`], [`answer_request()`] |
 //! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
 //! | looking after runs | [`operator`], and the `saga` command |
+//! | one trace for a run | [`trace`] |
 //! | messages to others | [`outbox`], [`participant`] |
 //!
 //! # Features
@@ -56,7 +57,7 @@ pub use saga_core::{
     PayloadCodec, PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType,
     Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord,
     StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, contract, decide, definition, first, inside,
-    join, journal, operator, outbox, participant, store, time,
+    join, journal, operator, outbox, participant, store, time, trace,
 };
 
 #[cfg(feature = "console")]

@@ -205,6 +205,7 @@ fn shown(page: &RunPage, now: Timestamp) -> String {
     fact("journal", &page.broken.as_ref().map(|why| format!("damaged: {why}")).unwrap_or_default());
     fact("input", page.inputs.as_deref().unwrap_or_default());
     page.labels().for_each(|label| fact("label", label));
+    fact("trace", page.trace_id().unwrap_or_default());
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {

@@ -111,6 +111,7 @@ fn stands(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
             @for (what, run) in page.related() { dt { "Related" } dd { a href=(context.to(format_args!("/runs/{run}"))) { (what) } } }
             @if let Some(inputs) = &page.inputs { dt { "Input" } dd { (components::value(inputs)) } }
             @for label in page.labels() { dt { "Label" } dd { code.break { (label) } } }
+            @if let Some(trace) = page.trace_id() { dt { "Trace" } dd { code.break { (trace) } } }
             @if let Some(state) = page.shown_state() { dt { "Shows" } dd { (components::value(state)) } }
             @if let Some(result) = &page.result { dt { "Result" } dd { (components::value(result)) } }
         }

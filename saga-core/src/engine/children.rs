@@ -126,7 +126,7 @@ pub(super) fn relative(
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             let known = Known { run: child, tenant: tenant.to_owned(), key };
             let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
-            Relative::Begin(Box::new(begun.new))
+            Relative::Begin(Box::new(begun.with_notes(None, seal)?.new))
         }
         ChildEffect::TellChild(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?)),
         ChildEffect::TellParent(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Child, command, seal)?)),

@@ -235,6 +235,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::BeganAgain { .. }
         | Entry::Detached { .. }
         | Entry::Labelled { .. }
+        | Entry::Traced { .. }
         | Entry::StateShown { .. }
         | Entry::RequestAnswered { .. }
         | Entry::StartDelayed { .. }

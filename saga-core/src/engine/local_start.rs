@@ -144,11 +144,12 @@ fn created<P: Send + Sync + 'static>(
     lease.takes(slot);
     let guard = leases.guard(run.id, &lease);
     let (answer, created) = oneshot::channel();
+    let key = new.key.clone();
     let create = Box::new(PendingCreate { run: new, answer });
     let driver = RunDriver::of_new_run(create, run, first, registered, lease);
     let worker = worker.clone();
     tokio::spawn(async move {
-        stay(&worker, driver).await;
+        stay(&worker, driver, key).await;
         drop(guard);
     });
     let gone = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());

@@ -38,6 +38,7 @@ mod slots;
 mod start;
 pub(crate) mod status;
 mod suspects;
+pub mod trace;
 mod unsent;
 pub(crate) mod view;
 mod worker;

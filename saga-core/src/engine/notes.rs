@@ -1,4 +1,4 @@
-//! The entries that describe a run and change nothing about its course: its labels.
+//! The entries that describe a run and change nothing about its course: its labels and its trace.
 //!
 //! A caller that has the saga's type writes them with the start. For all other starts, the first worker that takes the run does.
 
@@ -6,9 +6,11 @@ use crate::exchange::unpanicked;
 use crate::journal::{Entry, Run};
 use crate::saga::{InputReader, Labels};
 
-/// Those that the run lacks.
+/// Those that the run lacks. Its trace is that of the current span.
 pub(super) fn missing(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
-    labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| labelled(run, labels))
+    let mut notes = labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| labelled(run, labels));
+    notes.extend(run.trace.is_none().then(super::trace::current).flatten());
+    notes
 }
 
 fn labelled(run: &Run, labels: Labels) -> Vec<Entry> {

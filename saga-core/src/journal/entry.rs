@@ -7,6 +7,7 @@ use super::label::LabelValue;
 use super::micros;
 use super::review::{Action, Decision, Reason};
 use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
+use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
@@ -352,6 +353,11 @@ pub enum Entry {
         /// Its value. It is no payload: a codec does not encode it.
         value: LabelValue,
     },
+    /// The spans of the run belong to this trace. Since journal format 2.
+    Traced {
+        /// The span that is their parent.
+        context: TraceContext,
+    },
 }
 
 impl Entry {
@@ -393,6 +399,7 @@ impl Entry {
             Entry::StateShown { .. } => "state_shown",
             Entry::RequestAnswered { .. } => "request_answered",
             Entry::Labelled { .. } => "labelled",
+            Entry::Traced { .. } => "traced",
         }
     }
 

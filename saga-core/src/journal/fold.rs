@@ -37,6 +37,7 @@ impl Run {
             previous_turn: None,
             shown: None,
             labels: Vec::new(),
+            trace: None,
             first_input: None,
             deadline: deadline.map(|span| at.plus(span)),
             parent: *parent,
@@ -258,6 +259,10 @@ impl Run {
             Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
             Entry::Labelled { name, value } => {
                 self.labels.push((name.clone(), value.clone()));
+                Ok(())
+            }
+            Entry::Traced { context } => {
+                self.trace = Some(Box::new(context.clone()));
                 Ok(())
             }
             Entry::StateShown { call, state } => self.show(*call, state),

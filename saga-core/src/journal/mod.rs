@@ -15,6 +15,7 @@ mod starts;
 mod state;
 mod terms;
 mod told;
+mod trace;
 mod undos;
 mod waits;
 
@@ -28,5 +29,6 @@ pub(crate) use state::RULES;
 pub use state::{Attempts, CallState, ChildState, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState};
 pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
 pub(crate) use told::{SHOWN, answer_to};
+pub use trace::TraceContext;
 pub(crate) use undos::{LOST, NEVER_BEGAN};
 pub(crate) use undos::{undo_of, undone_by};

@@ -41,6 +41,7 @@ impl Entry {
             | Entry::Kept { .. }
             | Entry::StartDelayed { .. }
             | Entry::Labelled { .. }
+            | Entry::Traced { .. }
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }

@@ -3,6 +3,7 @@
 use super::label::LabelValue;
 use super::review::Review;
 use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
+use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
@@ -41,6 +42,8 @@ pub struct Run {
     pub shown: Option<Box<Payload>>,
     /// Its labels, by name.
     pub labels: Vec<(String, LabelValue)>,
+    /// The trace that its spans belong to.
+    pub trace: Option<Box<TraceContext>>,
     /// In a later turn: the digest of the first turn's input.
     pub(crate) first_input: Option<Box<Payload>>,
     /// Until when forward work may go on.

@@ -257,6 +257,7 @@ fn words(entry: &Entry) -> String {
         Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
         Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
         Entry::Labelled { name, value } => format!("{name} = {value}"),
+        Entry::Traced { context } => format!("is part of trace {}", context.trace_id()),
         Entry::StateShown { .. } => "shows its state".to_owned(),
         Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {

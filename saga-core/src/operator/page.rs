@@ -52,6 +52,11 @@ impl RunPage {
         self.moments.iter().filter(|entry| entry.kind == "labelled").map(|entry| entry.words.as_str())
     }
 
+    /// The ID of its trace.
+    pub fn trace_id(&self) -> Option<&str> {
+        self.moments.iter().find(|entry| entry.kind == "traced")?.words.rsplit(' ').next()
+    }
+
     /// The state that its body showed last, as JSON text, as far as it may be shown.
     pub fn shown_state(&self) -> Option<&str> {
         self.moments.iter().rfind(|entry| entry.kind == "state_shown")?.payload.as_deref()

@@ -142,7 +142,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Writes what describes the run, where its start could not.
     fn record_notes(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
-        if self.create.is_none() && self.run.open_review().is_none() && self.run.ended().is_none() {
+        if self.run.open_review().is_none() && self.run.ended().is_none() {
             for entry in super::notes::missing(&self.run, self.registered.labels) {
                 self.write(shared, entry)?;
             }
@@ -340,8 +340,11 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Err(Stop::Parked)
     }
 
-    /// The span in which everything about this run happens.
-    pub(crate) fn span(&self) -> tracing::Span {
-        tracing::info_span!("run", run = %self.id(), saga = self.run.saga, version = self.run.version, tenant = self.run.tenant)
+    /// The span of one stay in memory. `key` is that of the run.
+    pub(crate) fn span(&self, key: &str) -> tracing::Span {
+        let Run { id, saga, version, tenant, trace, .. } = &self.run;
+        let span = tracing::info_span!("run", run = %id, saga, version, tenant, key);
+        super::trace::join(&span, trace.as_deref());
+        span
     }
 }

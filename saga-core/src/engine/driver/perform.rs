@@ -101,7 +101,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         };
         let cancelled: Arc<Cancelled> = Arc::default();
         let contract = step.contract();
-        let step_span = tracing::info_span!("step", step = name, call = call.0);
+        let step_span = tracing::info_span!("step", step = name, call = call.0, idempotency_key = &*sent);
         let span = tracing::info_span!(parent: &step_span, "attempt", phase = phase.name(), attempt);
         let cx = AttemptCx {
             run: self.id(),

@@ -177,9 +177,10 @@ async fn take_up<P: Send + Sync + 'static>(worker: Worker<P>, mut taken: Vec<Tak
 async fn work<P: Send + Sync + 'static>(worker: Worker<P>, taken: Taken<P>) {
     let shared = &worker.shared;
     let is_limited = shared.settings.tenants.of(&taken.row.tenant).is_some();
+    let key = taken.row.key.clone();
     // By itself: what it took to come here is not kept while the run goes on.
     if let Some((driver, guard)) = Box::pin(ready(shared, taken)).await {
-        stay(&worker, driver).await;
+        stay(&worker, driver, key).await;
         drop(guard);
     }
     if is_limited {

@@ -40,8 +40,9 @@ impl<P> Worker<P> {
 }
 
 /// Drives a run for as long as it stays in memory.
-pub(super) async fn stay<P: Send + Sync + 'static>(worker: &Worker<P>, driver: Box<RunDriver<P>>) {
-    let span = driver.span();
+pub(super) async fn stay<P: Send + Sync + 'static>(worker: &Worker<P>, driver: Box<RunDriver<P>>, key: String) {
+    let span = driver.span(&key);
+    drop(key);
     if let Exit::Parked(driver) = driver.drive(&worker.shared).instrument(span).await {
         worker.parked.keep(driver);
     }

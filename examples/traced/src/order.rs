@@ -1,0 +1,33 @@
+//! The sagas. Their steps only write a line to the log.
+
+use serde::{Deserialize, Serialize};
+use typed_sagas::time::days;
+use typed_sagas::{PlainFailure, Saga, Signal, StepCx, StepError, child, saga, signal, step};
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Confirmed;
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga) -> Result<(), PlainFailure> {
+    check_stock(cx).await?;
+    signal::<Confirmed>(cx).within(days(1)).await.ok_or(PlainFailure::refused("nobody confirmed it"))?;
+    child(cx, payment()).await.map_err(|error| PlainFailure::refused(error.to_string()))
+}
+
+#[saga(version = 1, owner = "accounting")]
+pub async fn payment(cx: &mut Saga) -> Result<(), StepError<PlainFailure>> {
+    charge(cx).await?;
+    Ok(())
+}
+
+#[step(read_only, idempotent)]
+pub async fn check_stock(_cx: &StepCx) -> Result<(), PlainFailure> {
+    tracing::info!("the stock is there");
+    Ok(())
+}
+
+#[step(irreversible, idempotent)]
+pub async fn charge(_cx: &StepCx) -> Result<(), PlainFailure> {
+    tracing::info!("charged");
+    Ok(())
+}
