@@ -10,11 +10,13 @@
 //! - `decide`: what to do next. Pure: no clock, no store, no tokio.
 //! - `schedule` (feature `schedules`): at which times a schedule starts runs. Pure.
 //! - `store`: how a run is stored, as a contract; the memory store; the conformance suite.
+//! - `blobs`: data that is too large for a journal.
 //! - `saga`: what a user's code touches.
 //! - `engine`: who owns a run, and the edge that acts.
 //! - `operator`: what people see of runs, and what they may do about them.
 //! - `simulate` (feature of that name): plays all that can go wrong. Asks all of them.
 
+pub mod blobs;
 mod canonical;
 pub mod contract;
 pub mod decide;

@@ -16,7 +16,7 @@ pub const LARGEST_PAYLOAD: usize = 1 << 20;
 /// A journaled value: JSON text as it was written, never reformatted. `Debug` shows only its size: payloads stay out of logs.
 ///
 /// Where a codec is set, it also holds what is stored in place of the text. A payload that was read from a store and not yet
-/// decoded holds only that.
+/// decoded holds only that, and one that was left in a blob store holds neither.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
@@ -67,6 +67,43 @@ pub enum PayloadError {
         /// Its size in bytes.
         size: usize,
     },
+    /// More than a run keeps in memory as one value, even with a blob store.
+    #[error(
+        "{what} takes {size} bytes; the limit with a blob store is {limit}: write it in pieces, with `cx.write_blob()`"
+    )]
+    TooLargeForMemory {
+        /// The type.
+        what: &'static str,
+        /// Its size in bytes.
+        size: usize,
+        /// The limit.
+        limit: usize,
+    },
+}
+
+/// Why a codec failed. Logs and people get its text, so it must not contain a payload.
+pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
+
+/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values. Pass the same codec to
+/// [`EngineBuilder::codec`](crate::EngineBuilder::codec) and [`Client::with_codec`](crate::Client::with_codec) in every process that uses the
+/// store.
+///
+/// - The engine calls both functions on its own threads, between commits: they should not block.
+/// - `decode` must return exactly the bytes that `encode` got. `encode` may return other bytes each time, as a cipher with a random nonce does.
+/// - After a change of the key, the codec must still decode old payloads. It can mark its keys with a first byte.
+/// - Payloads that were stored before there was a codec are read as they are.
+pub trait PayloadCodec: Send + Sync + 'static {
+    /// Encodes a payload. The store gets the result.
+    ///
+    /// # Errors
+    /// When the payload cannot be encoded. Then nothing is stored.
+    fn encode(&self, plain: &[u8]) -> Result<Vec<u8>, CodecError>;
+
+    /// Decodes a payload.
+    ///
+    /// # Errors
+    /// When the payload cannot be decoded: the key is wrong, or the bytes were changed. A run that needs the payload is quarantined.
+    fn decode(&self, coded: &[u8]) -> Result<Vec<u8>, CodecError>;
 }
 
 impl Payload {
@@ -94,8 +131,11 @@ impl Payload {
 
     /// The text, if it is known.
     pub(crate) fn plain(&self) -> Result<&[u8], PayloadError> {
-        let why = || "it was written with a codec, and none is set here".to_owned();
-        self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: why() })
+        let why = match self.coded {
+            Some(_) => "it was written with a codec, and none is set here",
+            None => "it is in a blob store, and none is set here",
+        };
+        self.plain.as_deref().ok_or_else(|| PayloadError::Undecodable { why: why.to_owned() })
     }
 
     /// The bytes of the text; none if it is not yet decoded.
@@ -206,13 +246,16 @@ impl fmt::Debug for Payload {
 /// The key under which coded bytes stand, in an object: a plain payload is a string or an array.
 const CODED: &str = "coded";
 
+/// The key under which a blob stands in place of a large payload.
+pub(crate) const LARGE: &str = "large";
+
 impl Serialize for Payload {
     /// As a JSON string of its text: an entry that holds payloads stays readable and exact. Coded, as an object with Base64.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(coded) = &self.coded {
             return serializer.collect_map([(CODED, BASE64.encode(coded))]);
         }
-        match std::str::from_utf8(self.bytes()) {
+        match std::str::from_utf8(self.plain().map_err(serde::ser::Error::custom)?) {
             Ok(text) => serializer.serialize_str(text),
             Err(_) => serializer.collect_seq(self.bytes().iter()),
         }
@@ -239,7 +282,12 @@ impl<'de> serde::Deserialize<'de> for Payload {
             }
             fn visit_map<A: serde::de::MapAccess<'de>>(self, mut map: A) -> Result<Payload, A::Error> {
                 let wrong = || serde::de::Error::custom("this is no coded payload");
-                let Some((key, text)) = map.next_entry::<String, String>()? else { return Err(wrong()) };
+                let Some(key) = map.next_key::<String>()? else { return Err(wrong()) };
+                if key == LARGE {
+                    map.next_value::<serde::de::IgnoredAny>()?;
+                    return Ok(Payload { plain: None, coded: None });
+                }
+                let text: String = map.next_value()?;
                 let coded = BASE64.decode(text).ok().filter(|_| key == CODED).ok_or_else(wrong)?;
                 Ok(Payload { plain: None, coded: Some(coded.into()) })
             }

@@ -14,6 +14,7 @@
 //! - The server's clock decides which runs are due. PostgreSQL notifies idle workers of new runs, and they also look for themselves now and then.
 //! - If the answer to a commit is lost, the store looks up whether the commit succeeded.
 
+mod blobs;
 mod claim;
 mod claim_cursor;
 mod dedicated_connection;

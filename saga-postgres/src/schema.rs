@@ -21,6 +21,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
             include_str!("migrations/006/schedules.sql"),
             include_str!("migrations/006/turns.sql"),
             include_str!("migrations/006/labels.sql"),
+            include_str!("migrations/006/blobs.sql"),
         ),
     ),
 ];

@@ -1,6 +1,7 @@
 //! The tests of the PostgreSQL store, as one program: each further program would compile the shared code again.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
+mod blobs;
 mod clock_changes;
 mod common;
 mod conformance;

@@ -16,6 +16,7 @@
 //! - The tables and views are public: [`SCHEMA`] describes them, and has queries for an incident.
 
 mod backup;
+mod blobs;
 mod columns;
 mod connection;
 mod disk;

@@ -13,6 +13,7 @@ pub mod drawn_values;
 pub mod engine;
 pub mod fixtures;
 pub mod kept;
+pub mod large;
 pub mod news;
 pub mod notifying;
 pub mod numbers;

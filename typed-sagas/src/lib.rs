@@ -16,6 +16,7 @@
 //! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
 //! | looking after runs | [`operator`], and the `saga` command |
 //! | one trace for a run | [`trace`] |
+//! | large inputs and outputs | [`blobs`] |
 //! | messages to others | [`outbox`], [`participant`] |
 //!
 //! # Features
@@ -26,6 +27,7 @@
 //! | `postgres` | `PgStore`: runs that workers on many machines share |
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
 //! | `schedules` | `Client::schedule`, `cron!` and the module `schedule`: runs that start by the calendar |
+//! | `object-store` | `blobs::ObjectBlobs`: large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `simulate` | the module `simulate`: a test plays every way in which a saga can go wrong |
 //! | `console` | the module `console`: web pages for operators |
 //! | `webhook` | the module `webhook`: tells people that a run needs their decision |
@@ -56,8 +58,8 @@ pub use saga_core::{
     LARGEST_PAYLOAD, Label, Labelled, Made, Matching, Notice, Notifier, NotifyError, Ordered, OutcomeOrReview, Payload,
     PayloadCodec, PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType,
     Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord,
-    StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, contract, decide, definition, first, inside,
-    join, journal, operator, outbox, participant, store, time, trace,
+    StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, blobs, contract, decide, definition, first,
+    inside, join, journal, operator, outbox, participant, store, time, trace,
 };
 
 #[cfg(feature = "console")]

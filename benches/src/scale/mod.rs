@@ -5,6 +5,7 @@
 //! much; where it is made says how.
 
 mod beside;
+mod blobs;
 mod long;
 pub(crate) mod memory;
 mod place;
@@ -46,7 +47,7 @@ impl Figure {
 pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
     let mut figures = Vec::new();
     for database in place::DATABASES {
-        for what in ["long", "beside", "wave", "memory", "restart", "turns", "workers"] {
+        for what in ["long", "beside", "wave", "memory", "restart", "turns", "blobs", "workers"] {
             // One process writes to a file at a time: there several workers are for safety, not for speed.
             if what == "workers" && database == "sqlite" || !options.wants(&format!("{what}-{database}")) {
                 continue;
@@ -56,6 +57,7 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
                 "long" => long::measure(options, &place).await?,
                 "beside" => beside::measure(options, &place).await?,
                 "wave" => wave::measure(options, &place).await?,
+                "blobs" => blobs::measure(&place).await?,
                 "turns" => turns::measure(&place).await?,
                 "memory" => memory::measure(&place)?,
                 "restart" => restart::measure(options, &place).await?,

@@ -24,6 +24,8 @@ pub mod first_of;
 pub mod first_saga;
 #[path = "../examples/labels.rs"]
 pub mod labels;
+#[path = "../examples/large.rs"]
+pub mod large;
 #[path = "../examples/outbox.rs"]
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]

@@ -11,8 +11,9 @@ use super::settings::Settings;
 use super::shared::{Paused, Shared};
 use super::slots::Slots;
 use super::suspects::Suspects;
-use super::worker::{Worker, claim_loop, drained, renew_loop, sweep_loop};
+use super::worker::{Worker, claim_loop, clean_loop, drained, renew_loop, sweep_loop};
 use super::writer::Writer;
+use crate::blobs::Blobs;
 use crate::contract::duration::LONGEST;
 use crate::saga::RunsOn;
 use crate::saga::table::AnyStep;
@@ -119,7 +120,13 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
 
     /// Sets the codec that encodes every payload before it is stored. Every engine and client of the same store needs the same codec.
     pub fn codec(mut self, codec: impl PayloadCodec) -> Self {
-        self.seal = Seal::with(codec);
+        self.seal = self.seal.with_codec(codec);
+        self
+    }
+
+    /// Sets the place for large inputs and outputs, and for the blobs that steps write. Every engine and client of the same store needs the same place.
+    pub fn blobs(mut self, blobs: Blobs) -> Self {
+        self.seal = self.seal.with_blobs(blobs);
         self
     }
 
@@ -208,6 +215,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
         if !shared.random.is_counted() {
             shared.leases.polls.watch();
+            loops.extend(shared.seal.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
             #[cfg(feature = "schedules")]
             loops.push(tokio::spawn(super::worker::schedules::schedule_loop(shared.clone())));
         }

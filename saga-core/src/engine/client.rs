@@ -8,6 +8,7 @@ use super::expected::Expected;
 use super::leases::HeldLeases;
 use super::seal::{PayloadCodec, Seal};
 use super::writer::Writer;
+use crate::blobs::{Blob, BlobError, BlobReader, Blobs};
 use crate::decide::Command;
 use crate::journal::Run;
 use crate::payload::Payload;
@@ -56,7 +57,22 @@ impl Client {
     /// Sets the codec that encodes payloads. It must be the codec of the engines that use the same store.
     #[must_use]
     pub fn with_codec(self, codec: impl PayloadCodec) -> Client {
-        Client { seal: Seal::with(codec), ..self }
+        Client { seal: self.seal.with_codec(codec), ..self }
+    }
+
+    /// Sets the place for large inputs and outputs. It must be that of the engines that use the same store.
+    #[must_use]
+    pub fn with_blobs(self, blobs: Blobs) -> Client {
+        Client { seal: self.seal.with_blobs(blobs), ..self }
+    }
+
+    /// Begins to read a blob, such as one that a saga has returned.
+    ///
+    /// # Errors
+    /// When the client has no blob store, that does not answer, or the blob is missing or damaged.
+    pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
+        // A reader needs no run of its own.
+        BlobReader::open(self.seal.blob_access(RunId(uuid::Uuid::nil())), blob).await
     }
 
     /// The same client, for looking at runs also where a payload cannot be decoded.

@@ -140,7 +140,7 @@ pub(crate) async fn load_behind(
 ) -> Result<Run, LoadError> {
     loop {
         let after = run.as_ref().map_or(0, |run| run.length);
-        let page = store.journal(id, after, limits::LONGEST_BATCH).await?;
+        let page = seal.journal(store, id, after, limits::LONGEST_BATCH).await?;
         let last = page.len() < limits::LONGEST_BATCH as usize;
         run = fold(run, id, &page, seal)?;
         if last {
@@ -151,7 +151,7 @@ pub(crate) async fn load_behind(
 
 /// The last entry of a journal of this length.
 pub(crate) async fn last_entry(store: &dyn Store, seal: &Seal, id: RunId, length: u64) -> Result<Entry, LoadError> {
-    let stored = store.journal(id, length.saturating_sub(1), 1).await?;
+    let stored = seal.journal(store, id, length.saturating_sub(1), 1).await?;
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, seal)?)
 }
 
@@ -162,6 +162,8 @@ pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], seal: &Seal
 
 /// As an inbox takes it.
 pub(crate) fn post(command: &mut Command, seal: &Seal) -> Result<Vec<u8>, PayloadError> {
+    // Only the output of a child may be large: a signal can move on to another run.
+    let seal = if matches!(command, Command::ChildReported { .. }) { seal } else { &seal.without_blobs() };
     if let Some(payload) = command.payload_mut() {
         seal.seal("a message", payload)?;
     }

@@ -74,7 +74,7 @@ impl Client {
             }
             Err(refused) => return Err(refused.into()),
         };
-        match codec::first_input_digest(row.run, &self.store.journal(row.run, 0, 2).await?, &self.seal)? {
+        match codec::first_input_digest(row.run, &self.seal.journal(&*self.store, row.run, 0, 2).await?, &self.seal)? {
             theirs if theirs == inputs.digest() => self.handle(row),
             _ => Err(Refused::KeyTaken { key: row.key, run: row.run, other: "input" }.into()),
         }

@@ -18,6 +18,7 @@ mod error;
 mod expected;
 mod handle;
 pub(crate) mod inside;
+mod large;
 mod leases;
 mod local_start;
 mod looks;

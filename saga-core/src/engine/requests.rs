@@ -124,20 +124,21 @@ impl Trail {
     /// Reads the entries that are new.
     async fn read_on(&mut self, client: &Client) -> Result<Option<Fate>, ClientError> {
         loop {
-            let page = client.store.journal(self.run, self.read, limits::LONGEST_BATCH).await?;
+            let mut page = client.store.journal(self.run, self.read, limits::LONGEST_BATCH).await?;
             if page.is_empty() && self.read == 0 {
                 return Err(Refused::NoSuchRun(self.run).into());
             }
+            let is_last = page.len() < limits::LONGEST_BATCH as usize;
+            self.read = page.last().map_or(self.read, |last| last.sequence);
+            // The entries about steps are the most and the largest.
+            page.retain(|stored| stored.step.is_none() && stored.sequence > 1);
+            client.seal.fill(self.run, &mut page).await?;
             for stored in &page {
-                self.read = stored.sequence;
-                // The entries about steps are the most and the largest.
-                if stored.step.is_none()
-                    && let Some(fate) = self.after(codec::decode(stored, &client.seal).map_err(LoadError::from)?)
-                {
+                if let Some(fate) = self.after(codec::decode(stored, &client.seal).map_err(LoadError::from)?) {
                     return Ok(Some(fate));
                 }
             }
-            if page.len() < limits::LONGEST_BATCH as usize {
+            if is_last {
                 return Ok(None);
             }
         }

@@ -3,40 +3,19 @@
 //! Decides that every payload passes here on its way to the store and back, and that its size counts as it is stored. Knows
 //! nothing of what payloads mean.
 
+use crate::blobs::{BlobAccess, Blobs, LARGEST_VALUE};
 use crate::exchange::cut;
+pub use crate::payload::{CodecError, PayloadCodec};
 use crate::payload::{LARGEST_PAYLOAD, Payload, PayloadError};
+use crate::run::RunId;
 use std::fmt;
 use std::sync::Arc;
-
-/// Why a codec failed. Logs and people get its text, so it must not contain a payload.
-pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
-
-/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values. Pass the same codec to
-/// [`EngineBuilder::codec`](crate::EngineBuilder::codec) and [`Client::with_codec`](crate::Client::with_codec) in every process that uses the
-/// store.
-///
-/// - The engine calls both functions on its own threads, between commits: they should not block.
-/// - `decode` must return exactly the bytes that `encode` got. `encode` may return other bytes each time, as a cipher with a random nonce does.
-/// - After a change of the key, the codec must still decode old payloads. It can mark its keys with a first byte.
-/// - Payloads that were stored before there was a codec are read as they are.
-pub trait PayloadCodec: Send + Sync + 'static {
-    /// Encodes a payload. The store gets the result.
-    ///
-    /// # Errors
-    /// When the payload cannot be encoded. Then nothing is stored.
-    fn encode(&self, plain: &[u8]) -> Result<Vec<u8>, CodecError>;
-
-    /// Decodes a payload.
-    ///
-    /// # Errors
-    /// When the payload cannot be decoded: the key is wrong, or the bytes were changed. A run that needs the payload is quarantined.
-    fn decode(&self, coded: &[u8]) -> Result<Vec<u8>, CodecError>;
-}
 
 /// Seals payloads for the store and opens those that come from it.
 #[derive(Clone, Default)]
 pub(crate) struct Seal {
     codec: Option<Arc<dyn PayloadCodec>>,
+    blobs: Option<Blobs>,
     /// Whether a payload that cannot be opened stays closed and is no error: for whoever only looks.
     lenient: bool,
 }
@@ -48,8 +27,26 @@ impl fmt::Debug for Seal {
 }
 
 impl Seal {
-    pub(crate) fn with(codec: impl PayloadCodec) -> Seal {
-        Seal { codec: Some(Arc::new(codec)), lenient: false }
+    pub(crate) fn with_codec(self, codec: impl PayloadCodec) -> Seal {
+        Seal { codec: Some(Arc::new(codec)), ..self }
+    }
+
+    pub(crate) fn with_blobs(self, blobs: Blobs) -> Seal {
+        Seal { blobs: Some(blobs), ..self }
+    }
+
+    /// The same for a payload that has to stand in the store itself.
+    pub(crate) fn without_blobs(&self) -> Seal {
+        Seal { blobs: None, ..self.clone() }
+    }
+
+    pub(crate) fn blobs(&self) -> Option<&Blobs> {
+        self.blobs.as_ref()
+    }
+
+    /// What the steps of a run read and write blobs with.
+    pub(crate) fn blob_access(&self, run: RunId) -> Option<Arc<BlobAccess>> {
+        Some(Arc::new(BlobAccess { blobs: self.blobs.clone()?, codec: self.codec.clone(), run }))
     }
 
     pub(crate) fn has_codec(&self) -> bool {
@@ -70,7 +67,8 @@ impl Seal {
             *payload = payload.with_coded(codec.encode(payload.plain()?).map_err(refused)?);
         }
         match Seal::size(payload) {
-            size if size > LARGEST_PAYLOAD => Err(PayloadError::TooLarge { what, size }),
+            size if size > LARGEST_PAYLOAD && self.blobs.is_none() => Err(PayloadError::TooLarge { what, size }),
+            size if size > LARGEST_VALUE => Err(PayloadError::TooLargeForMemory { what, size, limit: LARGEST_VALUE }),
             _ => Ok(()),
         }
     }

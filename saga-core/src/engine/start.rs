@@ -100,7 +100,8 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
         let prepared = Self::prepare(start, options, &client.seal, Timestamp(0));
         let prepared = prepared.map(|Beginning { new, run, .. }| (new, run.inputs));
         Box::pin(async move {
-            let (new, inputs) = prepared?;
+            let (mut new, inputs) = prepared?;
+            client.seal.slim_run(&mut new).await?;
             let (run, tenant, key) = (new.run, new.tenant.clone(), new.key.clone());
             let definition = new.definition.clone();
             match client.writer.write(Write::Create(new)).await? {

@@ -116,7 +116,11 @@ impl Shown<'_> {
 
 /// The text of a payload, or that there is none here.
 pub(super) fn readable(payload: &Payload) -> String {
-    if payload.plain().is_ok() { payload.text() } else { "[encoded, and the codec is not set here]".to_owned() }
+    match (payload.plain(), payload.coded()) {
+        (Ok(_), _) => payload.text(),
+        (Err(_), Some(_)) => "[encoded, and the codec is not set here]".to_owned(),
+        (Err(_), None) => "[large, and kept in the blob store]".to_owned(),
+    }
 }
 
 /// The entries in words.

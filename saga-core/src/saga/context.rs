@@ -1,5 +1,6 @@
 //! The context that a step's function gets: its environment, its key, its time limit and its fence.
 
+use crate::blobs::{Blob, BlobAccess, BlobError, BlobReader, BlobWriter};
 use crate::run::{CallNumber, RunId};
 use std::any::Any;
 use std::fmt;
@@ -130,6 +131,7 @@ pub(crate) struct AttemptCx {
     pub(crate) cancelled: Arc<Cancelled>,
     pub(crate) span: tracing::Span,
     pub(crate) home: Home,
+    pub(crate) blobs: Option<Arc<BlobAccess>>,
 }
 
 /// Whether a cancel of the run was accepted while an attempt goes on. Most never hear of one: it is small.
@@ -238,6 +240,14 @@ impl<E> UndoCx<E> {
     pub fn span(&self) -> &tracing::Span {
         &self.attempt.span
     }
+
+    /// Begins to read a blob, one checked piece at a time.
+    ///
+    /// # Errors
+    /// When the engine has no blob store, that does not answer, or the blob is missing or damaged.
+    pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
+        BlobReader::open(self.attempt.blobs.clone(), blob).await
+    }
 }
 
 impl<E> StepCx<E> {
@@ -314,6 +324,22 @@ impl<E> StepCx<E> {
     /// The tracing span of this attempt. It has the run, the step and the attempt as fields.
     pub fn span(&self) -> &tracing::Span {
         &self.undo.attempt.span
+    }
+
+    /// Begins to read a blob, one checked piece at a time.
+    ///
+    /// # Errors
+    /// When the engine has no blob store, that does not answer, or the blob is missing or damaged.
+    pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
+        BlobReader::open(self.undo.attempt.blobs.clone(), blob).await
+    }
+
+    /// Begins to write a blob of any size. It belongs to this run and is removed with it, so writing one is no effect that needs an undo.
+    ///
+    /// # Errors
+    /// When the engine has no blob store.
+    pub fn write_blob(&self) -> Result<BlobWriter, BlobError> {
+        self.undo.attempt.blobs.clone().map(BlobWriter::new).ok_or(BlobError::NotSet)
     }
 }
 

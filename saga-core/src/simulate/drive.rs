@@ -13,9 +13,11 @@ use super::store::{SimulatedStore, Stage};
 use super::verdict::{self, End};
 use super::walk::{Known, Visited};
 use super::world::{KEY, World};
+use crate::blobs::{Blobs, MemoryBlobs};
 use crate::decide::State;
 use crate::definition::Definition;
-use crate::engine::{CreateResult, Engine, Settings};
+use crate::engine::seal::Seal;
+use crate::engine::{CreateResult, Engine, EngineBuilder, Settings};
 use crate::journal::{Run, WaitKind};
 use crate::run::{CallNumber, RunId};
 use crate::saga::table::AnyStep;
@@ -123,6 +125,9 @@ impl<'a> Play<'a> {
             definitions,
             lease: setup.lease,
             turns: setup.turns,
+            seal: setup.blobs_above.map_or_else(Seal::default, |above| {
+                Seal::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above))
+            }),
         };
         Play { cast, setup, stage: Arc::new(stage), workers: Vec::new(), starting: None, decided: BTreeSet::new() }
     }
@@ -229,7 +234,8 @@ impl<'a> Play<'a> {
             let declared: Option<Declared> = self.setup.declared.get(step.contract().name).cloned();
             Arc::new(FaultInjector { step, stage: self.stage.clone(), worker: number, declared })
         };
-        let engine = self.cast.worker(number, store, &self.stage.world, &injector).settings(settings).start().await;
+        let engine = self.cast.worker(number, store, &self.stage.world, &injector).settings(settings);
+        let engine = self.stage.seal.blobs().cloned().into_iter().fold(engine, EngineBuilder::blobs).start().await;
         engine.map_err(|error| format!("the simulated worker cannot start: {error}"))
     }
 

@@ -55,6 +55,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             lease: Duration::from_secs(3_600),
             faults: 2,
             turns: 2,
+            blobs_above: None,
             walks: 0,
             seed: 0,
             most: 1_000_000,
@@ -162,6 +163,12 @@ impl<S: SagaType, P> Explore<S, P> {
     /// [`End::children`].
     pub fn turns(mut self, turns: u64) -> Self {
         self.setup.turns = turns;
+        self
+    }
+
+    /// Gives the workers a blob store in memory, for the blobs of steps and for payloads of more than this many bytes.
+    pub fn blobs(mut self, above: usize) -> Self {
+        self.setup.blobs_above = Some(above);
         self
     }
 

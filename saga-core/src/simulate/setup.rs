@@ -20,6 +20,8 @@ pub(crate) struct Setup {
     pub(crate) lease: Duration,
     /// How many turns of an endless saga are played.
     pub(crate) turns: u64,
+    /// With a blob store: the size above which payloads go there.
+    pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,
     pub(crate) walks: u64,
     pub(crate) seed: u64,

@@ -45,6 +45,8 @@ pub(crate) struct Stage {
     pub(crate) has_branches: bool,
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
+    /// It has the blob store, if there is one.
+    pub(crate) seal: Seal,
 }
 
 impl Stage {
@@ -72,7 +74,7 @@ impl Stage {
     /// What is asked of a run, as its journal has it now.
     pub(crate) async fn with_run<T>(&self, id: RunId, ask: impl FnOnce(&Run) -> T) -> Result<T, LoadError> {
         let known = self.folded.lock().unwrap_or_else(PoisonError::into_inner).remove(&id);
-        let run = load_behind(known, &self.store, &Seal::default(), id).await?;
+        let run = load_behind(known, &self.store, &self.seal, id).await?;
         let answer = ask(&run);
         self.folded.lock().unwrap_or_else(PoisonError::into_inner).insert(id, run);
         Ok(answer)

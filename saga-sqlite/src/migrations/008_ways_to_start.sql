@@ -18,3 +18,16 @@ CREATE INDEX saga_inbox_earlier_turns ON saga_inbox (turn_of, once) WHERE turn_o
 
 -- A run has one entry for each label. Its `step` is the label's name, type and value, written so that values sort as texts.
 CREATE INDEX saga_journal_labels ON saga_journal (step, run) WHERE kind = 'labelled';
+
+-- The pieces of large payloads, where this store is the blob store. A piece is written before its run, so no foreign key binds them.
+CREATE TABLE saga_blobs (
+    run     TEXT    NOT NULL,
+    -- SHA-256 of `bytes`, in hexadecimal digits.
+    digest  TEXT    NOT NULL,
+    written INTEGER NOT NULL,
+    bytes   BLOB    NOT NULL,
+    PRIMARY KEY (run, digest)
+) STRICT;
+CREATE TRIGGER saga_blobs_go_with_their_run AFTER DELETE ON saga_runs BEGIN
+    DELETE FROM saga_blobs WHERE run = old.run;
+END;

@@ -45,8 +45,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         registered: Arc<Registered<P>>,
         row: &RunRow,
         lease: Arc<HeldLease>,
-        beginning: Vec<StoredEntry>,
+        mut beginning: Vec<StoredEntry>,
     ) -> Result<Self, LoadError> {
+        shared.seal.fill(row.run, &mut beginning).await?;
         let begun = codec::fold(None, row.run, &beginning, &shared.seal)?;
         drop(beginning);
         let run = match begun {
@@ -101,8 +102,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     pub(super) async fn read_inbox(&mut self, shared: &Shared<P>) -> Result<(), LoadError> {
         let last = self.lease.inbox_last();
         while self.inbox.seen < last {
-            let page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
-            for stored in &page {
+            let mut page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
+            for stored in &mut page {
+                shared.seal.fill_item(self.run.id, stored).await?;
                 let item = codec::item(stored, &shared.seal)?;
                 if !self.run.inbox_taken.contains(&item.number) {
                     self.inbox.push(item, stored.at);

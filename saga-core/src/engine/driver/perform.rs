@@ -111,6 +111,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             effect_key: sent,
             attempt,
             home: Home(shared.store.clone()),
+            blobs: shared.seal.blob_access(self.id()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
             deadline: Instant::now() + failures.pause() + contract.timeout,
             cancelled: cancelled.clone(),
@@ -260,6 +261,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 /// An outcome whose payload can be stored. Of an effect that is there, but whose output cannot be kept, nothing can be proven; one
 /// that is in a transaction is then not committed.
 fn recordable(seal: &Seal, mut brought: Attempted) -> Attempted {
+    // No upload may hold up an open transaction.
+    let seal = if brought.commit.is_some() { &seal.without_blobs() } else { seal };
     let kept = match &mut brought.outcome {
         Outcome::Done(output) | Outcome::Found(Found::Applied(output)) => seal.seal("the output", output),
         Outcome::Failed(_, error) | Outcome::Deferred(_, error, _) => {

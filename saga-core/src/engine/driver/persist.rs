@@ -27,11 +27,15 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let mut delay = Duration::from_millis(20);
         loop {
             let seen = guarded.then_some(self.inbox.seen);
-            let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
-                let append = self.journal.append(&self.run, self.lease.fence, seen, then);
-                self.begin_again(shared, append).await
-            } else {
-                shared.writer.write(Write::Append(self.journal.append(&self.run, self.lease.fence, seen, then))).await
+            let written = {
+                let mut append = self.journal.append(&self.run, self.lease.fence, seen, then);
+                match shared.seal.slim_append(&mut append).await {
+                    Ok(()) if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) => {
+                        self.begin_again(shared, append).await
+                    }
+                    Ok(()) => shared.writer.write(Write::Append(append)).await,
+                    Err(error) => Err(error),
+                }
             };
             match written {
                 Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
@@ -102,6 +106,10 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             let PendingCreate { mut run, answer } = *create;
             (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
             run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
+            if let Err(error) = shared.seal.slim_run(&mut run).await {
+                let _ = answer.send(Err(error));
+                return Err(Stop::Gone);
+            }
             (shared.writer.write(Write::Create(run)), answer)
         };
         let (created, result) = match written.await {

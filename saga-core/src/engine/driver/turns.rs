@@ -7,7 +7,7 @@ use crate::journal::Entry;
 use crate::payload::Payload;
 use crate::store::{Append, NewRun, Refused, StoreFuture, Written};
 
-impl<P> RunDriver<P> {
+impl<P: Send + Sync> RunDriver<P> {
     /// Commits the append that ends this turn, together with the next turn.
     pub(super) fn begin_again<'a>(
         &self,
@@ -15,7 +15,10 @@ impl<P> RunDriver<P> {
         append: Append,
     ) -> StoreFuture<'a, Result<Written, Refused>> {
         match self.next_turn(shared) {
-            Ok(next) => shared.store.begin_again(append, next),
+            Ok(mut next) => Box::pin(async move {
+                shared.seal.slim_run(&mut next).await?;
+                shared.store.begin_again(append, next).await
+            }),
             Err(why) => Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why))))),
         }
     }

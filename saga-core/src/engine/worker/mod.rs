@@ -9,7 +9,7 @@ mod sweep;
 
 pub(super) use claim::claim_loop;
 pub(super) use renew::renew_loop;
-pub(super) use sweep::sweep_loop;
+pub(super) use sweep::{clean_loop, sweep_loop};
 
 use self::parked::ParkedRuns;
 use super::driver::{Exit, RunDriver};

@@ -1,5 +1,6 @@
-//! Has the owners of runs asked whose saga no worker has.
+//! Has the owners of runs asked whose saga no worker has, and removes the blobs of runs that are gone.
 
+use crate::blobs::Blobs;
 use crate::engine::shared::Shared;
 use crate::journal::Reason;
 use crate::store::limits;
@@ -23,5 +24,23 @@ pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<
             Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
             Err(error) => tracing::warn!(%error, "could not look for runs without a worker"),
         }
+    }
+}
+
+/// The time between two cleanings of the blob store, and the age below which a piece may still get its run.
+const CLEAN: Duration = Duration::from_secs(3_600);
+
+pub(in crate::engine) async fn clean_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, blobs: Blobs) {
+    let clean = async {
+        loop {
+            if let Err(error) = blobs.clean(&*shared.store, CLEAN).await {
+                tracing::warn!(%error, "could not remove the blobs of purged runs");
+            }
+            tokio::time::sleep(CLEAN).await;
+        }
+    };
+    tokio::select! {
+        () = clean => {}
+        () = shared.stop_asked() => {}
     }
 }

@@ -1,0 +1,169 @@
+//! Writes and reads a blob piece by piece.
+//!
+//! Decides its form: the pieces, and one more piece that lists their digests, a line each. The digest of that list names the blob. No byte reaches a
+//! reader before its piece is checked.
+
+use super::{BlobError, Blobs, PIECE};
+use crate::exchange::cut;
+use crate::payload::{CodecError, PayloadCodec, hex};
+use crate::run::RunId;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::fmt;
+use std::sync::Arc;
+
+/// Names data in the blob store. It is small, so it can be an input or an output. The data stays until the run that wrote it is purged.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Blob {
+    run: RunId,
+    sha256: String,
+    size: u64,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    coded: bool,
+}
+
+impl Blob {
+    /// How many bytes were written.
+    pub fn size(&self) -> u64 {
+        self.size
+    }
+}
+
+/// The blob store as one run uses it.
+pub(crate) struct BlobAccess {
+    pub(crate) blobs: Blobs,
+    pub(crate) codec: Option<Arc<dyn PayloadCodec>>,
+    /// The owner of what is written.
+    pub(crate) run: RunId,
+}
+
+impl fmt::Debug for BlobAccess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BlobAccess").field("run", &self.run).finish_non_exhaustive()
+    }
+}
+
+impl BlobAccess {
+    async fn put(&self, piece: Vec<u8>) -> Result<String, BlobError> {
+        let digest = hex(&Sha256::digest(&piece));
+        self.blobs.store.put(self.run, &digest, piece).await?;
+        Ok(digest)
+    }
+
+    async fn get(&self, owner: RunId, digest: &str) -> Result<Vec<u8>, BlobError> {
+        let name = || cut(&format!("{owner}/{digest}"));
+        // A blob may come from outside, and its digest becomes part of a path.
+        if digest.len() != 64 || !digest.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return Err(BlobError::Missing(name()));
+        }
+        let piece = self.blobs.store.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
+        if hex(&Sha256::digest(&piece)) == digest { Ok(piece) } else { Err(BlobError::Damaged(name())) }
+    }
+}
+
+fn codec_failed(error: CodecError) -> BlobError {
+    BlobError::Codec(cut(&error.to_string()))
+}
+
+/// Writes a blob. It holds at most one piece in memory. After an error, begin with a new writer.
+#[must_use = "the blob exists only after `finish`"]
+pub struct BlobWriter {
+    access: Arc<BlobAccess>,
+    piece: Vec<u8>,
+    digests: String,
+    size: u64,
+    /// Set while a piece is on its way: if that fails or is dropped, the blob would have a gap.
+    is_broken: bool,
+}
+
+impl fmt::Debug for BlobWriter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BlobWriter").field("size", &self.size).finish_non_exhaustive()
+    }
+}
+
+impl BlobWriter {
+    pub(crate) fn new(access: Arc<BlobAccess>) -> BlobWriter {
+        BlobWriter { access, piece: Vec::new(), digests: String::new(), size: 0, is_broken: false }
+    }
+
+    /// Adds bytes.
+    ///
+    /// # Errors
+    /// When the blob store does not answer, or the codec fails.
+    pub async fn write(&mut self, mut bytes: &[u8]) -> Result<(), BlobError> {
+        while !bytes.is_empty() {
+            let (fits, rest) = bytes.split_at(bytes.len().min(PIECE - self.piece.len()));
+            self.piece.extend_from_slice(fits);
+            bytes = rest;
+            if self.piece.len() == PIECE {
+                self.send_piece().await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the rest, and returns the blob's name.
+    ///
+    /// # Errors
+    /// As [`BlobWriter::write`], and if an earlier write has failed.
+    pub async fn finish(mut self) -> Result<Blob, BlobError> {
+        self.send_piece().await?;
+        let sha256 = self.access.put(self.digests.into_bytes()).await?;
+        Ok(Blob { run: self.access.run, sha256, size: self.size, coded: self.access.codec.is_some() })
+    }
+
+    async fn send_piece(&mut self) -> Result<(), BlobError> {
+        if std::mem::replace(&mut self.is_broken, true) {
+            return Err(BlobError::Unavailable("an earlier write of this blob did not succeed".to_owned()));
+        }
+        let piece = std::mem::take(&mut self.piece);
+        if !piece.is_empty() {
+            self.size += piece.len() as u64;
+            let stored = match &self.access.codec {
+                Some(codec) => codec.encode(&piece).map_err(codec_failed)?,
+                None => piece,
+            };
+            let digest = self.access.put(stored).await?;
+            self.digests.extend([digest.as_str(), "\n"]);
+        }
+        self.is_broken = false;
+        Ok(())
+    }
+}
+
+/// Reads a blob, one checked piece at a time.
+#[derive(Debug)]
+pub struct BlobReader {
+    access: Arc<BlobAccess>,
+    blob: Blob,
+    /// Those of the pieces that are left, the next one last.
+    digests: Vec<String>,
+}
+
+impl BlobReader {
+    pub(crate) async fn open(access: Option<Arc<BlobAccess>>, blob: &Blob) -> Result<BlobReader, BlobError> {
+        let access = access.ok_or(BlobError::NotSet)?;
+        let list = access.get(blob.run, &blob.sha256).await?;
+        let digests = String::from_utf8_lossy(&list).lines().rev().map(str::to_owned).collect();
+        Ok(BlobReader { access, blob: blob.clone(), digests })
+    }
+
+    /// Returns the next piece, of at most [`PIECE`] bytes; `None` at the end. After an error, the next call tries the same piece again.
+    ///
+    /// # Errors
+    /// When the blob store does not answer, the piece is missing or damaged, or the codec fails.
+    pub async fn next(&mut self) -> Result<Option<Vec<u8>>, BlobError> {
+        let Some(digest) = self.digests.last() else { return Ok(None) };
+        let stored = self.access.get(self.blob.run, digest).await?;
+        let piece = match (self.blob.coded, &self.access.codec) {
+            (false, _) => stored,
+            (true, Some(codec)) => codec.decode(&stored).map_err(codec_failed)?,
+            (true, None) => {
+                return Err(BlobError::Codec("it was written with a codec, and none is set here".to_owned()));
+            }
+        };
+        self.digests.pop();
+        Ok(Some(piece))
+    }
+}

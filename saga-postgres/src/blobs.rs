@@ -1,0 +1,59 @@
+//! The table `saga_blobs` as a blob store. It uses the pool, so that no piece holds up the commits of runs.
+
+use crate::dedicated_connection::work;
+use crate::fault::Fault;
+use crate::instant::Instant;
+use crate::store::PgStore;
+use saga_core::blobs::BlobStore;
+use saga_core::store::StoreFuture;
+use saga_core::{RunId, Timestamp};
+use sqlx::postgres::{PgArguments, PgRow};
+use sqlx::query::Query;
+use sqlx::{PgConnection, Postgres, Row};
+use std::sync::Arc;
+
+/// The pool may be the application's, and its sessions need not wait for the disk.
+const PUT: &str = "
+    WITH durable AS (SELECT CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) END)
+    INSERT INTO {schema}.saga_blobs SELECT $1, $2, coalesce($3, now()), $4 FROM durable ON CONFLICT DO NOTHING";
+const GET: &str = "SELECT bytes FROM {schema}.saga_blobs WHERE run = $1 AND digest = $2";
+const OWNERS: &str = "SELECT DISTINCT run FROM {schema}.saga_blobs";
+const REMOVE: &str = "DELETE FROM {schema}.saga_blobs WHERE run = $1 AND written < $2";
+
+async fn rows(connection: &mut PgConnection, query: Query<'_, Postgres, PgArguments>) -> Result<Vec<PgRow>, Fault> {
+    Ok(query.fetch_all(connection).await?)
+}
+
+fn first_column<T: for<'a> sqlx::Decode<'a, Postgres> + sqlx::Type<Postgres>>(
+    rows: &[PgRow],
+) -> Result<Vec<T>, saga_core::store::StoreError> {
+    rows.iter().map(|row| row.try_get(0).map_err(|error| Fault::from(error).store())).collect()
+}
+
+impl BlobStore for PgStore {
+    fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()> {
+        let (sql, digest, now, bytes) =
+            (self.statements.get(PUT), digest.to_owned(), self.reading().map(Instant), Arc::new(bytes));
+        let put = work!(connection, [sql, digest, now, bytes] rows(connection, sqlx::query(sql).bind(run.0).bind(digest).bind(now).bind(bytes.as_slice())));
+        Box::pin(async move { self.read(put).await.map(drop) })
+    }
+
+    fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
+        let (sql, digest) = (self.statements.get(GET), digest.to_owned());
+        let get = work!(connection, [sql, digest] rows(connection, sqlx::query(sql).bind(run.0).bind(digest)));
+        Box::pin(async move { Ok(first_column(&self.read(get).await?)?.pop()) })
+    }
+
+    fn owners(&self) -> StoreFuture<'_, Vec<RunId>> {
+        let sql = self.statements.get(OWNERS);
+        let owners = work!(connection, [sql] rows(connection, sqlx::query(sql)));
+        Box::pin(async move { Ok(first_column(&self.read(owners).await?)?.into_iter().map(RunId).collect()) })
+    }
+
+    fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()> {
+        let sql = self.statements.get(REMOVE);
+        let remove =
+            work!(connection, [sql] rows(connection, sqlx::query(sql).bind(run.0).bind(Instant(written_before))));
+        Box::pin(async move { self.read(remove).await.map(drop) })
+    }
+}
