@@ -21,6 +21,7 @@ const BY_RUSTC: &[&str] = &[
     "requires_what_does_not_exist",
     "step_does_not_exist",
     "step_does_not_exist_in_a_module",
+    "trace_of_an_unchecked_header",
     "transaction_of_another_store",
     "undo_does_not_exist",
     "undo_not_async",

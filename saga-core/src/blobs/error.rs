@@ -34,6 +34,7 @@ impl From<StoreError> for BlobError {
     }
 }
 
+#[diagnostic::do_not_recommend]
 impl Failure for BlobError {
     fn class(&self) -> Class {
         if matches!(self, BlobError::Unavailable(_)) { Class::Transient } else { Class::Refused }
