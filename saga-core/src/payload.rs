@@ -201,6 +201,9 @@ pub(crate) fn unreadable(error: &serde_json::Error) -> String {
                     "it has the field `{field}` twice: rename one, as both stand on one level after `#[serde(flatten)]`"
                 );
             }
+            if error.to_string().starts_with(NO_SCHEDULE) {
+                return NO_SCHEDULE.to_owned();
+            }
             "something else stands"
         }
         Category::Eof => "it ends too early,",
@@ -208,6 +211,10 @@ pub(crate) fn unreadable(error: &serde_json::Error) -> String {
     };
     format!("{what} at line {} column {}", error.line(), error.column())
 }
+
+/// Says nothing about the value, so it is passed on as it is.
+pub(crate) const NO_SCHEDULE: &str =
+    "a time is a text such as `2026-04-01T00:00:00+02:00`, and only a schedule replaces `ScheduledTime::EACH`";
 
 /// The name of a field of which serde says this: it is the type's, and no part of the value.
 fn named(error: &serde_json::Error, what: &str) -> Option<String> {

@@ -5,6 +5,8 @@
 pub mod dunning;
 #[path = "../examples/recipes/simulated.rs"]
 pub mod simulated;
+#[path = "../examples/recipes/subscription.rs"]
+pub mod subscription;
 #[path = "../examples/recipes/until.rs"]
 pub mod until;
 #[path = "../examples/recipes/votes.rs"]

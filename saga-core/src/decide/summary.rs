@@ -5,6 +5,7 @@
 use crate::journal::{Cause, ChildState, End, Phase, Run, RunPhase, WaitKind};
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The state of a run.
@@ -132,6 +133,7 @@ impl RunSummary {
                 WaitKind::Signal { name, .. } => format!("waits for the signal {name}"),
                 WaitKind::Sleep { .. } => "sleeps".to_owned(),
             });
+            head.name_other_waits(run);
         } else if run.delayed_until.is_some() && run.calls.is_empty() && cause.is_none() {
             (head.state, head.until) = (State::Waiting, run.delayed_until);
             head.why = Some("starts later".to_owned());
@@ -159,6 +161,20 @@ impl RunSummary {
             End::Cancelled => (State::Cancelled, words),
             End::Abandoned { by, left } => (State::Abandoned, RunSummary::abandoned(by, left.len(), false).error),
         };
+    }
+
+    /// Where branches wait side by side, adds what the others wait for, each thing once.
+    fn name_other_waits(&mut self, run: &Run) {
+        let mut signals = run.open_waits().map(|(_, wait)| match &wait.kind {
+            WaitKind::Signal { name, .. } => Some(name.as_str()),
+            WaitKind::Sleep { .. } => None,
+        });
+        let first = signals.next();
+        let others: BTreeSet<Option<&str>> = signals.filter(|other| Some(*other) != first).collect();
+        if let Some(why) = self.why.as_mut().filter(|_| !others.is_empty()) {
+            let others: Vec<&str> = others.into_iter().map(|other| other.unwrap_or("a time")).collect();
+            why.push_str(&format!("; other branches wait for {}", others.join(", ")));
+        }
     }
 
     fn attempting(&mut self, step: &crate::journal::StepState) {

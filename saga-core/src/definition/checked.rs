@@ -100,8 +100,8 @@ impl Checked {
     #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
     pub(crate) const fn turn_ends(&self, index: usize, keeps: &[&str]) {
         if let Some(name) = self.definition.open_undo(self.spliced(index), keeps) {
-            let text = Text::new().and("the undo of `").and(name).and("` may still be open here, and the next turn cannot carry it out: `undo` it, or pass an irreversible step first; if its effect is \
-                      meant to stay, add `keeps(").and(name).and(")` to `#[saga(..)]`");
+            let text = Text::new().and("the undo of `").and(name).and("` may still be open here, and the next turn cannot carry it out: `undo` the variable that its call bound, or pass an \
+                      irreversible step on every path; if its effect is meant to stay, add `keeps(").and(name).and(")` to `#[saga(..)]`");
             panic!("{}", text.as_str())
         }
     }
@@ -212,6 +212,10 @@ impl Checked {
                 } else {
                     "`, which has not completed on every path to here: await it first, in this saga and not in a child"
                 }),
+            Fault::PivotBeside if let Some(step) = self.definition.told_before_an_undo(index) => Text::new()
+                .and("if this branch loses, `")
+                .and(step)
+                .and("` is undone, and what was told here would stay: let the branch end with its signal or request, and do the work behind the branches"),
             Fault::PivotBeside if self.definition.would_outlive_its_branch(index) => Text::new()
                 .and("`")
                 .and(name)

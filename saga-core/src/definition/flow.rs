@@ -24,7 +24,7 @@ pub enum Fault {
     /// `requires(..)` is not met on every path; the index into the step's `requires`. `usize::MAX` stands for a deadline: its effect can be undone only for a
     /// time, and the saga may begin to undo it later.
     Missing(usize),
-    /// An irreversible step in a branch, while those beside it may still be refused; or an effect that stays, in a branch that may lose a race.
+    /// An irreversible step in a branch, while those beside it may still be refused; or an effect or an answer that stays, in a branch that may lose a race.
     PivotBeside,
     /// A second pivot that can be refused after the first, whose node is named.
     SecondPivot(usize),
@@ -109,6 +109,7 @@ impl Flow {
                     fault => fault,
                 }
             }
+            NodeKind::Value(_) if definition.told_before_an_undo(index).is_some() => Fault::PivotBeside,
             NodeKind::Value(_) => self.undo_fault(definition, index),
             NodeKind::Return(returned) => match (returned, self.pivot_before(index)) {
                 (Returned::Err, Some(pivot)) => Fault::ErrAfterPivot(pivot),

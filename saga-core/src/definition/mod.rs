@@ -23,6 +23,7 @@ pub use fingerprint::Fingerprint;
 pub(crate) use flow::DEADLINE;
 pub use flow::{Fault, Flow, LONGEST_BODY};
 pub(crate) use parts::{Spliced, part_node};
+pub(crate) use races::{ANSWERS, SHOWS};
 pub(crate) use values::Values;
 
 use crate::contract::{Reversibility, StepContract};

@@ -6,6 +6,12 @@ use super::{Definition, LONGEST_BODY, NodeKind, On};
 /// The mark at which a turn ends.
 pub(super) const AGAIN: &str = "begin again";
 
+/// How many calls of a step may be open when a node is reached. Where paths meet, the higher one counts. The lowest also stands for a node that no path reaches.
+const PAST_PIVOT: u8 = 0;
+const NONE: u8 = 1;
+const ONE: u8 = 2;
+const SEVERAL: u8 = 3;
+
 impl Definition {
     /// Whether its body can call [`again`](crate::again()).
     pub const fn is_endless(&self) -> bool {
@@ -31,8 +37,8 @@ impl Definition {
     /// Whether a path leads from the completed call to `end`, past no pivot and no undo of it. Behind a second call of the step, an undo may be meant
     /// for that one.
     const fn stays_open(&self, call: usize, name: &str, end: usize) -> bool {
-        // How many calls of the step may be open when each node is reached: none, one, or more.
-        let mut open = [0_u8; LONGEST_BODY];
+        let mut open = [PAST_PIVOT; LONGEST_BODY];
+        open[0] = NONE;
         let mut changed = true;
         while changed {
             changed = false;
@@ -45,7 +51,7 @@ impl Definition {
                     let after = match next[edge].on {
                         On::Refused if can_fail => open[node],
                         On::Any if can_fail && open[node] > done => open[node],
-                        On::Refused => 0,
+                        On::Refused => PAST_PIVOT,
                         On::Done | On::Any => done,
                     };
                     if after > open[next[edge].to as usize] {
@@ -56,16 +62,16 @@ impl Definition {
                 node += 1;
             }
         }
-        open[end] > 0
+        open[end] > NONE
     }
 }
 
 const fn when_done(kind: &NodeKind, name: &str, open: u8, is_the_call: bool) -> u8 {
     match (kind.contract(), kind.undoes()) {
-        (Some(contract), _) if contract.is_irreversible() => 0,
-        (Some(contract), _) if open > 0 && same_text(contract.name, name) => 2,
-        (_, Some(undone)) if open == 1 && same_text(undone, name) => 0,
-        _ if is_the_call => 1,
+        (Some(contract), _) if contract.is_irreversible() => PAST_PIVOT,
+        (Some(contract), _) if open > NONE && same_text(contract.name, name) => SEVERAL,
+        (_, Some(undone)) if open == ONE && same_text(undone, name) => NONE,
+        _ if is_the_call && open == NONE => ONE,
         _ => open,
     }
 }

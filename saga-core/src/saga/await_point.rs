@@ -72,9 +72,9 @@ waits! {
     /// The type behind [`crate::undo()`]. The order rules look at it as at a step that requires others.
     undo "w-!UD" => NodeKind::Value("undo");
     /// The type behind [`crate::show_state()`].
-    show_state "w--SS" => NodeKind::Value("show the state");
+    show_state "w--SS" => NodeKind::Value(crate::definition::SHOWS);
     /// The type behind [`crate::answer_request()`].
-    answer_request "w--AR" => NodeKind::Value("answer the request");
+    answer_request "w--AR" => NodeKind::Value(crate::definition::ANSWERS);
     /// The type behind [`crate::again()`]. `#[saga]` asks for it only where it is misused.
     again "" => NodeKind::NotJournaled("again");
     /// What stands where a body awaits something that is neither a step nor a wait.

@@ -111,4 +111,6 @@ fn the_time_replaces_its_placeholder_and_no_text_that_looks_like_it() {
     let inputs = Payload::of(&(ScheduledTime::EACH, text.clone())).unwrap();
     assert_eq!(time.put_into(&inputs).read(), Ok((time, text)));
     assert_eq!(time.date(), (2026, 4, 1));
+    let not_replaced = inputs.read::<(ScheduledTime, String)>().unwrap_err().to_string();
+    assert!(not_replaced.contains("only a schedule replaces"), "{not_replaced}");
 }

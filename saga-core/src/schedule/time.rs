@@ -83,6 +83,7 @@ impl Serialize for ScheduledTime {
 
 impl<'de> Deserialize<'de> for ScheduledTime {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ScheduledTime, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
+        let text = String::deserialize(deserializer).map_err(|_| D::Error::custom(crate::payload::NO_SCHEDULE))?;
+        text.parse().map_err(D::Error::custom)
     }
 }

@@ -1,16 +1,30 @@
 //! Every request is answered: on each path behind `request::<M>(cx)`, the body passes its reply on before it leaves. Rust refuses a second use.
 //!
-//! A reply that goes into another value, a part or a branch counts as passed on.
+//! A reply that goes into another value or a part counts as passed on. It is followed again from where a pattern or a parameter gives it a name.
 
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Branches, called, is_request, mentions, starts_a_run};
 use quote::ToTokens;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, Ident, Macro, Pat, Stmt};
+use syn::{Block, Expr, ExprCall, FnArg, Ident, Macro, Pat, PatIdent, Signature, Stmt, Type};
 
-pub(super) fn check(handle: &Ident, body: &Block, errors: &mut Errors) {
-    Requests { handle, errors }.visit_block(body);
+pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors: &mut Errors) {
+    let mut requests = Requests { handle, errors };
+    for input in &signature.inputs {
+        match input {
+            FnArg::Typed(input) if is_reply(&input.ty) => {
+                requests.bound(&input.pat, |paths| paths.statements(&body.stmts));
+            }
+            _ => {}
+        }
+    }
+    requests.visit_block(body);
+}
+
+fn is_reply(ty: &Type) -> bool {
+    let Type::Path(path) = ty else { return false };
+    path.path.segments.last().is_some_and(|last| last.ident == "Reply" && !last.arguments.is_none())
 }
 
 /// Finds where replies are bound.
@@ -29,7 +43,8 @@ impl Requests<'_> {
             Pat::Guard(guarded) => self.bound(&guarded.pat, is_used),
             Pat::Wild(_) | Pat::Rest(_) => self.errors.at(pat, messages::REPLY_DROPPED),
             Pat::Ident(reply) if reply.ident != "None" => {
-                let mut paths = Paths { reply: &reply.ident, loops: 0, used: false, errors: self.errors };
+                let mut paths =
+                    Paths { handle: self.handle, reply: &reply.ident, loops: 0, used: false, errors: self.errors };
                 if !is_used(&mut paths) {
                     self.errors.at(&reply.ident, messages::not_answered(&reply.ident));
                 }
@@ -39,11 +54,50 @@ impl Requests<'_> {
     }
 
     fn condition(&mut self, condition: &Expr, then: &Block) {
-        if let Expr::Let(form) = condition
-            && gives_a_request(&form.expr)
-        {
-            self.bound(&form.pat, |paths| paths.statements(&then.stmts));
+        match condition {
+            Expr::Let(form) if gives_a_request(&form.expr) => {
+                self.bound(&form.pat, |paths| paths.statements(&then.stmts));
+            }
+            Expr::Let(form) => self.taken_out(&form.pat, &then.stmts),
+            _ => {}
         }
+    }
+
+    /// Follows the names of a pattern that its scope passes to `answer_request`, such as a reply that has left `first!` in an enum.
+    fn taken_out(&mut self, pat: &Pat, scope: &[Stmt]) {
+        let mut names = Names::default();
+        names.visit_pat(pat);
+        for name in std::mem::take(&mut names.bound) {
+            let mut later = Names::default();
+            scope.iter().for_each(|statement| later.visit_stmt(statement));
+            if later.answered.contains(&name.ident) {
+                self.bound(&Pat::Ident(name), |paths| paths.statements(scope));
+            }
+        }
+    }
+}
+
+/// The names that patterns bind, and those that are given to `answer_request` before a pattern binds them anew.
+#[derive(Default)]
+struct Names {
+    bound: Vec<PatIdent>,
+    answered: Vec<Ident>,
+}
+
+impl Visit<'_> for Names {
+    fn visit_pat_ident(&mut self, pat: &PatIdent) {
+        self.bound.push(pat.clone());
+        visit::visit_pat_ident(self, pat);
+    }
+
+    fn visit_expr_call(&mut self, call: &ExprCall) {
+        if let (Expr::Path(function), Some(Expr::Path(reply))) = (&*call.func, call.args.get(1))
+            && function.path.segments.last().is_some_and(|last| last.ident == "answer_request")
+        {
+            let is_outer = |name: &&Ident| !self.bound.iter().any(|inner| inner.ident == **name);
+            self.answered.extend(reply.path.get_ident().filter(is_outer).cloned());
+        }
+        visit::visit_expr_call(self, call);
     }
 }
 
@@ -54,6 +108,7 @@ impl Visit<'_> for Requests<'_> {
                 Stmt::Local(local) if local.init.as_ref().is_some_and(|init| gives_a_request(&init.expr)) => {
                     self.bound(&local.pat, |paths| paths.statements(&block.stmts[number + 1..]));
                 }
+                Stmt::Local(local) if local.init.is_some() => self.taken_out(&local.pat, &block.stmts[number + 1..]),
                 Stmt::Expr(dropped, Some(_)) if gives_a_request(dropped) => {
                     self.errors.at(dropped, messages::REPLY_DROPPED)
                 }
@@ -75,6 +130,9 @@ impl Visit<'_> for Requests<'_> {
                         self.bound(&arm.pat, |paths| paths.expr(&arm.body));
                     }
                 }
+            }
+            Expr::Match(choice) => {
+                choice.arms.iter().for_each(|arm| self.taken_out(&arm.pat, &[Stmt::Expr((*arm.body).clone(), None)]));
             }
             _ => {}
         }
@@ -109,6 +167,7 @@ fn gives_a_request(expr: &Expr) -> bool {
 
 /// Follows one reply through what stands behind its binding.
 struct Paths<'a> {
+    handle: &'a Ident,
     reply: &'a Ident,
     /// How many loops that began behind the binding are around this place.
     loops: usize,
@@ -188,9 +247,24 @@ impl Paths<'_> {
         true
     }
 
-    fn is_in(&self, mac: &Macro) -> bool {
+    fn is_in(&mut self, mac: &Macro) -> bool {
         let panics = ["panic", "unreachable", "todo", "unimplemented"].iter().any(|name| mac.path.is_ident(name));
-        panics || mentions(mac.tokens.clone(), &self.reply.to_string())
+        let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) else {
+            return panics || mentions(mac.tokens.clone(), &self.reply.to_string());
+        };
+        branches.blocks().iter().any(|block| {
+            let mut names = Names::default();
+            names.visit_block(block);
+            let is_own = names.bound.iter().any(|own| own.ident == *self.reply) && !names.answered.contains(self.reply);
+            if is_own || !mentions(block.to_token_stream(), &self.reply.to_string()) {
+                return false;
+            }
+            if branches.race(mac) {
+                self.errors.at(&mac.path, messages::reply_in_a_race(self.reply));
+                return true;
+            }
+            self.statements(&block.stmts)
+        })
     }
 }
 

@@ -52,7 +52,7 @@ fn body(saga: &SagaModel, errors: &mut Errors) {
         forbidden::check(&signature.ident, &saga.inputs, body, errors);
         // What is wrong otherwise has to be mended first.
         if let Some(handle) = saga.handle.as_ref().filter(|_| errors.is_empty()) {
-            replies::check(handle, body, errors);
+            replies::check(handle, signature, body, errors);
             requests_as_signals(saga, errors);
             answers::check(&saga.krate, handle, body, saga.settings.micros("deadline").copied(), errors);
             loops::check(&saga.krate, handle, body, errors);

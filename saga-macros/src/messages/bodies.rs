@@ -37,8 +37,7 @@ pub(crate) fn awaited_inside(handle: &str) -> String {
     format!("await the step itself, with nothing around it: `step({handle}, ..).await`")
 }
 
-pub(crate) const EVIDENCE_RETURNED: &str =
-    "a step answers with evidence, and a saga returns data: write `Ok(` before this, and `?.into_inner())` behind it";
+pub(crate) const EVIDENCE_RETURNED: &str = "a step answers with evidence, and a saga returns data: write `Ok(` before this, and `?.into_inner())` behind it; if this is a part, name it in `parts(..)`";
 
 pub(crate) const INSTRUMENTED: &str =
     "this attribute has rewritten the body, which `#[saga]` has to read as you wrote it: put `#[saga(..)]` above it";
@@ -418,6 +417,14 @@ pub(crate) fn left_unanswered(reply: &Ident) -> String {
         "this leaves before the request is answered: call `answer_request(cx, {reply}, ..).await` first; an answer may be a `Result`"
     )
 }
+
+pub(crate) fn reply_in_a_race(reply: &Ident) -> String {
+    format!(
+        "the branch that has `{reply}` may lose, and the request would get no answer: let the branches give the answer, and call `answer_request` behind them"
+    )
+}
+
+pub(crate) const RETURN_IN_A_RACE: &str = "this `return` ends the branch and not the saga: let the branch give a value that says what happened, without `return`, and `match` on it behind `first!`";
 
 pub(crate) fn not_answered(reply: &Ident) -> String {
     format!(

@@ -337,8 +337,7 @@ pub(crate) const TWO_CLASSES: &str =
     "a failure proves exactly one thing: keep one of `transient`, `refused`, `unknown` and `inner`";
 pub(crate) const NO_INNER_FAILURE: &str =
     "`inner` stands for the class of the error in here: mark that field with `#[from]` or `#[source]`";
-pub(crate) const SIGNAL_FORM: &str =
-    "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, or `#[signal(matching = field)]` with a field by which waits choose";
+pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, or `#[signal(matching = field)]` with a field by which waits choose";
 pub(crate) const MATCHING_NO_STRUCT: &str =
     "a wait chooses by a field of a struct: put what differs between the variants into a struct with that field";
 pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one journaled form, so it cannot be generic";

@@ -13,3 +13,11 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     }
     again(cx, order(id + 1)).await
 }
+
+#[saga(version = 1, owner = "me")]
+pub async fn behind_the_pivot(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    let slot = reserve(cx, id).await?;
+    publish_reserved(cx, slot).await?;
+    let _extra = reserve(cx, id).await.ok();
+    again(cx, behind_the_pivot(id + 1)).await
+}

@@ -37,6 +37,7 @@ pub mod parts;
 pub mod private_steps;
 pub mod renamed_crate;
 pub mod renamed_imports;
+pub mod requests;
 pub mod required_steps;
 pub mod result_in_a_variable;
 pub mod results_kept_for_later;

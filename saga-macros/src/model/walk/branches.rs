@@ -4,6 +4,7 @@ use super::sides::MOST_WAYS;
 use super::{Reading, Walk, exit, not_followed};
 use crate::messages;
 use crate::model::branches::{Branches, is_first};
+use crate::model::calls::result_variant;
 use crate::model::graph::{Exit, Frontier, Kind, Outcome};
 use crate::model::{bindings, conditional};
 use quote::quote;
@@ -39,6 +40,11 @@ impl Walk<'_> {
     fn one_of(&mut self, blocks: &[Block], fork: usize) -> Outcome {
         let mut ended = Outcome::default();
         for block in blocks {
+            if let Some(Stmt::Expr(Expr::Return(last), _)) = block.stmts.last()
+                && matches!(last.expr.as_deref(), Some(Expr::Call(value)) if result_variant(&value.func) == Some(true))
+            {
+                self.errors.at(last.return_token, messages::RETURN_IN_A_RACE);
+            }
             let (tail, early) = self.inside(block, fork);
             ended.join(tail);
             ended.join(early);

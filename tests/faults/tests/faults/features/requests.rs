@@ -44,20 +44,22 @@ fn each_request_gets_its_own_answer_over_all_turns_and_the_state_needs_no_worker
 fn who_asks_hears_that_no_answer_will_come() {
     #[saga(version = 1, owner = "me")]
     pub async fn desk(cx: &mut Saga) -> Result<(), Failed> {
-        first!(
+        let won = first!(
             cx,
             {
                 let (Add(_), reply) = request::<Add>(cx).forever().await;
-                let booked = book(cx, "slow").await.is_ok();
-                answer_request(cx, reply, booked.into()).await;
-                Ok(())
+                let _booked = book(cx, "slow").await.is_ok();
+                Ok(Some(reply))
             },
             {
                 signal::<Enough>(cx).forever().await;
-                Ok(())
+                Ok::<_, Failed>(None)
             }
         )
-        .await?;
+        .await;
+        if let Ok(Some(reply)) = won {
+            answer_request(cx, reply, 1).await;
+        }
         signal::<Enough>(cx).forever().await;
         Ok(())
     }
