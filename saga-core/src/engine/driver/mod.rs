@@ -221,13 +221,15 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 for entry in self.checked(shared, entries) {
                     let start = to_perform(&entry);
                     let not_sent = match &entry {
-                        Entry::BranchesLost { lost, .. } => self.attempts.withdraw(lost),
-                        _ => Vec::new(),
+                        Entry::BranchesLost { lost, .. } => Some(self.attempts.withdraw(lost)),
+                        _ => None,
                     };
                     if self.write(shared, entry)? {
                         start.into_iter().for_each(|start| self.attempts.will_begin(start));
                     }
-                    self.record_not_sent(shared, not_sent, "another branch was first")?;
+                    if let Some(not_sent) = not_sent {
+                        self.record_not_sent(shared, not_sent, "another branch was first")?;
+                    }
                 }
             }
             Next::Poll => self.poll(shared),

@@ -7,7 +7,7 @@ use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::decide::{Command, Item, RunSummary};
 use crate::engine::shared::Shared;
 use crate::journal::{Entry, Reason};
-use crate::store::{LeaseAction, Refused, Write, Written};
+use crate::store::{Append, LeaseAction, Refused, StoreError, Write, Written};
 use std::time::Duration;
 
 impl<P: Send + Sync + 'static> RunDriver<P> {
@@ -27,15 +27,14 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let mut delay = Duration::from_millis(20);
         loop {
             let seen = guarded.then_some(self.inbox.seen);
-            let written = {
-                let mut append = self.journal.append(&self.run, self.lease.fence, seen, then);
-                match shared.seal.slim_append(&mut append).await {
-                    Ok(()) if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) => {
-                        self.begin_again(shared, append).await
-                    }
-                    Ok(()) => shared.writer.write(Write::Append(append)).await,
-                    Err(error) => Err(error),
-                }
+            let append = self.journal.append(&self.run, self.lease.fence, seen, then);
+            // What is rare is boxed: each run in memory pays for the size of this future.
+            let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
+                self.begin_again(shared, append).await
+            } else if shared.seal.blobs().is_some() {
+                Box::pin(append_with_blobs(shared, append)).await
+            } else {
+                shared.writer.write(Write::Append(append)).await
             };
             match written {
                 Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
@@ -100,16 +99,22 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
     }
 
-    async fn create(&mut self, shared: &Shared<P>, create: Box<PendingCreate>, then: LeaseAction) -> Result<(), Stop> {
+    async fn create(
+        &mut self,
+        shared: &Shared<P>,
+        mut create: Box<PendingCreate>,
+        then: LeaseAction,
+    ) -> Result<(), Stop> {
+        let run = &mut create.run;
+        (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
+        run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
+        if let Err(error) = shared.seal.slim_run(run).await {
+            let _ = create.answer.send(Err(error));
+            return Err(Stop::Gone);
+        }
         // In a block, so that the future has no room for the new run.
         let (written, answer) = {
-            let PendingCreate { mut run, answer } = *create;
-            (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
-            run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
-            if let Err(error) = shared.seal.slim_run(&mut run).await {
-                let _ = answer.send(Err(error));
-                return Err(Stop::Gone);
-            }
+            let PendingCreate { run, answer } = *create;
             (shared.writer.write(Write::Create(run)), answer)
         };
         let (created, result) = match written.await {
@@ -129,4 +134,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let _ = answer.send(created);
         result
     }
+}
+
+async fn append_with_blobs<P>(shared: &Shared<P>, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
+    shared.seal.slim_append(&mut append).await?;
+    shared.writer.write(Write::Append(append)).await
 }

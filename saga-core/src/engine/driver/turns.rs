@@ -12,10 +12,11 @@ impl<P: Send + Sync> RunDriver<P> {
     pub(super) fn begin_again<'a>(
         &self,
         shared: &'a Shared<P>,
-        append: Append,
+        mut append: Append,
     ) -> StoreFuture<'a, Result<Written, Refused>> {
         match self.next_turn(shared) {
             Ok(mut next) => Box::pin(async move {
+                shared.seal.slim_append(&mut append).await?;
                 shared.seal.slim_run(&mut next).await?;
                 shared.store.begin_again(append, next).await
             }),
