@@ -306,7 +306,7 @@ pub use saga_macros::typed_part as part;
 pub use saga_macros::TypedFailure as Failure;
 
 /// Makes a type a message that a saga can wait for. `#[signal(name = "..")]` gives it another name than its type's, `#[signal(crate = path)]` says where the library is.
-/// `#[signal(answer = Type)]` makes it a request: the saga takes it with [`request`](crate::request), and its sender waits for the answer.
+/// `#[signal(answer = Type)]` makes it a request: the saga takes it with [`request`](crate::request()), and its sender waits for the answer.
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::{Saga, Signal, saga, signal, time::days};
