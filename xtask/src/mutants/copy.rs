@@ -44,7 +44,7 @@ pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf
         *text = broken(text, mutant)?;
     }
     let root = texts.entry(source.join("lib.rs")).or_default();
-    *root = root.replacen("\nmod ", "\n#![allow(warnings)]\nmod mutant;\nmod ", 1);
+    *root = format!("#![allow(warnings)]\n{root}\nmod mutant;\n");
     texts.insert(source.join("mutant.rs"), SWITCH.to_owned());
     update(&copy, &texts)?;
     Ok(copy)
