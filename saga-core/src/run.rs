@@ -2,14 +2,23 @@
 
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 use uuid::Uuid;
 
 /// The identity of one run of a saga.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RunId(pub Uuid);
+
+/// One word for the hasher instead of three: each commit looks its run up in several maps.
+impl Hash for RunId {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let (high, low) = self.0.as_u64_pair();
+        hasher.write_u64(high ^ low);
+    }
+}
 
 impl RunId {
     /// A new identity; later ones sort after earlier ones, so that new runs lie together in an index.

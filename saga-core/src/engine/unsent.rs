@@ -23,6 +23,7 @@ impl Unsent {
 
     /// Those of a run that this worker has again.
     pub(crate) fn take(&self, run: RunId) -> Vec<Perform> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&run).unwrap_or_default()
+        let mut unsent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if unsent.is_empty() { Vec::new() } else { unsent.remove(&run).unwrap_or_default() }
     }
 }
