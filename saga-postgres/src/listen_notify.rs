@@ -10,7 +10,7 @@ use saga_core::RunId;
 use saga_core::store::News;
 use sqlx::postgres::{PgConnectOptions, PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
 
 /// Says that runs are due. All schemas of a database use it; the payload says which one is meant.
@@ -46,6 +46,13 @@ fn locked(unsaid: &Mutex<Unsaid>) -> MutexGuard<'_, Unsaid> {
 /// After each hint, said or heard: what comes meanwhile is one hint. However much is started, no idle worker looks more than twenty times a
 /// second because of it.
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// Whether the run began less than two pauses ago, by the time in its ID. Whoever waits for it has waited no longer than that, and so looks again before a
+/// hint is sure to arrive. A worker that runs only short sagas sends no notifications then, each of which makes the server flush its log.
+fn is_young(run: RunId, now: SystemTime) -> bool {
+    let Some((seconds, nanos)) = run.0.get_timestamp().map(|began| began.to_unix()) else { return false };
+    now.duration_since(SystemTime::UNIX_EPOCH + Duration::new(seconds, nanos)).is_ok_and(|age| age < 2 * PAUSE)
+}
 
 /// The time between two tries to connect: doubled with each, from the first to the last of these.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
@@ -94,10 +101,14 @@ impl Hints {
             return;
         }
         self.news.tell(runs);
-        let unsaid = &mut locked(&self.unsaid).runs;
-        let room = MOST_RUNS + 1 - unsaid.len();
-        unsaid.extend(runs.iter().take(room));
-        let _ = self.say.try_send(());
+        let now = SystemTime::now();
+        let mut older = runs.iter().filter(|run| !is_young(**run, now)).peekable();
+        if older.peek().is_some() {
+            let unsaid = &mut locked(&self.unsaid).runs;
+            let room = MOST_RUNS + 1 - unsaid.len();
+            unsaid.extend(older.take(room));
+            let _ = self.say.try_send(());
+        }
     }
 
     pub(crate) fn news(&self) -> News {
@@ -217,5 +228,20 @@ impl Task {
             self.pause = AGAIN.0;
             tokio::time::sleep(PAUSE).await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_is_young_only_while_its_id_shows_that_it_has_just_begun() {
+        let began = SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000);
+        let run = RunId(uuid::Builder::from_unix_timestamp_millis(1_800_000_000_000, &[0; 10]).into_uuid());
+        assert!(is_young(run, began + PAUSE));
+        assert!(!is_young(run, began + 2 * PAUSE));
+        assert!(!is_young(run, began - PAUSE), "its machine's clock is ahead");
+        assert!(!is_young(RunId(uuid::Uuid::new_v4()), began));
     }
 }

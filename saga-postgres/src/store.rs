@@ -187,7 +187,7 @@ impl Store for PgStore {
             if writes.is_empty() {
                 return Ok(Vec::new());
             }
-            let news = News::among(&writes);
+            let news = if self.hints.is_some() { News::among(&writes) } else { Vec::new() };
             let units = writes.into_iter().map(|write| Unit::Write(Arc::new(write))).collect();
             let answers = self.writer.perform(units).await?;
             self.hints.iter().for_each(|hints| hints.tell(&news));

@@ -118,6 +118,8 @@ async fn a_client_hears_which_run_has_ended_in_another_process() {
     let mut listener = store.news().unwrap().listen();
     wait_until!(number(&cluster.url(), &format!("{LISTENING} AND query LIKE 'LISTEN%' AND state = 'idle'")).await == 2);
     let run = Client::new(Arc::new(store)).start(order()).await.unwrap();
+    // Nobody is told of a run that has just begun.
+    tokio::time::sleep(Duration::from_millis(100)).await;
     run.send(Go).await.unwrap();
     let named = async { while listener.next().await.runs() != Some(&[run.run()]) {} };
     tokio::time::timeout(Duration::from_secs(60), named).await.unwrap();
