@@ -7,7 +7,8 @@ const MARK: char = '\u{1}';
 
 /// A text without NUL.
 pub(crate) fn kept(text: &str) -> Cow<'_, str> {
-    if text.contains(['\0', MARK]) {
+    // NUL and the mark are the two lowest bytes. The smallest byte is found many at a time; a search goes letter by letter.
+    if text.bytes().fold(u8::MAX, u8::min) <= MARK as u8 {
         Cow::Owned(text.replace(MARK, "\u{1}1").replace('\0', "\u{1}0"))
     } else {
         Cow::Borrowed(text)

@@ -55,7 +55,8 @@ impl Seal {
     /// Puts the large payloads back into entries.
     pub(crate) async fn fill(&self, run: RunId, page: &mut [StoredEntry]) -> Result<(), LoadError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
-        for entry in page {
+        let mark = mark();
+        for entry in page.iter_mut().filter(|entry| place_of(mark.as_bytes(), &entry.body).is_some()) {
             let sequence = entry.sequence;
             let broken = |why| {
                 Broken::Undecodable {
@@ -124,8 +125,13 @@ async fn move_out(
     Ok(())
 }
 
+/// How a payload begins that was moved out.
+fn mark() -> String {
+    format!("{{\"{LARGE}\":")
+}
+
 async fn move_in(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), BlobError> {
-    let mark = format!("{{\"{LARGE}\":");
+    let mark = mark();
     let Some(at) = place_of(mark.as_bytes(), body) else { return Ok(()) };
     let named = &body[at + mark.len()..];
     let mut values = serde_json::Deserializer::from_slice(named).into_iter::<Blob>();

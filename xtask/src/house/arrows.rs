@@ -13,6 +13,9 @@ struct Room {
     pure: bool,
 }
 
+const UP_TO_THE_ENGINE: &[&str] =
+    &["contract", "definition", "exchange", "journal", "decide", "schedule", "store", "blobs", "saga", "engine"];
+
 /// From the bottom up: each may name those above it in this list, but for the pure ones.
 const ROOMS: &[Room] = &[
     Room { name: "contract", may_name: &[], pure: true },
@@ -35,38 +38,8 @@ const ROOMS: &[Room] = &[
         may_name: &["contract", "definition", "exchange", "journal", "decide", "schedule", "store", "blobs", "saga"],
         pure: false,
     },
-    Room {
-        name: "operator",
-        may_name: &[
-            "contract",
-            "definition",
-            "exchange",
-            "journal",
-            "decide",
-            "schedule",
-            "store",
-            "blobs",
-            "saga",
-            "engine",
-        ],
-        pure: false,
-    },
-    Room {
-        name: "simulate",
-        may_name: &[
-            "contract",
-            "definition",
-            "exchange",
-            "journal",
-            "decide",
-            "schedule",
-            "store",
-            "blobs",
-            "saga",
-            "engine",
-        ],
-        pure: false,
-    },
+    Room { name: "operator", may_name: UP_TO_THE_ENGINE, pure: false },
+    Room { name: "simulate", may_name: UP_TO_THE_ENGINE, pure: false },
     // It asks all of them; built for the fuzzer only.
     Room {
         name: "fuzzing",
