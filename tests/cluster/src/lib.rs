@@ -3,13 +3,17 @@
 //! Decides where its programs are found and how it is started, stopped and killed. Knows nothing of sagas.
 
 mod bouncer;
+mod patroni;
 mod port;
 mod proxy;
+mod replicated;
 mod template;
 
 pub use bouncer::Bouncer;
+pub use patroni::{Node, Patroni, Program};
 pub use port::Port;
 pub use proxy::{Cut, Proxy};
+pub use replicated::{Replicated, url_of};
 
 use std::ffi::OsString;
 use std::fs;
@@ -99,6 +103,8 @@ kill -INT "$server" 2>/dev/null
 wait "$server"
 [ $held = yes ] || { cd / && rm -rf "$FOLDER"; }"#;
 
+const INITDB: [&str; 5] = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"];
+
 /// How long a server may take to answer.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -120,6 +126,14 @@ impl Cluster {
         Cluster::made(settings, Cluster::initialize)
     }
 
+    /// Makes a server that is no copy of another one. The others begin as copies of one template, and so have its system identifier.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub fn unrelated() -> Result<Cluster, String> {
+        Cluster::made(Vec::new(), |server| server.run("initdb", &INITDB))
+    }
+
     /// A standby: a copy of this server that follows it, and takes no writes until it is promoted.
     ///
     /// # Errors
@@ -128,6 +142,19 @@ impl Cluster {
         let from = format!("--dbname={}", self.url());
         let how = [from.as_str(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"];
         Cluster::made(self.settings.clone(), |standby| standby.run("pg_basebackup", &how))
+    }
+
+    /// A server whose files a shell script makes, in the folder that `PGDATA` names: a restore.
+    ///
+    /// # Errors
+    /// What the script says if it fails, and as [`Cluster::start`].
+    pub fn restored(script: &str, variables: &[(&str, &Path)]) -> Result<Cluster, String> {
+        Cluster::made(Vec::new(), |restored| {
+            let mut shell = restored.shell(&format!("set -e\n{script}"));
+            output(shell.env("PGDATA", restored.data()).envs(variables.iter().copied()))?;
+            let Some((user, group)) = unprivileged() else { return Ok(()) };
+            output(Command::new("chown").arg("-R").arg(format!("{user}:{group}")).arg(restored.data())).map(drop)
+        })
     }
 
     /// Makes a standby a server of its own.
@@ -158,7 +185,7 @@ impl Cluster {
 
     /// Makes the files of an empty server: from the template if there is one.
     fn initialize(&self) -> Result<(), String> {
-        let how = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"];
+        let how = INITDB;
         let Some(template) = Template::of(&self.programs.join("initdb"), &how) else { return self.run("initdb", &how) };
         if !template.unpack(as_user(Path::new("tar")), self.folder.path()) {
             self.run("initdb", &how)?;
@@ -172,11 +199,7 @@ impl Cluster {
     fn run(&self, program: &str, how: &[&str]) -> Result<(), String> {
         let mut command = as_user(&self.programs.join(program));
         command.args(how).arg("--pgdata").arg(self.data()).current_dir(self.folder.path());
-        let done = command.output().map_err(|error| format!("{program}: {error}"))?;
-        if done.status.success() {
-            return Ok(());
-        }
-        Err(format!("{program}: {}", String::from_utf8_lossy(&done.stderr)))
+        output(&mut command).map(drop)
     }
 
     /// The address of the database `postgres`.
@@ -195,6 +218,16 @@ impl Cluster {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", text]).env("PATH", format!("{}:{path}", self.programs.display()));
         shell
+    }
+
+    /// What its primary calls it.
+    fn name(&self) -> String {
+        format!("server{}", self.port.number())
+    }
+
+    /// Ends all its processes with SIGKILL, for good.
+    pub fn kill(&mut self) {
+        self.end("kill");
     }
 
     /// Ends all its processes with SIGKILL, as a machine that fails would, and starts it again: it recovers from its log.
@@ -254,7 +287,8 @@ impl Cluster {
         let folder = self.folder.path();
         let mut arguments: Vec<OsString> = vec!["-D".into(), self.data().into(), "-k".into(), folder.into()];
         arguments.extend(["-p".into(), self.port.number().to_string().into()]);
-        let settings = ["listen_addresses=127.0.0.1", "max_connections=100", "shared_buffers=64MB"];
+        let name = format!("cluster_name={}", self.name());
+        let settings = ["listen_addresses=127.0.0.1", "max_connections=100", "shared_buffers=64MB", &name];
         for setting in settings.into_iter().chain(self.settings.iter().map(String::as_str)) {
             arguments.extend(["-c".into(), setting.into()]);
         }
@@ -286,6 +320,32 @@ impl Drop for Cluster {
         // After SIGKILL its shared memory would stay until the machine restarts, and the kernel allows only 4,096 such segments by default.
         self.end("quit");
     }
+}
+
+/// The library that gives a process a wrong clock.
+///
+/// # Errors
+/// If it is not installed.
+pub fn libfaketime() -> Result<PathBuf, String> {
+    let folders = fs::read_dir("/usr/lib").into_iter().flatten().flatten();
+    let mut places = folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1"));
+    places
+        .find(|library| library.exists())
+        .ok_or_else(|| "libfaketime is not installed: `apt-get install faketime`".to_owned())
+}
+
+/// What a program prints, if it succeeds.
+fn output(command: &mut Command) -> Result<String, String> {
+    let done = command.output().map_err(|error| format!("{}: {error}", command.get_program().display()))?;
+    if done.status.success() {
+        return Ok(String::from_utf8_lossy(&done.stdout).trim().to_owned());
+    }
+    Err(format!("{}: {}", command.get_program().display(), String::from_utf8_lossy(&done.stderr)))
+}
+
+fn psql(programs: &Path, url: &str, statement: &str) -> Result<String, String> {
+    let mut psql = Command::new(programs.join("psql"));
+    output(psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--command", statement, url]))
 }
 
 /// Where the server's programs are: what `SAGA_POSTGRES` says, what `pg_config` says, or Debian's newest.

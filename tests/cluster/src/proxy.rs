@@ -65,6 +65,8 @@ impl Proxy {
                 }
                 let server = (Ipv4Addr::LOCALHOST, serving.server.load(Ordering::SeqCst));
                 let Ok(server) = TcpStream::connect(server) else { continue };
+                // Otherwise a short message would wait for the acknowledgement of the one before it.
+                drop((client.set_nodelay(true), server.set_nodelay(true)));
                 let proxy = serving.clone();
                 std::thread::spawn(move || proxy.carry(client, server));
             }
@@ -102,6 +104,11 @@ impl Proxy {
     /// How many connections it has cut.
     pub fn cuts(&self) -> u32 {
         self.cuts.load(Ordering::SeqCst)
+    }
+
+    /// The port on which it listens.
+    pub fn port(&self) -> u16 {
+        self.port
     }
 
     /// The address of the database `postgres` behind it.
