@@ -12,9 +12,9 @@ use sqlx::query::Query;
 use sqlx::{PgConnection, Postgres, Row};
 use std::sync::Arc;
 
-/// The pool may be the application's, and its sessions need not wait for the disk.
+/// The pool may be the application's, and its sessions need not wait for the disk, or for a standby.
 const PUT: &str = "
-    WITH durable AS (SELECT CASE WHEN current_setting('synchronous_commit') = 'off' THEN set_config('synchronous_commit', 'on', true) END)
+    WITH durable AS (SELECT CASE WHEN current_setting('synchronous_commit') <> 'remote_apply' THEN set_config('synchronous_commit', 'on', true) END)
     INSERT INTO {schema}.saga_blobs SELECT $1, $2, coalesce($3, now()), $4 FROM durable ON CONFLICT DO NOTHING";
 const GET: &str = "SELECT bytes FROM {schema}.saga_blobs WHERE run = $1 AND digest = $2";
 const OWNERS: &str = "SELECT DISTINCT run FROM {schema}.saga_blobs";

@@ -3,11 +3,13 @@
 //! Decides how long it is waited for, and when it is opened anew.
 
 use crate::fault::{Fault, Meaning, meaning};
-use crate::session::{Session, in_time};
+use crate::servers::{Primary, Servers};
+use crate::session::Session;
 use saga_core::store::StoreError;
-use sqlx::postgres::{PgConnectOptions, PgConnection};
+use sqlx::postgres::PgConnection;
 use sqlx::{AssertSqlSafe, Executor, Row};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// How often a transaction is repeated because of others before the store says that it is not available.
@@ -43,48 +45,42 @@ const SILENT: Duration = Duration::from_secs(10);
 /// A connection, open or not.
 pub(crate) struct DedicatedConnection {
     session: Session,
-    /// How long each use may take.
-    within: Duration,
-    /// With the moment at which it was last asked for.
-    connection: Option<(PgConnection, Instant)>,
+    servers: Servers,
+    connection: Option<Open>,
     /// Something was asked, and whoever asked may have gone away in the middle of it.
     in_use: bool,
     /// Counts what is committed, where a commit must not be done again without being asked for.
     mark: Option<Mark>,
 }
 
+struct Open {
+    connection: PgConnection,
+    primary: Arc<Primary>,
+    /// When it was last asked for.
+    asked: Instant,
+}
+
 impl DedicatedConnection {
-    /// A dedicated connection to this server, with sessions of its own.
-    pub(crate) fn to(server: &PgConnectOptions, within: Duration) -> DedicatedConnection {
-        DedicatedConnection {
-            session: Session::of(server, within),
-            within,
-            connection: None,
-            in_use: false,
-            mark: None,
-        }
+    /// A dedicated connection to the primary, with sessions of its own.
+    pub(crate) fn to(servers: &Servers) -> DedicatedConnection {
+        let session = Session::of(servers.within);
+        DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, mark: None }
     }
 
-    /// Who asks.
+    /// Who asked last.
     pub(crate) fn role(&self) -> &str {
-        self.session.server().get_username()
+        self.connection.as_ref().map_or("", |open| open.primary.server.get_username())
     }
 
     /// One that works as this does, beside it.
     pub(crate) fn another(&self) -> DedicatedConnection {
         let mark = self.mark.as_ref().map(|mark| Mark::of(&mark.schema));
-        DedicatedConnection {
-            session: self.session.clone(),
-            within: self.within,
-            connection: None,
-            in_use: false,
-            mark,
-        }
+        DedicatedConnection { session: self.session.clone(), mark, ..DedicatedConnection::to(&self.servers) }
     }
 
     /// Whether it has a connection that was well a moment ago.
     pub(crate) fn is_ready(&self) -> bool {
-        self.connection.as_ref().is_some_and(|(_, asked)| asked.elapsed() < SILENT)
+        self.connection.as_ref().is_some_and(|open| open.asked.elapsed() < SILENT && !open.primary.is_left())
     }
 
     /// From now on its statements are planned once: half of a small commit's time is their plans. Rows are found by their keys then, however
@@ -110,18 +106,17 @@ impl DedicatedConnection {
     }
 
     pub(crate) async fn connection(&mut self) -> Result<&mut PgConnection, Fault> {
-        let connection = match self.connection.take() {
-            Some((connection, _)) => connection,
-            None => Box::pin(in_time(self.within, self.session.connect())).await?,
-        };
-        Ok(&mut self.connection.insert((connection, Instant::now())).0)
+        Ok(&mut self.open(false).await?.connection)
     }
 
-    /// The connection, for something that is asked of it now. Where none can be had, nothing was asked.
-    async fn asking(&mut self) -> Result<&mut PgConnection, Fault> {
-        self.connection().await?;
-        self.in_use = true;
-        self.connection().await
+    /// `asking`: something is asked of it now. Where no connection can be had, nothing was asked.
+    async fn open(&mut self, asking: bool) -> Result<&mut Open, Fault> {
+        let open = match self.connection.take().filter(|open| !open.primary.is_left()) {
+            Some(open) => Open { asked: Instant::now(), ..open },
+            None => Box::pin(connect(&self.servers, &self.session)).await?,
+        };
+        self.in_use |= asking;
+        Ok(self.connection.insert(open))
     }
 
     /// Does one statement, or several that need not be done together: repeats it while others are in the way, and once more on a new
@@ -154,8 +149,8 @@ impl DedicatedConnection {
     }
 
     async fn alone<T: Send>(&mut self, work: &impl Work<T>) -> Result<T, Fault> {
-        let within = self.within;
-        let outcome = in_time(within, work(self.asking().await?)).await;
+        let Open { connection, primary, .. } = self.open(true).await?;
+        let outcome = primary.in_time(work(connection)).await;
         self.used(&outcome);
         outcome
     }
@@ -165,10 +160,9 @@ impl DedicatedConnection {
             Some(mark) => mark.begin(),
             None => BEGIN.to_owned(),
         };
-        let within = self.within;
-        let connection = self.asking().await?;
-        let outcome = match in_time(within, attempt(connection, work, begin)).await {
-            Ok(value) => match in_time(within, connection.execute("COMMIT")).await {
+        let Open { connection, primary, .. } = self.open(true).await?;
+        let outcome = match primary.in_time(attempt(connection, work, begin)).await {
+            Ok(value) => match primary.in_time(connection.execute("COMMIT")).await {
                 Ok(_) => Ok(value),
                 Err(fault) if fault.is_lost() => {
                     self.close();
@@ -180,7 +174,7 @@ impl DedicatedConnection {
         };
         if matches!(&outcome, Err(fault) if !fault.is_lost()) {
             // What was begun must not stay open.
-            let rolled_back = in_time(within, connection.execute("ROLLBACK")).await;
+            let rolled_back = primary.in_time(connection.execute("ROLLBACK")).await;
             self.used(&rolled_back);
         }
         self.used(&outcome);
@@ -217,8 +211,7 @@ impl DedicatedConnection {
         loop {
             let error = match self.last_commit(&mark).await {
                 Ok(number) => return Ok(number == mark.commits),
-                Err(Fault::Sql(error)) => error.to_string(),
-                Err(fault) => return Err(fault),
+                Err(fault) => fault.words(),
             };
             self.close();
             if Instant::now() >= until {
@@ -229,13 +222,18 @@ impl DedicatedConnection {
         }
     }
 
-    /// Waits for a session of ours that may still be committing: it has the row.
+    /// Waits for a session of ours that may still be committing: it has the row. This is a write, so that its answer waits for the standby: a read could
+    /// show a commit that a fail-over takes back a moment later.
     async fn last_commit(&mut self, mark: &Mark) -> Result<i64, Fault> {
-        let within = self.within;
-        let connection = self.connection().await?;
-        let row = in_time(within, sqlx::raw_sql(AssertSqlSafe(mark.ask())).fetch_one(connection)).await?;
+        let Open { connection, primary, .. } = self.open(false).await?;
+        let row = primary.in_time(sqlx::raw_sql(AssertSqlSafe(mark.ask())).fetch_one(connection)).await?;
         Ok(row.try_get(0)?)
     }
+}
+
+async fn connect(servers: &Servers, session: &Session) -> Result<Open, Fault> {
+    let primary = servers.primary().await?;
+    Ok(Open { connection: primary.connect(session).await?, primary, asked: Instant::now() })
 }
 
 /// A row of `saga_writers` that every transaction of a dedicated connection counts up. The number of a transaction would not do: a server that crashed

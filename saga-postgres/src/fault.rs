@@ -116,6 +116,14 @@ impl Fault {
         }
     }
 
+    /// What went wrong, as a part of a longer message.
+    pub(crate) fn words(self) -> String {
+        match self.store() {
+            StoreError::Unavailable(words) => words,
+            error => error.to_string(),
+        }
+    }
+
     /// The answer to whoever asked.
     pub(crate) fn store(self) -> StoreError {
         match self {

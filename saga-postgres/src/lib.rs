@@ -13,6 +13,7 @@
 //! - Any number of processes can use one schema. The store locks rows, checks versions, and repeats a transaction after a conflict.
 //! - The server's clock decides which runs are due. PostgreSQL notifies idle workers of new runs, and they also look for themselves now and then.
 //! - If the answer to a commit is lost, the store looks up whether the commit succeeded.
+//! - An address can name a primary and its standbys. The store follows a fail-over: see [`PgOptions::replicated`].
 
 mod blobs;
 mod claim;
@@ -38,6 +39,7 @@ mod read;
 mod rows;
 mod schedules;
 mod schema;
+mod servers;
 mod session;
 mod statements;
 mod store;

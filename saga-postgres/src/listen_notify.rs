@@ -4,11 +4,11 @@
 //! whole server while it waits for the disk. Nothing depends on it. Whoever missed a hint finds the runs at its next look.
 
 use crate::fault::Fault;
+use crate::servers::{Primary, Servers};
 use crate::session::Session;
-use crate::session::in_time;
 use saga_core::RunId;
 use saga_core::store::News;
-use sqlx::postgres::{PgConnectOptions, PgListener, PgNotification, PgPoolOptions};
+use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
@@ -57,6 +57,9 @@ fn is_young(run: RunId, now: SystemTime) -> bool {
 /// The time between two tries to connect: doubled with each, from the first to the last of these.
 const AGAIN: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(30));
 
+/// The time between two looks for a primary while the store refuses all servers.
+const NO_PRIMARY: Duration = Duration::from_millis(500);
+
 /// The way to the task that says and hears it. The task ends when this is dropped.
 #[derive(Clone)]
 pub(crate) struct Hints {
@@ -67,15 +70,15 @@ pub(crate) struct Hints {
 }
 
 impl Hints {
-    pub(crate) fn start(server: &PgConnectOptions, schema: &str, within: Duration) -> Hints {
+    pub(crate) fn start(servers: &Servers, schema: &str) -> Hints {
         // One that waits to be said says it for all.
         let (say, to_say) = mpsc::channel(1);
         let hints = Hints { say, unsaid: Arc::default(), heard: watch::Sender::new(()), news: News::default() };
-        let session = Session::of(server, within).named("typed-sagas listen");
+        let session = Session::of(servers.within).named("typed-sagas listen");
         let Hints { unsaid, heard, news, .. } = hints.clone();
         let task = Task {
             session,
-            within,
+            servers: servers.clone(),
             schema: schema.to_owned(),
             to_say,
             unsaid,
@@ -127,8 +130,7 @@ impl Hints {
 
 struct Task {
     session: Session,
-    /// How long the server may take for an answer, and how long nothing is heard before it is asked for one.
-    within: Duration,
+    servers: Servers,
     schema: String,
     to_say: mpsc::Receiver<()>,
     unsaid: Arc<Mutex<Unsaid>>,
@@ -143,9 +145,22 @@ struct Task {
 impl Task {
     async fn run(mut self) {
         while !self.to_say.is_closed() {
-            match self.listen().await {
-                Ok(mut listener) => match self.serve(&mut listener).await {
-                    Ok(()) => return,
+            let Ok(primary) = self.servers.primary().await else {
+                tokio::time::sleep(NO_PRIMARY).await;
+                continue;
+            };
+            // The store says why it has left a server.
+            drop(primary.until_left(self.work_on(&primary)).await);
+        }
+    }
+
+    /// Until the store is dropped.
+    async fn work_on(&mut self, primary: &Arc<Primary>) -> Result<(), Fault> {
+        self.pause = AGAIN.0;
+        while !self.to_say.is_closed() {
+            match self.listen(primary).await {
+                Ok(mut listener) => match self.serve(primary, &mut listener).await {
+                    Ok(()) => break,
                     Err(fault) => {
                         tracing::debug!(error = %fault.store(), "lost the connection that listens for notifications")
                     }
@@ -158,23 +173,24 @@ impl Task {
             tokio::time::sleep(self.pause).await;
             self.pause = (self.pause * 2).min(AGAIN.1);
         }
+        Ok(())
     }
 
-    async fn listen(&self) -> Result<PgListener, Fault> {
-        let session = self.session.clone();
+    async fn listen(&self, primary: &Arc<Primary>) -> Result<PgListener, Fault> {
+        let (session, chosen) = (self.session.clone(), Arc::clone(primary));
         let pool = PgPoolOptions::new()
             .max_connections(1)
             .max_lifetime(None)
             .idle_timeout(None)
-            .acquire_timeout(self.within)
+            .acquire_timeout(primary.within)
             .after_connect(move |connection, _| {
-                let session = session.clone();
-                Box::pin(async move { session.set_up(connection).await })
+                let (session, primary) = (session.clone(), Arc::clone(&chosen));
+                Box::pin(async move { primary.set_up(&session, connection).await })
             });
-        let pool = pool.connect_with(self.session.server().clone()).await?;
+        let pool = pool.connect_with(self.session.options(&primary.server)).await?;
         let mut listener = PgListener::connect_with(&pool).await?;
         listener.eager_reconnect(false);
-        in_time(self.within, listener.listen_all([DUE, NEWS])).await?;
+        primary.in_time(listener.listen_all([DUE, NEWS])).await?;
         // Whatever was said while nobody listened.
         self.heard.send_replace(());
         self.news.tell_of_all();
@@ -194,7 +210,7 @@ impl Task {
     }
 
     /// Until the store is dropped.
-    async fn serve(&mut self, listener: &mut PgListener) -> Result<(), Fault> {
+    async fn serve(&mut self, primary: &Primary, listener: &mut PgListener) -> Result<(), Fault> {
         loop {
             let mut said = None;
             if !self.owed.is_empty() {
@@ -204,7 +220,7 @@ impl Task {
                 )
                 .bind(channels)
                 .bind(payloads);
-                in_time(self.within, say.execute(&mut *listener)).await?;
+                primary.in_time(say.execute(&mut *listener)).await?;
                 self.owed.clear();
             } else {
                 tokio::select! {
@@ -217,8 +233,8 @@ impl Task {
                     },
                     heard = listener.try_recv() => said = Some(heard?.ok_or(sqlx::Error::WorkerCrashed)?),
                     // A connection that fell silent would be listened to for ever.
-                    () = tokio::time::sleep(self.within) => {
-                        in_time(self.within, sqlx::query("SELECT 1").execute(&mut *listener)).await?;
+                    () = tokio::time::sleep(primary.within) => {
+                        primary.in_time(sqlx::query("SELECT 1").execute(&mut *listener)).await?;
                     }
                 }
             }

@@ -1,9 +1,9 @@
 //! How a store is opened. Decides the defaults; opens nothing itself.
 
-use crate::session::{is_well, plain, takes_writes};
+use crate::servers::{Servers, address};
 use saga_core::store::{Clock, StoreError};
 use sqlx::PgPool;
-use sqlx::postgres::{PgConnectOptions, PgPoolOptions};
+use sqlx::postgres::PgConnectOptions;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,13 +16,14 @@ pub struct PgOptions {
     pub(crate) clock: Option<Arc<dyn Clock>>,
     pub(crate) listen: bool,
     pub(crate) existing: bool,
+    pub(crate) replicated: bool,
     pub(crate) answer_within: Duration,
 }
 
 /// Where reads get their connections.
 #[derive(Clone)]
 pub(crate) enum Pool {
-    Own(Result<Box<PgConnectOptions>, String>),
+    Own(Result<Vec<PgConnectOptions>, String>),
     Shared(PgPool),
 }
 
@@ -30,9 +31,10 @@ impl fmt::Debug for Pool {
     /// Where the server is and who connects: no password, whatever form it was given in.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Pool::Own(Ok(options)) => {
-                let database = options.get_database().unwrap_or_default();
-                write!(f, "{}@{}:{}/{database}", options.get_username(), options.get_host(), options.get_port())
+            Pool::Own(Ok(servers)) => {
+                let Some(first) = servers.first() else { return Ok(()) };
+                let names: Vec<String> = servers.iter().map(address::name).collect();
+                write!(f, "{}@{}/{}", first.get_username(), names.join(","), first.get_database().unwrap_or_default())
             }
             Pool::Own(Err(error)) => f.write_str(error),
             Pool::Shared(pool) => pool.fmt(f),
@@ -42,14 +44,11 @@ impl fmt::Debug for Pool {
 
 impl PgOptions {
     /// Uses the database at this address: `postgres://user:password@host:port/database`.
+    ///
+    /// The address can name a primary and its standbys: `postgres://user@a:5432,b:5432,c:5432/database`. The store then takes the primary with the
+    /// highest timeline, follows each fail-over, and never goes back to an older primary. Use [`PgOptions::replicated`] with it.
     pub fn url(url: &str) -> PgOptions {
-        let is_ours = url.starts_with("postgres://") || url.starts_with("postgresql://");
-        let parsed = match url.parse() {
-            _ if !is_ours => Err("it begins with `postgres://`".to_owned()),
-            Ok(options) => Ok(Box::new(options)),
-            Err(error) => Err(sqlx::Error::to_string(&error)),
-        };
-        PgOptions::at(Pool::Own(parsed))
+        PgOptions::at(Pool::Own(address::parse(url)))
     }
 
     /// Uses the database of this pool, and takes connections for reading from it. The store opens up to seven more connections with the same options,
@@ -61,7 +60,15 @@ impl PgOptions {
 
     fn at(pool: Pool) -> PgOptions {
         let answer_within = Duration::from_secs(10);
-        PgOptions { pool, schema: "saga".to_owned(), clock: None, listen: true, existing: false, answer_within }
+        PgOptions {
+            pool,
+            schema: "saga".to_owned(),
+            clock: None,
+            listen: true,
+            existing: false,
+            replicated: false,
+            answer_within,
+        }
     }
 
     /// Sets the schema that holds the tables. Its name has lower-case letters, digits and `_`. The default is `saga`.
@@ -87,6 +94,16 @@ impl PgOptions {
         self
     }
 
+    /// Demands that every acknowledged commit survives the loss of the primary. The store refuses a primary whose `synchronous_standby_names` is empty, at
+    /// opening and for as long as it is open. Behind a single address, such as that of HAProxy, it also begins to watch the timeline.
+    ///
+    /// Give the workers [`Settings::replicated`](saga_core::Settings::replicated), whose leases outlast a fail-over.
+    #[must_use]
+    pub fn replicated(mut self) -> PgOptions {
+        self.replicated = true;
+        self
+    }
+
     /// Sets how long the server may take for one answer, or for the statements of one commit. After that, the store gives up the connection and uses a
     /// new one, because a machine or a network that fails does not close connections. The default is 10 seconds. Keep it shorter than a lease, so that a
     /// second try can still save the lease. If commits of many runs take longer on a slow network, raise both.
@@ -105,25 +122,15 @@ impl PgOptions {
 }
 
 impl Pool {
-    pub(crate) fn open(self, within: Duration) -> Result<PgPool, StoreError> {
-        match self {
-            Pool::Shared(pool) => Ok(pool),
+    pub(crate) async fn open(self, replicated: bool, within: Duration) -> Result<Servers, StoreError> {
+        let (servers, shared) = match self {
+            Pool::Shared(pool) => (vec![PgConnectOptions::clone(&pool.connect_options())], Some(pool)),
+            Pool::Own(Ok(servers)) => (servers, None),
             Pool::Own(Err(error)) => {
-                Err(StoreError::NotAStore(format!("the address of the database is not valid: {error}")))
+                return Err(StoreError::NotAStore(format!("the address of the database is not valid: {error}")));
             }
-            Pool::Own(Ok(options)) => {
-                // Each is asked whether it is well before it is used, for a limited time, and a new one whether it is the right server's.
-                let pool = PgPoolOptions::new()
-                    .max_connections(8)
-                    .acquire_timeout(Duration::from_secs(30))
-                    .test_before_acquire(false)
-                    .after_connect(|connection, _| Box::pin(takes_writes(connection)))
-                    .before_acquire(move |connection, _| {
-                        Box::pin(async move { Ok(is_well(connection, within).await) })
-                    });
-                Ok(pool.connect_lazy_with(plain(*options)))
-            }
-        }
+        };
+        Servers::open(servers, shared, replicated, within).await
     }
 }
 

@@ -4,7 +4,7 @@
 use crate::PgStore;
 use crate::dedicated_connection::{Patience, Work};
 use crate::fault::Fault;
-use crate::session::{in_time, is_well};
+use crate::servers::Primary;
 use saga_core::store::StoreError;
 use sqlx::pool::PoolConnection;
 use sqlx::{PgConnection, Postgres};
@@ -22,8 +22,8 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// Borrowed from the pool.
 pub(crate) struct Borrowed {
-    connection: PoolConnection<Postgres>,
-    within: Duration,
+    pub(crate) connection: PoolConnection<Postgres>,
+    pub(crate) primary: Arc<Primary>,
     /// It is of no more use, and the pool may open another in its place.
     pub(crate) is_spent: bool,
 }
@@ -46,10 +46,10 @@ impl DerefMut for Borrowed {
 impl Drop for Borrowed {
     fn drop(&mut self) {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            if self.is_spent {
+            if self.is_spent || self.primary.is_left() {
                 self.connection.close_on_drop();
             } else {
-                runtime.spawn(tokio::time::timeout(self.within, self.connection.return_to_pool()));
+                runtime.spawn(tokio::time::timeout(self.primary.within, self.connection.return_to_pool()));
             }
         }
     }
@@ -60,16 +60,26 @@ impl PgStore {
     ///
     /// # Errors
     /// Also when there is none for as long as the pool waits.
-    pub(crate) async fn borrow(&self) -> Result<Borrowed, sqlx::Error> {
-        let until = Instant::now() + self.pool.options().get_acquire_timeout();
+    pub(crate) async fn borrow(&self) -> Result<Borrowed, Fault> {
+        loop {
+            let primary = self.servers.primary().await?;
+            let borrowed = primary.until_left(self.borrow_of(&primary)).await;
+            if !primary.is_left() {
+                return borrowed;
+            }
+        }
+    }
+
+    async fn borrow_of(&self, primary: &Arc<Primary>) -> Result<Borrowed, sqlx::Error> {
+        let until = Instant::now() + primary.pool.options().get_acquire_timeout();
         let mut pause = Duration::from_millis(1);
-        let mut acquired = Box::pin(self.pool.acquire());
+        let mut acquired = Box::pin(primary.pool.acquire());
         loop {
             // A pool of the store's own has asked it whether it is well.
             let looked = tokio::time::timeout(LOOK, &mut acquired).await;
             let (connection, is_known) = match looked {
-                Ok(connection) => (connection?, self.has_own_pool),
-                Err(_) => match self.pool.try_acquire() {
+                Ok(connection) => (connection?, primary.has_own_pool),
+                Err(_) => match primary.pool.try_acquire() {
                     Some(connection) => {
                         self.leave(acquired);
                         (connection, false)
@@ -77,8 +87,8 @@ impl PgStore {
                     None => continue,
                 },
             };
-            let mut borrowed = Borrowed { connection, within: self.within, is_spent: false };
-            if is_known || is_well(&mut borrowed, self.within).await {
+            let mut borrowed = Borrowed { connection, primary: Arc::clone(primary), is_spent: false };
+            if is_known || primary.in_time(primary.check(&mut borrowed)).await.is_ok() {
                 return Ok(borrowed);
             }
             borrowed.is_spent = true;
@@ -88,7 +98,7 @@ impl PgStore {
             }
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
-            acquired = Box::pin(self.pool.acquire());
+            acquired = Box::pin(primary.pool.acquire());
         }
     }
 
@@ -108,15 +118,15 @@ impl PgStore {
         let mut patience = Patience::default();
         loop {
             let fault = match self.borrow().await {
-                Ok(mut connection) => match in_time(self.within, work(&mut connection)).await {
+                Ok(mut borrowed) => match borrowed.primary.in_time(work(&mut borrowed.connection)).await {
                     Ok(value) => return Ok(value),
                     Err(fault) => {
-                        connection.is_spent = fault.is_lost();
+                        borrowed.is_spent = fault.is_lost();
                         fault
                     }
                 },
-                Err(error @ sqlx::Error::PoolTimedOut) => return Err(Fault::Sql(error).store()),
-                Err(error) => Fault::Sql(error),
+                Err(fault @ Fault::Sql(sqlx::Error::PoolTimedOut)) => return Err(fault.store()),
+                Err(fault) => fault,
             };
             patience.again(fault).await.map_err(Fault::store)?;
         }

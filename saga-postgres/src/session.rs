@@ -27,10 +27,10 @@ pub(crate) async fn in_time<T>(
     }
 }
 
-/// Where the sessions of one purpose lead, and what holds in them.
+/// What holds in the sessions of one purpose.
 #[derive(Clone)]
 pub(crate) struct Session {
-    server: PgConnectOptions,
+    name: &'static str,
     settings: Vec<(&'static str, String)>,
 }
 
@@ -40,11 +40,10 @@ pub(crate) fn plain(server: PgConnectOptions) -> PgConnectOptions {
 }
 
 impl Session {
-    /// Sessions of the store's own on this server, each of whose answers may take so long.
-    pub(crate) fn of(server: &PgConnectOptions, within: Duration) -> Session {
-        let server = plain(server.clone()).application_name("typed-sagas");
+    /// Sessions of the store's own, each of whose answers may take so long.
+    pub(crate) fn of(within: Duration) -> Session {
         let lock = format!("{}ms", (within * 2 / 3).as_millis().max(1));
-        Session { server, settings: Vec::new() }.with(&[
+        Session { name: "typed-sagas", settings: Vec::new() }.with(&[
             // The server gives up before the store does: a session that nobody listens to any more must not queue for a lock. It is asked for again.
             ("lock_timeout", lock.as_str()),
             // A plan that was made while a table was small keeps its sequential scan for as long as it is cached.
@@ -67,22 +66,18 @@ impl Session {
     }
 
     /// The same under another name.
-    pub(crate) fn named(self, name: &str) -> Session {
-        Session { server: self.server.application_name(name), ..self }
+    pub(crate) fn named(self, name: &'static str) -> Session {
+        Session { name, ..self }
     }
 
-    pub(crate) fn server(&self) -> &PgConnectOptions {
-        &self.server
+    /// How it connects to this server.
+    pub(crate) fn options(&self, server: &PgConnectOptions) -> PgConnectOptions {
+        plain(server.clone()).application_name(self.name)
     }
 
-    /// A new session.
-    ///
-    /// # Errors
-    /// Also where it leads to a standby.
-    pub(crate) async fn connect(&self) -> Result<PgConnection, sqlx::Error> {
-        let mut connection = self.server.connect().await?;
-        self.set_up(&mut connection).await?;
-        Ok(connection)
+    /// A new connection, not set up yet.
+    pub(crate) async fn connect(&self, server: &PgConnectOptions) -> Result<PgConnection, sqlx::Error> {
+        self.options(server).connect().await
     }
 
     /// Sets a session up, in one statement.
@@ -94,11 +89,6 @@ impl Session {
         let settings: String = self.settings.iter().map(set).collect();
         ask(connection, &settings).await
     }
-}
-
-/// Whether a connection can be used; for so long it is waited for.
-pub(crate) async fn is_well(connection: &mut PgConnection, within: Duration) -> bool {
-    in_time(within, takes_writes(connection)).await.is_ok()
 }
 
 /// Asks whether the server is the one that takes writes. A fail-over can leave connections on the old one, and the address may lead there for a while.

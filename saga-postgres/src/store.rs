@@ -7,7 +7,8 @@ use crate::judge::Judge;
 use crate::listen_notify::Hints;
 use crate::operator::act::act;
 use crate::operator::{messages, read as operator_read, record};
-use crate::options::{PgOptions, Pool};
+use crate::options::PgOptions;
+use crate::servers::{Servers, warnings};
 use crate::session::in_time;
 use crate::statements::Statements;
 use crate::unit::{Outcome, Unit};
@@ -38,15 +39,11 @@ use uuid::Uuid;
 #[derive(Clone)]
 pub struct PgStore {
     writer: Writer,
-    pub(crate) pool: PgPool,
-    /// Whether nobody else uses it.
-    pub(crate) has_own_pool: bool,
+    pub(crate) servers: Servers,
     /// Whether the schema kept the last commit from being written.
     unfit: Arc<AtomicBool>,
     /// Whether the pool is opening a connection that nobody waits for.
     pub(crate) growing: Arc<AtomicBool>,
-    /// How long the server may take for an answer.
-    pub(crate) within: Duration,
     claims: Arc<Mutex<DedicatedConnection>>,
     pub(crate) cursor: ClaimCursor,
     leases: Arc<Mutex<DedicatedConnection>>,
@@ -85,18 +82,25 @@ impl PgStore {
         schema::name(schema).map(|schema| schema::script(&schema))
     }
 
+    /// Returns the pool of connections to the primary, for transactions of your own. Ask for it before each one: a fail-over closes the pool, and the store
+    /// opens another. After [`PgOptions::pool`], this is your pool.
+    ///
+    /// # Errors
+    /// When no server may be used at the moment.
+    pub async fn pool(&self) -> Result<PgPool, StoreError> {
+        Ok(self.servers.primary().await.map_err(Fault::store)?.pool.clone())
+    }
+
     async fn with(options: PgOptions) -> Result<PgStore, StoreError> {
-        let PgOptions { pool, schema, clock, listen, existing, answer_within: within } = options;
+        let PgOptions { pool, schema, clock, listen, existing, replicated, answer_within: within } = options;
         let schema = schema::name(&schema)?;
-        let has_own_pool = matches!(pool, Pool::Own(_));
-        let pool = pool.open(within)?;
-        let server = pool.connect_options();
+        let servers = pool.open(replicated, within).await?;
         let planned = || {
-            let mut dedicated = DedicatedConnection::to(&server, within);
+            let mut dedicated = DedicatedConnection::to(&servers);
             dedicated.plan_once();
             dedicated
         };
-        let (mut dedicated, mut claims) = (DedicatedConnection::to(&server, within), planned());
+        let (mut dedicated, mut claims) = (DedicatedConnection::to(&servers), planned());
         has_own_sessions(&mut dedicated, &mut claims, within).await?;
         schema::is_durable(&mut dedicated).await.map_err(Fault::store)?;
         let newest = if existing {
@@ -108,28 +112,26 @@ impl PgStore {
         dedicated.plan_once();
         dedicated.count_commits(&schema).await.map_err(Fault::store)?;
         let statements = Arc::new(Statements::of(&schema));
-        let hints = listen.then(|| Hints::start(&server, &schema, within));
+        let hints = listen.then(|| Hints::start(&servers, &schema));
         let cursor = ClaimCursor::new(hints.clone());
         let unfit = Arc::default();
         let writer =
             Writer::start(dedicated, Arc::clone(&statements), clock.clone(), cursor.clone(), Arc::clone(&unfit));
         Ok(PgStore {
             writer,
-            pool,
-            has_own_pool,
             unfit,
             growing: Arc::default(),
-            within,
             claims: Arc::new(Mutex::new(claims)),
             cursor,
             leases: Arc::new(Mutex::new(planned())),
             journals: Arc::new(Mutex::new(planned())),
-            deeds: Arc::new(Mutex::new(DedicatedConnection::to(&server, within))),
+            deeds: Arc::new(Mutex::new(DedicatedConnection::to(&servers))),
             statements,
             targets: Targets::default(),
             clock,
             judge: Arc::default(),
             hints,
+            servers,
         })
     }
 
@@ -167,7 +169,8 @@ impl PgOptions {
     /// # Errors
     /// [`StoreError::NotAStore`] if the address or the name of the schema is not valid, or if the role may not create the tables;
     /// [`StoreError::NewerSchema`], [`StoreError::OlderSchema`] after [`PgOptions::existing`]; [`StoreError::Unsafe`] if the server runs without
-    /// `fsync`, if the database has another encoding than UTF-8, or if a pooler gives the store no sessions of its own;
+    /// `fsync`, if the database has another encoding than UTF-8, if a pooler gives the store no sessions of its own, or if a [replicated](PgOptions::replicated)
+    /// primary has no synchronous standby;
     /// [`StoreError::Unavailable`] if the server cannot be reached, or is a standby.
     pub async fn open(self) -> Result<PgStore, StoreError> {
         PgStore::with(self).await
@@ -487,6 +490,15 @@ impl OperatorStore for PgStore {
         Box::pin(async move {
             let work = work!(connection, [statements, batch, one] operator_read::batches(connection, &statements, Some(batch), one));
             Ok(self.read(work).await?.pop())
+        })
+    }
+
+    fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
+        Box::pin(async move {
+            let Some(found) = self.servers.warnings().await.map_err(Fault::store)? else { return Ok(Vec::new()) };
+            let statements = self.statements();
+            let more = self.read(work!(connection, [statements] warnings::of_the_primary(connection, &statements)));
+            Ok([found, more.await?].concat())
         })
     }
 

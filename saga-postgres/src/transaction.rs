@@ -7,7 +7,6 @@ use crate::dedicated_connection::BEGIN;
 use crate::fast_path::Doubts;
 use crate::fault::{Fault, code};
 use crate::pooled_connection::Borrowed;
-use crate::session::{in_time, takes_writes};
 use crate::statements::Statements;
 use crate::unit::{Outcome, Unit};
 use crate::writer::{Done, batch};
@@ -78,14 +77,15 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn begin(&self, within: Duration) -> StoreFuture<'_, PgTransaction> {
         Box::pin(async move {
-            let connection = self.borrow().await.map_err(|error| Fault::Sql(error).store())?;
+            let connection = self.borrow().await.map_err(Fault::store)?;
+            let primary = Arc::clone(&connection.primary);
             let mut open =
                 PgTransaction { connection, statements: self.statements.clone(), targets: self.targets.clone() };
             let begun = async {
                 PgTransactionManager::begin(&mut open, Some(BEGIN.into_sql_str())).await?;
                 open.execute(AssertSqlSafe(settings(within))).await
             };
-            if let Err(fault) = in_time(self.within, begun).await {
+            if let Err(fault) = primary.in_time(begun).await {
                 open.connection.is_spent = fault.is_lost();
                 return Err(fault.store());
             }
@@ -95,14 +95,15 @@ impl TransactionalStore<PgTransaction> for PgStore {
 
     fn roll_back(&self, mut transaction: PgTransaction) -> StoreFuture<'_, ()> {
         Box::pin(async move {
+            let primary = Arc::clone(&transaction.connection.primary);
             let rolled_back = async {
                 // With the savepoints that the step may have left.
                 while PgTransactionManager::get_transaction_depth(&transaction) > 0 {
                     PgTransactionManager::rollback(&mut transaction).await?;
                 }
-                takes_writes(&mut transaction).await
+                primary.check(&mut transaction).await
             };
-            let rolled_back = in_time(self.within, rolled_back).await;
+            let rolled_back = primary.in_time(rolled_back).await;
             rolled_back.map_err(|fault| {
                 transaction.connection.is_spent = true;
                 fault.store()
@@ -122,11 +123,11 @@ impl PgStore {
         append: Append,
     ) -> Result<Result<Written, Refused>, StoreError> {
         let unit = [Unit::Write(Arc::new(Write::Append(append)))];
-        let clock = self.clock.as_deref();
+        let (clock, primary) = (self.clock.as_deref(), Arc::clone(&transaction.connection.primary));
         // Dropped, it rolls back.
         let doubts = Doubts::default();
         let done = batch(&mut transaction, &self.statements, clock, &unit, &doubts);
-        let done = in_time(self.within, done).await;
+        let done = primary.in_time(done).await;
         transaction.connection.is_spent = done.as_ref().is_err_and(Fault::is_lost);
         let (written, due) = match done {
             Ok(Done { mut answers, due }) => match answers.pop() {
@@ -138,7 +139,7 @@ impl PgStore {
             },
             Err(fault) => return rejected(fault).map(Err),
         };
-        match in_time(self.within, PgTransactionManager::commit(&mut transaction)).await {
+        match primary.in_time(PgTransactionManager::commit(&mut transaction)).await {
             Ok(()) => {
                 self.cursor.is_due(due);
                 Ok(Ok(written))

@@ -18,6 +18,7 @@ mod outbox;
 mod participant;
 mod poison;
 mod pooler;
+mod replicated;
 mod restore;
 mod silence;
 mod unfit;

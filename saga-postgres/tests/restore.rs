@@ -1,7 +1,7 @@
 //! What a restore to an earlier point means: the runs are as they were then, and what they did since is still there.
 
 use crate::common;
-use saga_cluster::Cluster;
+use saga_cluster::{Cluster, Replicated};
 use saga_core::decide::State;
 use saga_core::time::days;
 use saga_core::{Engine, Failure, Found, Handle, Saga, Signal, StepCx, StepError, saga, signal, step};
@@ -98,4 +98,31 @@ async fn after_a_restore_a_known_run_asks_under_its_old_key_and_a_forgotten_one_
     assert_eq!(what, ["charge", "publish"].repeat(4), "nothing is looked up that no journal knows");
     assert_eq!(asked[..2], asked[4..6], "the other side can recognise it");
     assert_ne!(asked[2..4], asked[6..], "the run was forgotten, and this is another one");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_base_backup_of_a_standby_becomes_a_server_on_which_the_runs_go_on() {
+    let cluster = Replicated::start().unwrap();
+    let (folder, asked) = (tempfile::tempdir().unwrap(), Asked::default());
+    let before = engine(&cluster.url(), &asked).await;
+    waits(&before.start(issue()).key("old").await.unwrap()).await;
+    let (standby, backup) = (&cluster.servers[1], folder.path().join("backup"));
+    wait_until!(
+        standby.sql("SELECT count(*) FROM saga.saga_runs WHERE worker IS NULL").is_ok_and(|count| count == "1")
+    );
+    let mut script = standby.shell(concat!("set -e\n", include_str!("queries/base_backup.sh")));
+    assert!(script.env("DATABASE", standby.url()).env("BACKUP", &backup).status().unwrap().success());
+    assert!(before.stop(Duration::ZERO).await);
+    drop(cluster);
+
+    let restore = || Cluster::restored(include_str!("queries/base_restore.sh"), &[("BACKUP", &backup)]);
+    let restored = restore().unwrap();
+    let after = engine(&restored.url(), &asked).await;
+    let run = after.find::<issue>("old").await.unwrap().unwrap();
+    run.send(Go).await.unwrap();
+    assert!(matches!(run.outcome().await.unwrap(), saga_core::RunOutcome::Completed(())));
+    assert_eq!(asked.lock().unwrap().len(), 2);
+
+    std::fs::write(backup.join("global/pg_filenode.map"), "damaged").unwrap();
+    assert!(restore().unwrap_err().contains("pg_filenode.map"));
 }

@@ -46,3 +46,11 @@ impl Default for Settings {
         }
     }
 }
+
+impl Settings {
+    /// The defaults, with leases that outlast the fail-over of a replicated database: 60 seconds, renewed every 10. In return, the runs of a worker that
+    /// crashes wait that long for another one.
+    pub fn replicated() -> Settings {
+        Settings { lease: Duration::from_secs(60), renew: Duration::from_secs(10), ..Settings::default() }
+    }
+}

@@ -34,8 +34,8 @@ pub enum StoreError {
     /// The database does not give the guarantees that sagas need, for example that committed data is on the disk.
     #[error("the store is not safe for sagas: {0}")]
     Unsafe(String),
-    /// Somebody removed or replaced the store's file, so new writes would be lost. The store acknowledges no write until you open it again,
-    /// or until the old file is back.
+    /// Somebody removed or replaced the store's file, or only an older primary of a replicated database answers. New writes would be lost, so the store
+    /// acknowledges none until you open it again, or until the file or a current primary is back.
     #[error("the store is no longer the one that was opened: {0}")]
     Replaced(String),
     /// This is not a store of this library, or it is damaged.

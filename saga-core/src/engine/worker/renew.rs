@@ -10,7 +10,11 @@ use crate::store::{Append, ClaimFigures, Due, Lease, LeaseAction, StoreError, Wr
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::time::Instant;
+
+/// The longest time between a renewal that failed and the next one: the leases run out meanwhile, and the worker takes no runs.
+const RETRY: Duration = Duration::from_millis(500);
 
 /// Renews the leases. Half a lease without an answer is a bad sign already.
 async fn renewed<P: Send + Sync + 'static>(shared: &Shared<P>) -> Result<Vec<Lease>, StoreError> {
@@ -26,7 +30,7 @@ async fn renewed<P: Send + Sync + 'static>(shared: &Shared<P>) -> Result<Vec<Lea
 
 /// Renews all leases, one renewal at a time, until nothing is held and a stop was asked for.
 pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
-    let mut unheld_before = BTreeSet::new();
+    let (mut unheld_before, mut warned) = (BTreeSet::new(), None::<Instant>);
     loop {
         let asked = Instant::now();
         match renewed(&shared).await {
@@ -45,7 +49,10 @@ pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<
             // The leases run out by themselves, and with them the right to act.
             Err(error) => {
                 shared.renews.store(false, Ordering::Release);
-                tracing::warn!(%error, "could not renew the leases; the worker takes no more runs until it can");
+                if warned.is_none_or(|warned| warned.elapsed() >= shared.settings.renew) {
+                    warned = Some(Instant::now());
+                    tracing::warn!(%error, "could not renew the leases; the worker takes no more runs until it can");
+                }
             }
         }
         if shared.is_stopping() && shared.leases.count() == 0 {
@@ -57,6 +64,10 @@ pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<
                 shared.leases.taken.notified().await;
             }
             tokio::time::sleep(shared.settings.renew).await;
+            continue;
+        }
+        if !shared.can_renew() {
+            tokio::time::sleep(shared.settings.renew.min(RETRY)).await;
             continue;
         }
         if let Some(claims) = shared.claims.news() {

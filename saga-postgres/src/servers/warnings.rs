@@ -1,0 +1,90 @@
+//! What is unsafe about a replicated store, in words that say what to do. `saga store check` and the console show them.
+
+use super::choice::{Answer, NO_STANDBY};
+use super::report::Report;
+use crate::fault::Fault;
+use crate::statements::Statements;
+use sqlx::{PgConnection, Row};
+
+/// Clocks may differ by so many seconds.
+const MOST_DRIFT: f64 = 2.0;
+
+/// Only a role with `pg_monitor` sees `sync_state`. For others, every standby that is connected counts.
+const OF_THE_PRIMARY: &str = "
+    SELECT words FROM (SELECT count(*) AS standbys, count(*) FILTER (WHERE coalesce(sync_state, 'sync') IN ('sync', 'quorum')) AS confirming
+                       FROM pg_stat_replication) r,
+    LATERAL (VALUES
+        (confirming = 0 AND current_setting('synchronous_standby_names') <> '',
+         'no synchronous standby is connected, so every commit waits: start a standby'),
+        (standbys = 1, 'only one standby is connected, so the loss of one more server stops all writes: start another standby'),
+        ((SELECT reset_val NOT IN ('on', 'remote_apply') FROM pg_settings WHERE name = 'synchronous_commit'),
+         'your own transactions do not wait for the disk of a standby, so a fail-over can lose the runs that they start: set `synchronous_commit = on`'),
+        (current_setting('data_checksums') = 'off' AND current_setting('wal_log_hints') = 'off',
+         'pg_rewind cannot make an old primary a standby again: set `wal_log_hints = on`')) checks (fails, words)
+    WHERE fails
+    UNION ALL
+    SELECT format('the leases of %s workers end in less than 30 seconds, sooner than a fail-over does: use `Settings::replicated()`', count(*))
+    FROM {schema}.saga_workers WHERE NOT gone AND until BETWEEN clock_timestamp() AND clock_timestamp() + interval '30 seconds'
+    HAVING count(*) > 0";
+
+pub(crate) async fn of_the_primary(
+    connection: &mut PgConnection,
+    statements: &Statements,
+) -> Result<Vec<String>, Fault> {
+    let rows = sqlx::query(statements.get(OF_THE_PRIMARY)).fetch_all(connection).await?;
+    Ok(rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?)
+}
+
+/// `primary`: its place among the answers.
+pub(super) fn of_the_servers(answers: &[Answer], primary: usize) -> Vec<String> {
+    let chosen = answers[primary].report.as_ref().ok();
+    let mut warnings = Vec::new();
+    for (place, Answer { name, report }) in answers.iter().enumerate() {
+        let found = match (report, chosen) {
+            (Err(error), _) => vec![format!("does not answer, so the store could not move there: {error}")],
+            (Ok(report), _) if place == primary && !report.is_synchronous => vec![NO_STANDBY.to_owned()],
+            (Ok(report), Some(chosen)) => beside(report, chosen),
+            (Ok(_), None) => Vec::new(),
+        };
+        warnings.extend(found.iter().map(|words| format!("the server {name} {words}")));
+    }
+    warnings
+}
+
+fn beside(report: &Report, primary: &Report) -> Vec<String> {
+    let drift = f64::max(report.ahead.0 - primary.ahead.1, primary.ahead.0 - report.ahead.1);
+    let checks = [
+        (report.system != primary.system, "is no copy of the primary: take it out of the address".to_owned()),
+        (
+            report.timeline.is_some() && report.started != primary.started,
+            "takes writes beside the primary: stop it, and make it a standby".to_owned(),
+        ),
+        (!report.fsync, "runs with fsync = off, so it confirms commits that it may lose: turn it on".to_owned()),
+        (
+            drift > MOST_DRIFT,
+            format!(
+                "has a clock that differs from the primary's by {drift:.0} seconds, and timers would follow it: use NTP"
+            ),
+        ),
+    ];
+    checks.into_iter().filter_map(|(fails, words)| fails.then_some(words)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_clock_is_named_and_a_slow_answer_is_not() {
+        let report = |ahead: (f64, f64)| Report {
+            system: 1,
+            timeline: None,
+            started: String::new(),
+            is_synchronous: true,
+            fsync: true,
+            ahead,
+        };
+        assert!(beside(&report((-300.1, -300.0)), &report((0.0, 0.1)))[0].contains("by 300 seconds"));
+        assert_eq!(beside(&report((-9.0, 0.0)), &report((0.0, 0.1))), [""; 0]);
+    }
+}

@@ -1,0 +1,2 @@
+pg_basebackup --dbname="$DATABASE" --pgdata="$BACKUP" --checkpoint=fast
+pg_verifybackup "$BACKUP"

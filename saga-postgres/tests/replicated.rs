@@ -1,0 +1,185 @@
+//! A primary and its standbys in one address. Where a test gives the server an hour for an answer, only the watcher can end a wait.
+
+use crate::common::{self, leased, signal};
+use saga_cluster::{Cluster, Cut, Proxy, Replicated, url_of};
+use saga_core::outbox::Outbox;
+use saga_core::store::conformance::requests;
+use saga_core::store::{OperatorStore, Store, StoreError, TransactionalStore, Write};
+use saga_faults::{wait_for, wait_until};
+use saga_postgres::sqlx;
+use saga_postgres::{PgOptions, PgStore, PgTransaction};
+use std::time::Duration;
+use tokio::task::block_in_place;
+
+const HOUR: Duration = Duration::from_secs(3_600);
+const WAITING: &str = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+
+async fn open(url: &str) -> PgStore {
+    PgOptions::url(url).replicated().answer_within(HOUR).open().await.unwrap()
+}
+
+async fn port(store: &PgStore) -> Option<u16> {
+    let port: i32 = sqlx::query_scalar("SELECT inet_server_port()").fetch_one(&store.pool().await.ok()?).await.ok()?;
+    port.try_into().ok()
+}
+
+async fn soon<T>(asked: impl Future<Output = T>) -> T {
+    tokio::time::timeout(Duration::from_secs(20), asked).await.expect("it still waits for the old primary")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn opening_takes_the_primary_and_refuses_what_is_no_cluster() {
+    let cluster = Replicated::start().unwrap();
+    let [first, second, third] = cluster.servers.each_ref().map(Cluster::port);
+    let silent = Proxy::to(third).unwrap();
+    silent.stall(HOUR);
+    assert_eq!(port(&soon(open(&url_of([silent.port(), second, first]))).await).await, Some(first));
+
+    let refusal = async |ports: &[u16]| {
+        PgOptions::url(&url_of(ports.to_vec())).replicated().open().await.unwrap_err().to_string()
+    };
+    let said = refusal(&[second, third]).await;
+    assert!(said.contains("no server takes writes") && said.contains(&format!("{third} is a standby")), "{said}");
+    let stranger = Cluster::start().unwrap();
+    assert!(refusal(&[stranger.port()]).await.contains("has no synchronous standby"));
+    assert!(refusal(&[first, Cluster::unrelated().unwrap().port()]).await.contains("not copies of each other"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_primary_that_stops_waiting_for_its_standby_is_left_until_it_waits_again() {
+    let cluster = Replicated::start().unwrap();
+    let store = open(&cluster.url()).await;
+    let run = leased(&store, "a").await;
+    block_in_place(|| cluster.servers[0].set("synchronous_standby_names", "").unwrap());
+    wait_until!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Unsafe(_))));
+    block_in_place(|| cluster.servers[0].wait_for(&cluster.servers[1]).unwrap());
+    wait_until!(store.commit(vec![signal(run)]).await.is_ok());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_connection_leaves_an_old_primary_that_runs_on_and_none_goes_back() {
+    let mut cluster = Replicated::start().unwrap();
+    let (store, other) = (open(&cluster.url()).await, open(&cluster.url()).await);
+    let run = leased(&store, "a").await;
+    store.journals(vec![run], 9).await.unwrap();
+    let mut transaction: PgTransaction = store.begin(HOUR).await.unwrap();
+    transaction.publish("topic", "key", "body").await.unwrap();
+    store.finish(transaction, common::append(run, 1)).await.unwrap().unwrap();
+    let old_pool = store.pool().await.unwrap();
+
+    // The standby hears nothing more, so that these writes wait on the old primary.
+    block_in_place(|| cluster.servers[1].set("primary_conninfo", "").unwrap());
+    wait_until!(cluster.servers[0].sql("SELECT count(*) FROM pg_stat_replication").unwrap() == "0");
+    let waiting = tokio::spawn({
+        let store = store.clone();
+        async move {
+            let worker = common::worker();
+            tokio::join!(store.commit(vec![signal(run)]), store.take("", 1, HOUR), store.renew(&worker, HOUR))
+                .0
+                .map(|_| ())
+        }
+    });
+    wait_until!(cluster.servers[0].sql(WAITING).unwrap().parse::<u32>().unwrap() >= 2);
+    assert!(!waiting.is_finished());
+    block_in_place(|| cluster.promote().unwrap());
+    soon(waiting).await.unwrap().unwrap();
+
+    let new = &cluster.servers[1];
+    assert_eq!(new.sql("SELECT attempts FROM saga.saga_outbox").unwrap(), "1", "the message was taken there");
+    assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1);
+    common::written(&store, Write::Append(common::append(run, 2))).await;
+    assert_eq!(store.journals(vec![run], 9).await.unwrap()[0].len(), 3);
+    assert!(store.notices(HOUR, 9).await.unwrap().is_empty());
+    assert!(old_pool.is_closed() && port(&store).await == Some(new.port()));
+    wait_until!(
+        new.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'typed-sagas listen'").unwrap() == "2"
+    );
+    assert_eq!(port(&open(&cluster.url()).await).await, Some(new.port()), "a new store takes the higher timeline");
+    wait_until!(
+        other
+            .warnings()
+            .await
+            .is_ok_and(|found| found.iter().any(|words| words.contains("takes writes beside the primary")))
+    );
+
+    block_in_place(|| cluster.servers[1].kill());
+    wait_until!(matches!(store.pool().await, Err(StoreError::Replaced(_))));
+    assert!(matches!(store.run(run).await, Err(StoreError::Replaced(_))));
+    assert!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Replaced(_))));
+    block_in_place(|| cluster.servers[1].restart().unwrap());
+    assert_eq!(wait_for!(store.run(run).await.ok()).unwrap().length, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn behind_one_address_a_pool_of_the_application_follows_and_never_goes_back() {
+    let cluster = Replicated::start().unwrap();
+    let [old, new, _] = cluster.servers.each_ref().map(Cluster::port);
+    let address = Proxy::to(old).unwrap();
+    let pool = sqlx::PgPool::connect(&address.url()).await.unwrap();
+    let store = PgOptions::pool(pool).replicated().answer_within(HOUR).open().await.unwrap();
+    let run = leased(&store, "a").await;
+    store.run(run).await.unwrap();
+    block_in_place(|| cluster.promote().unwrap());
+    address.lead_to(new);
+    soon(common::written(&store, signal(run))).await;
+    assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1);
+    address.lead_to(old);
+    wait_until!(matches!(store.run(run).await, Err(StoreError::Replaced(_))));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_commit_whose_primary_dies_over_it_is_there_once() {
+    for cut in [Cut::Answer, Cut::Message] {
+        let mut cluster = Replicated::start().unwrap();
+        let wire = Proxy::to(cluster.servers[0].port()).unwrap();
+        let store = open(&url_of([wire.port(), cluster.servers[1].port()])).await;
+        let run = leased(&store, "a").await;
+        wire.refuse_connections(true);
+        wire.cut_at("COMMIT\0", cut);
+        let posted = tokio::spawn({
+            let store = store.clone();
+            async move { store.commit(vec![signal(run)]).await }
+        });
+        let has_arrived = || cluster.servers[1].sql("SELECT count(*) FROM saga.saga_inbox").unwrap() == "1";
+        wait_until!(wire.cuts() == 1 && (cut == Cut::Message || has_arrived()));
+        block_in_place(|| cluster.fail_over().unwrap());
+        posted.await.unwrap().unwrap().remove(0).unwrap();
+        assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1, "{cut:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_warnings_name_what_is_unsafe_and_nothing_else() {
+    let primary = Cluster::start().unwrap();
+    let mut standbys = [primary.standby().unwrap(), primary.standby().unwrap()];
+    let url = url_of([primary.port(), standbys[0].port(), standbys[1].port()]);
+    let store = PgStore::open(&url).await.unwrap();
+    let warns = async |expected: &[&str]| {
+        wait_until!({
+            let found = store.warnings().await.unwrap_or_default();
+            found.len() == expected.len() && found.iter().zip(expected).all(|(found, words)| found.contains(words))
+        });
+    };
+    // From PostgreSQL 18 on, a new server has checksums.
+    let rewind = (primary.sql("SHOW data_checksums").unwrap() == "off").then_some("pg_rewind");
+    warns(&["has no synchronous standby"].into_iter().chain(rewind).collect::<Vec<&str>>()).await;
+    let mut primary = primary;
+    primary.sql("ALTER SYSTEM SET wal_log_hints = on").unwrap();
+    block_in_place(|| primary.wait_for(&standbys[0]).and_then(|()| primary.restart()).unwrap());
+    wait_until!(store.warnings().await.is_ok_and(|found| found.is_empty()));
+
+    store.enroll(&common::worker(), vec![requests::definition()], Duration::from_secs(25)).await.unwrap();
+    warns(&["Settings::replicated()"]).await;
+    store.leave(&common::worker()).await.unwrap();
+    block_in_place(|| {
+        standbys[1].set("fsync", "off").and_then(|()| primary.set("synchronous_commit", "local")).unwrap()
+    });
+    warns(&["fsync = off", "your own transactions"]).await;
+    block_in_place(|| standbys[0].kill());
+    warns(&["does not answer", "fsync = off", "every commit waits", "only one standby", "your own transactions"]).await;
+    assert_eq!(
+        PgStore::open(&primary.url()).await.unwrap().warnings().await.unwrap(),
+        [""; 0],
+        "one address says nothing of standbys"
+    );
+}
