@@ -31,10 +31,19 @@ use uuid::Uuid;
 #[derive(Debug, Parser)]
 #[command(name = "saga", version, max_term_width = 110)]
 pub(crate) struct Arguments {
-    /// The store: the path of a SQLite file, or postgres://user@host/database. Everybody on the machine can read a command line: put a password into
+    /// The store: the path of a SQLite file, or postgres://user@host/database, also with several hosts. Everybody on the machine can read a command line: put a password into
     /// SAGA_STORE or PGPASSWORD
     #[arg(long, global = true, env = "SAGA_STORE", hide_env_values = true)]
     pub(crate) store: Option<String>,
+    /// A JSON file with the table from tenant to shard, in place of --store. The command shows all shards as one store
+    #[arg(long, global = true, env = "SAGA_SHARDS", value_name = "FILE")]
+    pub(crate) shards: Option<PathBuf>,
+    /// Works on this shard of the table alone, for example while another one does not answer
+    #[arg(long, global = true, value_name = "NAME")]
+    pub(crate) shard: Option<String>,
+    /// Refuses a PostgreSQL primary without a synchronous standby. Behind one address, `store check` needs it to look at the standbys
+    #[arg(long, global = true)]
+    pub(crate) replicated: bool,
     /// The PostgreSQL schema that holds the tables
     #[arg(long, global = true, env = "SAGA_SCHEMA", default_value = "saga")]
     pub(crate) schema: String,

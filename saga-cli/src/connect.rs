@@ -4,6 +4,7 @@ use crate::arguments::{Arguments, Asked, Named};
 use crate::exit::Exit;
 use saga_core::RunId;
 use saga_core::operator::{Operator, OperatorClient, Principal, Question};
+use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_postgres::PgOptions;
@@ -11,39 +12,79 @@ use saga_sqlite::SqliteOptions;
 use std::sync::Arc;
 
 /// Where runs are.
-pub(crate) enum StoreAddress<'a> {
-    File(&'a str),
-    Server(&'a str),
+pub(crate) enum StoreAddress {
+    File(String),
+    Server(String),
+    Shards(ShardTable),
 }
 
-impl StoreAddress<'_> {
-    pub(crate) fn of(arguments: &Arguments) -> Result<StoreAddress<'_>, Exit> {
-        match arguments.store.as_deref() {
-            None | Some("") => Err(Exit::Usage(
-                "no store is given: add `--store sagas.db` or `--store postgres://..`, or set SAGA_STORE".to_owned(),
-            )),
-            Some(url) if url.starts_with("postgres://") || url.starts_with("postgresql://") => {
-                Ok(StoreAddress::Server(url))
+impl StoreAddress {
+    pub(crate) fn of(arguments: &Arguments) -> Result<StoreAddress, Exit> {
+        let usage = |words: &str| Err(Exit::Usage(words.to_owned()));
+        let store = arguments.store.as_deref().filter(|store| !store.is_empty());
+        match (store, &arguments.shards, &arguments.shard) {
+            (Some(_), Some(_), _) => {
+                usage("give `--store` or `--shards`, not both; SAGA_STORE and SAGA_SHARDS count too")
             }
-            // Not printed: there may be a password in it.
-            Some(url) if is_like_an_address(url) => Err(Exit::Usage(
-                "`--store` takes the path of a SQLite file, or an address that begins with `postgres://` in lower case"
-                    .to_owned(),
-            )),
-            Some(file) => Ok(StoreAddress::File(file)),
+            (_, None, Some(_)) => usage("`--shard` names a shard of a table: add `--shards FILE`, or set SAGA_SHARDS"),
+            (None, None, None) => {
+                usage("no store is given: add `--store sagas.db` or `--store postgres://..`, or set SAGA_STORE")
+            }
+            (Some(store), None, None) => StoreAddress::one(store, "`--store`"),
+            (None, Some(file), only) => {
+                let table = ShardTable::from_json(&crate::files::text(file)?);
+                let table = table.map_err(|error| Exit::Usage(format!("{}: {error}", file.display())))?;
+                let Some(only) = only else { return Ok(StoreAddress::Shards(table)) };
+                let names: Vec<&str> = table.addresses().map(|(name, _)| name).collect();
+                match table.addresses().find(|(name, _)| name == only) {
+                    Some((_, address)) => StoreAddress::one(address, "a shard"),
+                    None => usage(&format!("the table has no shard `{only}`; it has: {}", names.join(", "))),
+                }
+            }
         }
     }
 
+    fn one(address: &str, whose: &str) -> Result<StoreAddress, Exit> {
+        if address.starts_with("postgres://") || address.starts_with("postgresql://") {
+            return Ok(StoreAddress::Server(address.to_owned()));
+        }
+        // Not printed: there may be a password in it.
+        if is_like_an_address(address) {
+            return Err(Exit::Usage(format!(
+                "{whose} takes the path of a SQLite file, or an address that begins with `postgres://` in lower case"
+            )));
+        }
+        Ok(StoreAddress::File(address.to_owned()))
+    }
+
     /// Opens the store; only `make` may change anything about it.
-    pub(crate) async fn open(&self, schema: &str, make: bool) -> Result<Arc<dyn OperatorStore>, Exit> {
+    pub(crate) async fn open(self, arguments: &Arguments, make: bool) -> Result<Arc<dyn OperatorStore>, Exit> {
         Ok(match self {
+            StoreAddress::File(_) if arguments.replicated => {
+                return Err(Exit::Usage("`--replicated` is for PostgreSQL: a SQLite file has no standby".to_owned()));
+            }
             StoreAddress::File(path) => {
                 let options = SqliteOptions::file(path).readers(1);
                 Arc::new(if make { options.open()? } else { options.existing().open()? })
             }
             StoreAddress::Server(url) => {
-                let options = PgOptions::url(url).schema(schema).listen(false);
+                let options = PgOptions::url(&url).schema(&arguments.schema).listen(false);
+                let options = if arguments.replicated { options.replicated() } else { options };
                 Arc::new(if make { options.open().await? } else { options.existing().open().await? })
+            }
+            StoreAddress::Shards(table) => {
+                let open =
+                    async |address: &str| Box::pin(StoreAddress::one(address, "a shard")?.open(arguments, make)).await;
+                Arc::new(ShardedStore::new(table.open(open).await.map_err(|failed| {
+                    let shard = failed.shard;
+                    match failed.error {
+                        Exit::Failed(words) => {
+                            Exit::Failed(format!("shard `{shard}`: {words}. `--shard NAME` works on another one alone"))
+                        }
+                        Exit::Usage(words) => Exit::Usage(format!("shard `{shard}`: {words}")),
+                        other => other,
+                    }
+                })?))
             }
         })
     }
@@ -61,7 +102,7 @@ fn is_like_an_address(text: &str) -> bool {
 
 /// The operator client of the store.
 pub(crate) async fn client(arguments: &Arguments) -> Result<OperatorClient, Exit> {
-    let store = StoreAddress::of(arguments)?.open(&arguments.schema, false).await?;
+    let store = StoreAddress::of(arguments)?.open(arguments, false).await?;
     Ok(arguments.prepare.client(OperatorClient::new(store)))
 }
 

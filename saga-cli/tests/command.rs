@@ -9,6 +9,8 @@ mod batch;
 mod labels;
 #[path = "command/schedules.rs"]
 mod schedules;
+#[path = "command/shards.rs"]
+mod shards;
 #[path = "command/typed.rs"]
 mod typed;
 

@@ -37,6 +37,7 @@ mod saga;
 #[cfg(feature = "schedules")]
 pub mod schedule;
 mod shape;
+pub mod shards;
 #[cfg(feature = "simulate")]
 pub mod simulate;
 pub mod store;

@@ -59,7 +59,7 @@ pub use saga_core::{
     PayloadCodec, PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType,
     Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord,
     StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, blobs, contract, decide, definition, first,
-    inside, join, journal, operator, outbox, participant, store, time, trace,
+    inside, join, journal, operator, outbox, participant, shards, store, time, trace,
 };
 
 #[cfg(feature = "console")]

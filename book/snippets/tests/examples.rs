@@ -6,6 +6,8 @@
 pub mod beside;
 #[path = "../examples/children.rs"]
 pub mod children;
+#[path = "../examples/cluster.rs"]
+pub mod cluster;
 #[path = "../examples/console.rs"]
 pub mod console;
 #[path = "../examples/contract.rs"]

@@ -7,6 +7,7 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::line;
 use saga_core::operator::Operator;
+use saga_core::shards::ShardedStore;
 use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
 use serde::Serialize;
@@ -47,9 +48,15 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
                 .map(drop)
         }
         AuditCommand::Verify => {
-            let (mut before, mut expected) = (String::new(), 1);
+            let (mut before, mut expected, mut hashes) = (String::new(), 1, Vec::new());
             let entries = walk(&operator, |entry| {
                 let number = entry.recorded.number;
+                // The records of the next shard begin a chain of their own.
+                let first = number - number % ShardedStore::AUDIT_NUMBERS + 1;
+                if first > expected && arguments.shards.is_some() {
+                    hashes.push(std::mem::take(&mut before));
+                    expected = first;
+                }
                 if number != expected || !entry.follows(&before) {
                     return Err(Exit::Refused(format!(
                         "somebody changed or removed an audit record: record {number} does not follow record {}",
@@ -61,8 +68,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
                 Ok(())
             })
             .await?;
-            screen.one(&Verified { entries, hash: before.clone() }, || {
-                format!("No audit record was changed or removed. Records: {entries}. Last hash: {before}")
+            hashes.push(before);
+            let hash = hashes.join(" ").trim_start().to_owned();
+            screen.one(&Verified { entries, hash: hash.clone() }, || {
+                format!("No audit record was changed or removed. Records: {entries}. Last hash: {hash}")
             })
         }
     }
@@ -74,18 +83,19 @@ struct Verified {
     hash: String,
 }
 
-/// Calls `each` with every audit record, in order.
+/// Calls `each` with every audit record, in order. Returns how many there are.
 async fn walk(operator: &Operator, mut each: impl FnMut(&AuditEntry) -> Result<(), Exit>) -> Result<u64, Exit> {
-    let mut after = 0;
+    let (mut after, mut count) = (0, 0);
     loop {
         let page = match operator.audit(AuditFilter::default(), after, LONGEST_BATCH).await? {
             Ok(page) => page,
             Err(answer) => return Err(Exit::Refused(answer.to_string())),
         };
         page.iter().try_for_each(&mut each)?;
+        count += page.len() as u64;
         match page.last() {
             Some(last) => after = last.recorded.number,
-            None => return Ok(after),
+            None => return Ok(count),
         }
     }
 }

@@ -31,7 +31,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
                 return dry_run(screen, None, what, super::Nothing {}, String::new());
             }
             screen.confirm(&format!("This will {}.", what.text))?;
-            address.open(&arguments.schema, true).await?;
+            address.open(arguments, true).await?;
             screen.one(&Migrated { migrated: true }, || "the store has the newest schema".to_owned())
         }
         StoreCommand::Backup { file } => backup(arguments, file, screen),
@@ -48,17 +48,18 @@ struct BackedUp<'a> {
 }
 
 /// The file of a SQLite store; `instead` says what to do about another store.
-fn file_of<'a>(arguments: &'a Arguments, instead: &str) -> Result<&'a str, Exit> {
+fn file_of(arguments: &Arguments, instead: &str) -> Result<String, Exit> {
     match StoreAddress::of(arguments)? {
         StoreAddress::File(store) => Ok(store),
         StoreAddress::Server(_) => Err(Exit::Usage(instead.to_owned())),
+        StoreAddress::Shards(_) => Err(Exit::Usage("this works on one shard: add `--shard NAME`".to_owned())),
     }
 }
 
 fn backup(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let instead =
         "this copies SQLite stores. Back PostgreSQL up with `pg_dump --format=custom --file=sagas.dump DATABASE`";
-    let store = file_of(arguments, instead)?;
+    let store = &file_of(arguments, instead)?;
     if screen.dry_run {
         let what = Intent::same(format!("copy {store} into {}", file.display()));
         return dry_run(screen, None, what, super::Nothing {}, String::new());
@@ -74,7 +75,7 @@ struct Restored {
 
 fn restore(arguments: &Arguments, file: &Path, screen: Screen) -> Result<(), Exit> {
     let instead = "this restores SQLite stores. Restore PostgreSQL with `pg_restore --exit-on-error --dbname=DATABASE sagas.dump`";
-    let store = file_of(arguments, instead)?;
+    let store = &file_of(arguments, instead)?;
     let (role, least) = (arguments.role, Right::Purge.least());
     let refused = (role < least).then(|| format!("as {role} you may not replace a store: that takes the role {least}"));
     let what = Intent::same(format!("replace {store} by the backup {}", file.display()));

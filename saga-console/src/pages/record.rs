@@ -63,15 +63,14 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
         Ok(read) => read,
         Err(misread) => return Ok(misread.page(&context, "Audit records", &form(query))),
     };
-    let entries = match context.operator.audit(filter, before, components::LINES).await? {
+    let mut entries = match context.operator.audit(filter, before, components::LINES + 1).await? {
         Ok(entries) => entries,
         Err(refused) => return Err(PageError::answered(&context.operator, &refused)),
     };
     let now = context.operator.desk().now().await?;
-    let older = entries
-        .last()
-        .map(|last| last.recorded.number)
-        .filter(|last| *last > 1 && entries.len() == components::LINES as usize);
+    let has_older = entries.len() > components::LINES as usize;
+    entries.truncate(components::LINES as usize);
+    let older = entries.last().map(|last| last.recorded.number).filter(|_| has_older);
     let here = context.to("/record");
     Ok(layout::page(&context, "Audit records", &html! {
         div.title {

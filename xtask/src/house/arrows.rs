@@ -40,6 +40,7 @@ const ROOMS: &[Room] = &[
     },
     Room { name: "operator", may_name: UP_TO_THE_ENGINE, pure: false },
     Room { name: "simulate", may_name: UP_TO_THE_ENGINE, pure: false },
+    Room { name: "shards", may_name: UP_TO_THE_ENGINE, pure: false },
     // It asks all of them; built for the fuzzer only.
     Room {
         name: "fuzzing",
