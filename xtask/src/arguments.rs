@@ -24,6 +24,13 @@ usage: cargo xtask <chore>
       --count N          so many (default 300)
       --seed N           other ones (default 22)
       --library DIR      with the library of another checkout
+  cluster [..]           break clusters of Patroni and etcd under load, and look for lost entries: about half an hour
+      --only CASE        only this case; may be given more than once
+      --rounds N         each case so often (default: 10 for the five fail-overs, 1 for the others)
+      --jobs N           so many clusters at a time (default 3)
+  conformance [..]       say what works on a server that speaks PostgreSQL's protocol; it creates and drops schemas of its own
+      --postgres URL     the server (default: SAGA_STORE)
+      --only WORDS       only the cases with these words in their names
   compat                 build and run what was written for earlier releases, and look for their public items
   book                   write the snippets of the book and the README anew, from the files that they are from
   install-check          install the library outside of the checkout, from packages and from git, and run the README's program
@@ -35,7 +42,8 @@ usage: cargo xtask <chore>
       --assert           exit 1 if a goal is missed
   bench speed [..]       sagas per second beside the bare databases; with --peers beside DBOS and Restate, too
   bench scale [..]       long sagas, many runs and workers, memory, a restart with thousands of runs under way
-  bench lists [..]       lists, filters and counts with many runs in the store; `bench lists --help` has the options of all three";
+  bench cluster [..]     what a synchronous standby costs, and two shards beside one
+  bench lists [..]       lists, filters and counts with many runs in the store; `bench lists --help` has the options of all four";
 
 /// A chore with its options.
 #[derive(Debug, PartialEq, Eq)]
@@ -50,6 +58,10 @@ pub(crate) enum Chore {
     Mutants,
     /// Look for bodies that compile and are wrong.
     Bodies(bodies::Options),
+    /// Break replicated clusters; these are the words for whoever does it.
+    Cluster(Vec<OsString>),
+    /// Play the conformance suite on a server; these are the words for whoever does it.
+    Conformance(Vec<OsString>),
     /// Check what was written for earlier releases.
     Compat,
     /// Write the snippets of the book anew.
@@ -74,6 +86,8 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         Arg::Value(word) if word == "fuzz" => return fuzzing(parser),
         Arg::Value(word) if word == "mutants" => Chore::Mutants,
         Arg::Value(word) if word == "bodies" => return bodies(parser),
+        Arg::Value(word) if word == "cluster" => Chore::Cluster(parser.raw_args()?.collect()),
+        Arg::Value(word) if word == "conformance" => Chore::Conformance(parser.raw_args()?.collect()),
         Arg::Value(word) if word == "compat" => Chore::Compat,
         Arg::Value(word) if word == "book" => Chore::Book,
         Arg::Value(word) if word == "install-check" => Chore::InstallCheck,
@@ -140,12 +154,12 @@ fn bodies(mut parser: Parser) -> Result<Chore, lexopt::Error> {
 fn bench(mut parser: Parser) -> Result<Chore, lexopt::Error> {
     match parser.next()? {
         Some(Arg::Value(word)) if word == "compile" => {}
-        Some(Arg::Value(word)) if ["speed", "scale", "lists"].iter().any(|known| word == *known) => {
+        Some(Arg::Value(word)) if ["speed", "scale", "cluster", "lists"].iter().any(|known| word == *known) => {
             return Ok(Chore::Bench(std::iter::once(word).chain(parser.raw_args()?).collect()));
         }
         _ => {
             return Err(
-                "say what is to be measured: `bench compile`, `bench speed`, `bench scale` or `bench lists`".into()
+                "say what is to be measured: `bench compile`, `bench speed`, `bench scale`, `bench cluster` or `bench lists`".into()
             );
         }
     }

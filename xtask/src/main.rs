@@ -8,6 +8,7 @@ mod bless;
 mod bodies;
 mod book;
 mod compat;
+mod databases;
 mod dependencies;
 mod files;
 mod fuzz;
@@ -58,6 +59,8 @@ fn perform(chore: &Chore) -> Outcome<()> {
         Chore::Fuzz(options) => fuzz::run(&Workspace::find()?, options),
         Chore::Bodies(options) => bodies::check(&Workspace::find()?, options).map(drop),
         Chore::Mutants => mutants::check(&Workspace::find()?).map(drop),
+        Chore::Cluster(words) => databases::cluster(&Workspace::find()?, words),
+        Chore::Conformance(words) => databases::conformance(&Workspace::find()?, words),
         Chore::Compat => compat::run(&Workspace::find()?),
         Chore::Book => book::write(&Workspace::find()?),
         Chore::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),

@@ -83,6 +83,22 @@ pub(crate) fn postgres() -> Outcome<()> {
     program("postgresql", has_postgres, ", or name the folder of its programs in SAGA_POSTGRES")
 }
 
+/// Makes sure that the programs of a replicated cluster are there.
+pub(crate) fn patroni() -> Outcome<()> {
+    postgres()?;
+    program("etcd-server", || is_on_path("etcd"), "")?;
+    program("patroni", || is_on_path("patroni"), "")?;
+    program("python3-etcd", patroni_speaks_to_etcd, "")?;
+    program("haproxy", || is_there("haproxy"), "")?;
+    program("faketime", has_faketime, "")
+}
+
+/// Debian's Patroni may come with the client of another store of its state. One from elsewhere is taken as it is.
+fn patroni_speaks_to_etcd() -> bool {
+    let exists = |path: &str| std::path::Path::new(path).exists();
+    !exists("/usr/lib/python3/dist-packages/patroni") || exists("/usr/lib/python3/dist-packages/etcd")
+}
+
 /// A program, by the name of its package in Debian.
 fn program(package: &str, is_there: fn() -> bool, otherwise: &str) -> Outcome<()> {
     if is_there() {
@@ -104,7 +120,7 @@ fn program(package: &str, is_there: fn() -> bool, otherwise: &str) -> Outcome<()
     }
 }
 
-/// See `tests/crash/tests/support`.
+/// See `tests/cluster`.
 fn has_faketime() -> bool {
     let folders = std::fs::read_dir("/usr/lib").into_iter().flatten().flatten();
     folders.map(|folder| folder.path()).any(|folder| folder.join("faketime/libfaketimeMT.so.1").exists())

@@ -12,8 +12,8 @@ use saga_cluster::Proxy;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::Page;
 use saga_core::{Client, RunId};
-use saga_crash::ledger::{Count, Ledger};
-use saga_crash::sagas::{CLASSES, Plan, begin, child_of};
+use saga_crash::promises::Started;
+use saga_crash::sagas::child_of;
 use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -47,51 +47,8 @@ fn setting(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|value| value.parse().unwrap())
 }
 
-struct Started {
-    run: RunId,
-    class: &'static str,
-    step: &'static str,
-    refuse: bool,
-}
-
 async fn start(client: &Client, luck: &mut Luck, number: u64) -> Started {
-    // Nobody signals here; what waits is tested at its boundaries.
-    let classes: Vec<_> = CLASSES.iter().filter(|(class, _)| *class != "waiting").collect();
-    let (class, step) = **luck.one_of(&classes);
-    let refuse = class != "sleeping" && luck.below(3) == 0;
-    let run = begin(client, class, Plan { item: format!("item {number}"), refuse }).await.unwrap();
-    Started { run, class, step, refuse }
-}
-
-/// What is wrong with a run that stands still, if anything.
-fn judge(started: &Started, end: &str, ledger: &Ledger) -> Option<String> {
-    let run = started.run.to_string();
-    let under_test = ledger.count(&run, started.step).unwrap();
-    for step in ["charge", "post", "ticket", "archive", "print", "deliver"] {
-        let Count { made, sent, .. } = ledger.count(&run, step).unwrap();
-        if made > 1 || sent > 1 {
-            return Some(format!("`{step}` is not idempotent and was sent {sent} times"));
-        }
-    }
-    let slot = ledger.count(&run, "reserve").unwrap();
-    let expected = if started.refuse { "refused" } else { "completed" };
-    let pivot = matches!(started.class, "pivot_keyed" | "pivot_verified" | "delivered");
-    let effects = match (started.class, started.refuse) {
-        ("reading", _) => (0, 0),
-        ("kept", _) | (_, false) => (1, 1),
-        _ if pivot => (0, 0),
-        (_, true) => (1, 0),
-    };
-    let found = (under_test.made, under_test.standing);
-    match end {
-        end if end == expected && found == effects => {
-            let left = u64::from(!started.refuse);
-            (slot.made > 1 || slot.made == 1 && slot.standing != left)
-                .then(|| format!("ended with its slot at {slot:?}"))
-        }
-        "review/unknown_outcome/clerks" if started.class == "reviewed" => None,
-        end => Some(format!("{end} with {found:?}, expected {expected} with {effects:?}")),
-    }
+    Started::by_lot(client, number, luck.below(u64::MAX)).await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -227,7 +184,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
     for run in &started {
         let left = Duration::from_secs(60).saturating_sub(quiet.elapsed()).max(Duration::from_millis(100));
         let end = calm(&client, run.run, left).await;
-        if let Some(why) = judge(run, &end, &ledger) {
+        if let Some(why) = run.judge(&end, &ledger).unwrap() {
             wrong.push(format!(
                 "{} {} refuse={}: {why}\n{}",
                 run.run,
@@ -239,12 +196,10 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
         if let Some(child) = child_of(&client, run.run).await.unwrap() {
             children += 1;
             let end = calm(&client, child, left).await;
-            let Count { made, sent, standing, .. } = ledger.count(&child.to_string(), "charge").unwrap();
-            let expected = if run.refuse { ("cancelled", 0) } else { ("completed", 1) };
-            if (end.as_str(), standing) != expected || made > 1 || sent > 1 {
+            if let Some(why) = run.judge_child(child, &end, &ledger).unwrap() {
                 let (own, its) = (journal(&client, run.run).await, journal(&client, child).await);
                 let journals = format!("{own}\n  its child:\n{its}");
-                wrong.push(format!("{child} child refuse={}: {end} {made}/{standing}\n{journals}", run.refuse));
+                wrong.push(format!("{child} child refuse={}: {why}\n{journals}", run.refuse));
             }
         }
         *ends.entry(end).or_default() += 1;

@@ -3,6 +3,7 @@
 
 use saga_core::store::Store;
 use saga_core::{Client, Engine, Settings};
+use saga_crash::acknowledged::Recorder;
 use saga_crash::deaths::Deaths;
 use saga_crash::killing::Killing;
 use saga_crash::ledger::Ledger;
@@ -21,6 +22,9 @@ struct Options {
     store: String,
     schema: String,
     ledger: PathBuf,
+    /// Where it writes down what a replicated store acknowledges.
+    acknowledged: Option<PathBuf>,
+    replicated: bool,
     deaths: Deaths,
     lease: Duration,
     grace: Duration,
@@ -37,12 +41,15 @@ fn options() -> Result<Options, Box<dyn Error>> {
     let (mut store, mut ledger, mut deaths, mut slow) = (None, None, Vec::new(), Vec::new());
     let (mut undo_down, mut begin, mut schema) = (Vec::new(), None, "saga".to_owned());
     let (mut lease, mut grace, mut concurrency) = (400, 0, 16);
+    let (mut acknowledged, mut replicated) = (None, false);
     let mut parser = lexopt::Parser::from_env();
     while let Some(argument) = parser.next()? {
         match argument {
             Long("store") => store = Some(parser.value()?.string()?),
             Long("schema") => schema = parser.value()?.string()?,
             Long("ledger") => ledger = Some(PathBuf::from(parser.value()?)),
+            Long("acknowledged") => acknowledged = Some(PathBuf::from(parser.value()?)),
+            Long("replicated") => replicated = true,
             Long("die") => deaths.push(parser.value()?.parse()?),
             Long("lease") => lease = parser.value()?.parse()?,
             Long("undo-down") => undo_down.push(parser.value()?.string()?),
@@ -61,6 +68,8 @@ fn options() -> Result<Options, Box<dyn Error>> {
         store: store.ok_or("--store FILE or ADDRESS is missing")?,
         schema,
         ledger: ledger.ok_or("--ledger FILE is missing")?,
+        acknowledged,
+        replicated,
         deaths: Deaths::new(deaths),
         lease: Duration::from_millis(lease),
         grace: Duration::from_millis(grace),
@@ -75,11 +84,15 @@ fn options() -> Result<Options, Box<dyn Error>> {
 async fn main() -> Result<(), Box<dyn Error>> {
     let options = options()?;
     let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    let inner: Arc<dyn Store> = if options.store.starts_with("postgres://") {
-        Arc::new(PgOptions::url(&options.store).schema(&options.schema).open().await?)
+    let mut inner: Arc<dyn Store> = if options.store.starts_with("postgres://") {
+        let server = PgOptions::url(&options.store).schema(&options.schema);
+        Arc::new(if options.replicated { server.replicated() } else { server }.open().await?)
     } else {
         Arc::new(SqliteStore::open(&options.store)?)
     };
+    if let Some(file) = &options.acknowledged {
+        inner = Recorder::before(inner, file)?;
+    }
     let store = Arc::new(InterceptedStore::new(inner, Arc::new(Killing(options.deaths.clone()))));
     if let Some(class) = options.begin {
         begin(&Client::new(store), &class, Plan { item: "item".to_owned(), refuse: false }).await?;
@@ -91,6 +104,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
     settings.lease = options.lease;
     settings.renew = options.lease / 4;
     settings.poll = Duration::from_millis(40);
+    if options.acknowledged.is_some() {
+        // As in production: a worker that asks more often would hide a slow return.
+        (settings.renew, settings.poll) = (options.lease / 6, Settings::default().poll);
+    }
     settings.concurrency = options.concurrency;
     let engine = register(Engine::builder(store, client)).settings(settings).start().await?;
     terminate.recv().await;

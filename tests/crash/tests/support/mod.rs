@@ -2,9 +2,10 @@
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 use saga_cluster::{Cluster, Proxy};
-use saga_core::store::{Page, ReviewRow, StoredEntry};
+use saga_core::store::{ReviewRow, StoredEntry};
 use saga_core::{Client, RunId};
 use saga_crash::ledger::Ledger;
+use saga_crash::promises;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
 use std::fmt;
@@ -87,11 +88,8 @@ impl Files {
 
 /// Lets a process see a clock that is wrong by so many minutes; spans of time stay what they are.
 pub(crate) fn set_clock(command: &mut Command, minutes: i64) {
-    let folders = std::fs::read_dir("/usr/lib").unwrap().flatten().map(|folder| folder.path());
-    let library = folders.map(|folder| folder.join("faketime/libfaketimeMT.so.1")).find(|library| library.exists());
-    assert!(library.is_some(), "libfaketime is not installed: `apt-get install faketime`, or `cargo xtask test`");
     command
-        .env("LD_PRELOAD", library.unwrap())
+        .env("LD_PRELOAD", saga_cluster::libfaketime().unwrap())
         .env("FAKETIME", format!("{minutes:+}m"))
         .env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
 }
@@ -196,32 +194,14 @@ impl fmt::Display for Journal {
     }
 }
 
-/// How a run stands when nothing more happens by itself: `completed`, or `review/REASON/OWNER`; `None` while it moves.
+/// See [`promises::end`].
 pub(crate) async fn end(client: &Client, run: RunId) -> Option<String> {
-    let row = client.store().run(run).await.unwrap().unwrap();
-    if row.state.is_terminal() {
-        return Some(row.state.name().to_owned());
-    }
-    if row.state.name() != "review" && row.quarantined.is_none() {
-        return None;
-    }
-    review(client, run).await.map(|review| format!("review/{}/{}", review.reason.name(), review.owner))
+    promises::end(client, run).await.unwrap()
 }
 
 /// The open review of a run.
 pub(crate) async fn review(client: &Client, run: RunId) -> Option<ReviewRow> {
-    let mut page = Page::first(200);
-    loop {
-        let reviews = client.store().reviews(true, page).await.unwrap();
-        let full = reviews.len() == 200;
-        if let Some(review) = reviews.into_iter().find(|review| review.run == run) {
-            return Some(review);
-        }
-        if !full {
-            return None;
-        }
-        page.skip += 200;
-    }
+    promises::review(client, run).await.unwrap()
 }
 
 /// Waits until a run ends or asks a person.

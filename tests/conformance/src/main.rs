@@ -1,0 +1,109 @@
+//! `cargo xtask conformance --postgres URL`: says case by case what works on a server. Decides that each case has a new schema, which is dropped afterwards, so
+//! that nothing else in the database is touched.
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a report is printed")]
+
+mod extras;
+
+use extras::Extra;
+use saga_core::store::ManualClock;
+use saga_core::store::conformance::{Case, Fresh, suite};
+use saga_postgres::PgOptions;
+use saga_postgres::sqlx::{AssertSqlSafe, Executor};
+use std::error::Error;
+use std::process::ExitCode;
+use std::time::Duration;
+
+type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
+
+/// A distributed database may take long to create tables.
+const PATIENCE: Duration = Duration::from_secs(300);
+
+#[derive(Clone, Copy)]
+enum Check {
+    Suite(Case),
+    Extra(Extra),
+}
+
+impl Check {
+    async fn play(self, options: PgOptions) -> Outcome<()> {
+        let case = match self {
+            Check::Extra(extra) => return extra.check(options.clone().open().await?, options.open().await?).await,
+            Check::Suite(case) => case,
+        };
+        // With a clock of the test, the distance to the server does not matter.
+        let clock = ManualClock::at(Fresh::START);
+        let store = options.listen(false).clock(clock.clone()).open().await?;
+        let answer = case.answer(Fresh::with_operators(store).with_clock(clock)).await;
+        if answer == case.expected {
+            Ok(())
+        } else {
+            Err(format!("expected {:?}\nanswered {answer:?}", case.expected).into())
+        }
+    }
+}
+
+/// The address, and the words that a case must have in its name.
+fn arguments() -> Outcome<(String, String)> {
+    use lexopt::prelude::{Long, ValueExt};
+    let (mut url, mut only) = (std::env::var("SAGA_STORE").ok(), String::new());
+    let mut parser = lexopt::Parser::from_env();
+    while let Some(argument) = parser.next()? {
+        match argument {
+            Long("postgres") => url = Some(parser.value()?.string()?),
+            Long("only") => only = parser.value()?.string()?,
+            // Not printed: it may be an address with a password.
+            _ => return Err("expected `--postgres URL`, and perhaps `--only WORDS`".into()),
+        }
+    }
+    Ok((url.ok_or("name the server: add `--postgres postgres://user@host/database`, or set SAGA_STORE")?, only))
+}
+
+async fn all() -> Outcome<bool> {
+    let (url, only) = arguments()?;
+    let suite = suite().into_iter().map(|case| (case.name, Check::Suite(case)));
+    let checks = suite.chain(Extra::ALL.map(|(name, extra)| (name, Check::Extra(extra))));
+    let checks: Vec<(&str, Check)> = checks.filter(|(name, _)| name.contains(&only)).collect();
+    if checks.is_empty() {
+        return Err(format!("no case has `{only}` in its name").into());
+    }
+    let prefix = format!("saga_conformance_{}", uuid::Uuid::new_v4().simple());
+    let options = |schema: &str| PgOptions::url(&url).schema(schema).answer_within(PATIENCE);
+    let first = options(&prefix).listen(false).open().await;
+    let first = first.map_err(|error| format!("the store does not open, so no case can be played: {error}"))?;
+    let remove = async |schema: &str| -> Outcome<()> {
+        let dropped =
+            first.pool().await?.execute(AssertSqlSafe(format!("DROP SCHEMA IF EXISTS {schema} CASCADE"))).await;
+        Ok(dropped.map(drop).map_err(|error| format!("drop the schema {schema} yourself: {error}"))?)
+    };
+    remove(&prefix).await?;
+    let mut failed = 0;
+    for (number, (name, check)) in checks.iter().copied().enumerate() {
+        let schema = format!("{prefix}_{number}");
+        let (options, runtime) = (options(&schema), tokio::runtime::Handle::current());
+        // On a thread of its own: a case may end with a panic.
+        let played =
+            tokio::task::spawn_blocking(move || runtime.block_on(tokio::time::timeout(PATIENCE, check.play(options))));
+        match async { played.await?? }.await {
+            Ok(()) => println!("ok      {name}"),
+            Err(error) => {
+                failed += 1;
+                println!("FAILED  {name}\n        {}", error.to_string().replace('\n', "\n        "));
+            }
+        }
+        remove(&schema).await?;
+    }
+    println!("\n{} passed, {failed} failed", checks.len() - failed);
+    Ok(failed == 0)
+}
+
+#[tokio::main]
+async fn main() -> ExitCode {
+    match all().await {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("{error}");
+            ExitCode::from(2)
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Writes down each entry that a store acknowledges, in a file outside of it, and looks for all of them afterwards.
+
+use saga_core::RunId;
+use saga_core::store::{NewEntry, Relative, Store, StoreError, Write, Written};
+use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
+use std::collections::HashMap;
+use std::fs::File;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::io::{self, Write as _};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+/// The time on this machine, the same in all its processes.
+pub fn now() -> Duration {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+}
+
+/// An entry that the store said it has.
+#[derive(Debug, Clone, Copy)]
+pub struct Acknowledged {
+    /// When it said so.
+    pub at: Duration,
+    run: RunId,
+    sequence: u64,
+    digest: u64,
+}
+
+fn digest(body: &[u8]) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(body)
+}
+
+/// Stands before a store.
+#[derive(Debug)]
+pub struct Recorder(File);
+
+impl Recorder {
+    /// The same store, whose acknowledgements go to this file.
+    ///
+    /// # Errors
+    /// If the file cannot be opened.
+    pub fn before(store: Arc<dyn Store>, file: &Path) -> io::Result<Arc<dyn Store>> {
+        let file = File::options().create(true).append(true).open(file)?;
+        Ok(Arc::new(InterceptedStore::new(store, Arc::new(Recorder(file)))))
+    }
+}
+
+/// The entries of a write, each as run, sequence and digest.
+fn entries(write: &Write) -> Vec<String> {
+    let lines = |run: RunId, length: u64, entries: &[NewEntry]| -> Vec<String> {
+        (length + 1..)
+            .zip(entries)
+            .map(|(sequence, entry)| format!("{run} {sequence} {}", digest(&entry.body)))
+            .collect()
+    };
+    match write {
+        Write::Create(new) => lines(new.run, 0, &new.entries),
+        Write::Append(append) => {
+            let children = append.relatives.iter().flat_map(|relative| match relative {
+                Relative::Begin(child) => lines(child.run, 0, &child.entries),
+                Relative::Tell(_) => Vec::new(),
+            });
+            children.chain(lines(append.run, append.length, &append.entries)).collect()
+        }
+        Write::Post(_) => Vec::new(),
+    }
+}
+
+impl Interceptor for Recorder {
+    fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
+        Box::pin(async move {
+            let entries: Vec<Vec<String>> = writes.iter().map(entries).collect();
+            let answers = store.commit(writes).await?;
+            let accepted = entries.iter().zip(&answers);
+            let accepted =
+                accepted.filter(|(_, answer)| matches!(answer, Ok(Written::Created { .. } | Written::Appended { .. })));
+            let at = now().as_millis();
+            let text: String = accepted.flat_map(|(lines, _)| lines).map(|line| format!("{at} {line}\n")).collect();
+            (&self.0).write_all(text.as_bytes()).map_err(|error| StoreError::Unavailable(error.to_string()))?;
+            Ok(answers)
+        })
+    }
+}
+
+/// Reads such a file, but for a last line that is still being written.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn read(file: &Path) -> io::Result<Vec<Acknowledged>> {
+    let line = |line: &str| {
+        let mut words = line.split_whitespace();
+        let (at, run) = (Duration::from_millis(words.next()?.parse().ok()?), words.next()?.parse().ok()?);
+        Some(Acknowledged { at, run, sequence: words.next()?.parse().ok()?, digest: words.next()?.parse().ok()? })
+    };
+    let text = std::fs::read_to_string(file)?;
+    let whole = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+    whole.map(|text| line(text).ok_or_else(|| io::Error::other(format!("cannot read {text:?}")))).collect()
+}
+
+/// How many of these entries the store does not have at their place.
+///
+/// # Errors
+/// Those of the store.
+pub async fn lost(store: &dyn Store, entries: &[Acknowledged]) -> Result<usize, StoreError> {
+    let mut journals: HashMap<RunId, Vec<(u64, u64)>> = entries.iter().map(|entry| (entry.run, Vec::new())).collect();
+    for (run, journal) in &mut journals {
+        journal.extend(store.journal(*run, 0, 1_000).await?.iter().map(|entry| (entry.sequence, digest(&entry.body))));
+    }
+    Ok(entries.iter().filter(|entry| !journals[&entry.run].contains(&(entry.sequence, entry.digest))).count())
+}

@@ -1,0 +1,23 @@
+//! The two checks of databases that are too long for the full check, or need somebody's server. Each has a program of its own.
+
+use crate::stage::succeed;
+use crate::workspace::Workspace;
+use crate::{Outcome, tools};
+use std::ffi::OsString;
+
+pub(crate) fn cluster(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
+    tools::patroni()?;
+    succeed(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
+    run(workspace, &["--package", "saga-crash", "--bin", "cluster-faults"], words)
+}
+
+pub(crate) fn conformance(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
+    run(workspace, &["--package", "saga-conformance"], words)
+}
+
+/// No message repeats the words: they may have a password.
+fn run(workspace: &Workspace, program: &[&str], words: &[OsString]) -> Outcome<()> {
+    let mut command = workspace.cargo(&["run", "--quiet", "--locked"]);
+    let status = command.args(program).arg("--").args(words).status().map_err(|error| format!("cargo: {error}"))?;
+    if status.success() { Ok(()) } else { Err("the check failed".to_owned()) }
+}
