@@ -6,6 +6,7 @@
 
 mod bare;
 mod closed_loop;
+mod cluster;
 mod compared;
 mod disk;
 mod lists;
@@ -31,6 +32,7 @@ const USAGE: &str = "\
 speed   sagas per second beside the bare databases
 lists   lists, filters and counts with many runs in the store
 scale   long sagas, many runs, many workers, memory, a restart
+cluster what a synchronous standby costs, and two shards beside one
 profile so many sagas on one store and nothing else, for a profiler
     --rounds N     how often each is measured, in turn (default 5)
     --seconds S    how long each time (default 3)
@@ -116,6 +118,7 @@ async fn main() -> ExitCode {
         "speed" => speed::measure(&options).await,
         "lists" => lists::measure(&options).await,
         "scale" => scale::measure(&options).await,
+        "cluster" => cluster::measure(&options).await,
         "profile" => profile::run(&options).await,
         // What `scale` measures from outside, and the worker that it kills.
         "memory" => scale::memory::print(&options).await,

@@ -153,6 +153,11 @@ pub(crate) async fn saga(engine: Arc<Engine>) -> Outcome<()> {
     completed(engine.start(three_steps(payload())).await?.outcome().await?)
 }
 
+/// The same for a tenant.
+pub(crate) async fn saga_of(engine: Arc<Engine>, tenant: &str) -> Outcome<()> {
+    completed(engine.start(three_steps(payload())).tenant(tenant).await?.outcome().await?)
+}
+
 /// The same with so many steps.
 pub(crate) async fn steps(engine: Arc<Engine>, count: u32) -> Outcome<()> {
     completed(engine.start(many_steps(count)).await?.outcome().await?)
