@@ -3,6 +3,7 @@
 //! `order` is the saga. `payments` is the service and its client, `kitchen` what hears of orders, `shop` the tables, and `show` plays all of it with
 //! real processes that are killed.
 
+mod databases;
 pub mod kitchen;
 pub mod order;
 pub mod payments;

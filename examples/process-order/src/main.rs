@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use typed_sagas::{
-    Engine, PgStore, SagaType, Settings,
+    Engine, PgOptions, PgStore, SagaType, Settings,
     outbox::{Relay, RelaySettings},
 };
 
@@ -20,6 +20,9 @@ use typed_sagas::{
 #[derive(Debug, Parser)]
 #[command(version, name = "process-order")]
 struct Arguments {
+    /// Use three servers with synchronous replication: the show kills the primary, and workers demand a standby
+    #[arg(long, global = true)]
+    cluster: bool,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -40,6 +43,9 @@ enum Command {
         /// The payment service: HOST:PORT
         #[arg(long, value_name = "ADDRESS")]
         payments: String,
+        /// The kitchen's database, if it has one of its own: postgres://..
+        #[arg(long, value_name = "URL")]
+        kitchen: Option<String>,
     },
     /// The payment service: prints its address, and serves until stopped
     Payments {
@@ -55,8 +61,8 @@ enum Command {
 async fn main() -> ExitCode {
     let filter = tracing_subscriber::EnvFilter::try_from_default_env().unwrap_or_else(|_| "error".into());
     tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
-    let command = Arguments::parse().command.unwrap_or(Command::Show { orders: 500 });
-    match done(command).await {
+    let Arguments { cluster, command } = Arguments::parse();
+    match done(command.unwrap_or(Command::Show { orders: 500 }), cluster).await {
         Ok(code) => code,
         Err(error) => {
             // Where nobody reads, there is nobody to tell.
@@ -66,10 +72,14 @@ async fn main() -> ExitCode {
     }
 }
 
-async fn done(command: Command) -> Result<ExitCode, Box<dyn Error>> {
+async fn done(command: Command, cluster: bool) -> Result<ExitCode, Box<dyn Error>> {
     match command {
-        Command::Show { orders } => return show::run(orders).await,
-        Command::Work { database, payments } => work(&database, &payments).await?,
+        Command::Show { orders } => return show::play(orders, cluster).await,
+        Command::Work { database, payments, kitchen } => {
+            let options = PgOptions::url(&database);
+            let store = if cluster { options.replicated() } else { options }.open().await?;
+            work(store, &payments, kitchen.as_deref().unwrap_or(&database)).await?;
+        }
         Command::Payments { database } => {
             let listener = TcpListener::bind("127.0.0.1:0").await?;
             writeln!(std::io::stdout(), "{}", listener.local_addr()?)?;
@@ -80,16 +90,16 @@ async fn done(command: Command) -> Result<ExitCode, Box<dyn Error>> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn work(database: &str, payments: &str) -> Result<(), Box<dyn Error>> {
-    let store = PgStore::open(database).await?;
+async fn work(store: PgStore, payments: &str, kitchen: &str) -> Result<(), Box<dyn Error>> {
     let shop = Shop { store: store.clone(), payments: Payments::at(payments) };
     let mut settings = Settings::default();
+    // Short, because the show kills workers. On a cluster in production, use `Settings::replicated()`.
     (settings.lease, settings.renew) = (Duration::from_secs(2), Duration::from_millis(400));
     // Each local step has a connection while it runs.
     settings.concurrency = 32;
     let engine =
         Engine::builder(Arc::new(store.clone()), shop).settings(settings).saga::<process_order>().start().await?;
-    let relay = Relay::start(store, Kitchen::at(database)?, RelaySettings::default());
+    let relay = Relay::start(store, Kitchen::at(kitchen)?, RelaySettings::default());
     tokio::signal::ctrl_c().await?;
     engine.stop(Duration::from_secs(5)).await;
     relay.stop().await;

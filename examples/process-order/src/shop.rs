@@ -16,9 +16,12 @@ pub const PAYMENTS: &str = "payments";
 /// # Errors
 /// What the database says.
 pub async fn install(url: &str) -> Result<(), Box<dyn std::error::Error>> {
-    let mut connection = PgConnection::connect(url).await?;
+    install_on(&mut PgConnection::connect(url).await?).await
+}
+
+pub(crate) async fn install_on(connection: &mut PgConnection) -> Result<(), Box<dyn std::error::Error>> {
     for schema in [KITCHEN, PAYMENTS] {
-        Participant::in_schema(schema)?.install(&mut connection).await?;
+        Participant::in_schema(schema)?.install(connection).await?;
     }
     connection
         .execute(
@@ -29,9 +32,6 @@ pub async fn install(url: &str) -> Result<(), Box<dyn std::error::Error>> {
              CREATE TABLE payments.charges (key text NOT NULL, cents bigint NOT NULL, refunded boolean NOT NULL DEFAULT false)",
         )
         .await?;
-    sqlx::query("INSERT INTO shop.stock VALUES ('pizza', $1)")
-        .bind(i32::try_from(STOCK)?)
-        .execute(&mut connection)
-        .await?;
+    sqlx::query("INSERT INTO shop.stock VALUES ('pizza', $1)").bind(i32::try_from(STOCK)?).execute(connection).await?;
     Ok(())
 }

@@ -3,10 +3,10 @@
 //!
 //! Decides what must be equal at the end. The exit code is 1 if anything is not.
 
+use crate::databases::Databases;
 use crate::order::{Order, process_order};
 use crate::shop;
-use saga_cluster::Cluster;
-use sqlx::{AssertSqlSafe, Connection, PgConnection, Row};
+use sqlx::{AssertSqlSafe, PgPool, Row};
 use std::error::Error;
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, ExitCode, Stdio};
@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use typed_sagas::{
     Client, Handle, PgStore, RunOutcome,
     journal::{Decision, Reason},
-    store::Page,
+    store::{Page, Store},
 };
 
 /// Who shares the service: each gets its turn.
@@ -57,14 +57,28 @@ fn say(words: &str) -> Shown<()> {
 /// # Errors
 /// If the show itself cannot go on.
 pub async fn run(orders: u32) -> Shown<ExitCode> {
-    say("A PostgreSQL server in a temporary folder, a payment service, and three workers.")?;
-    let mut cluster = Cluster::start()?;
-    let url = cluster.url();
-    shop::install(&url).await?;
-    let mut service = Process::start(&["payments", "--database", &url])?;
+    play(orders, false).await
+}
+
+/// The same, or with `cluster` on three servers whose primary is killed.
+///
+/// # Errors
+/// If the show itself cannot go on.
+pub async fn play(orders: u32, cluster: bool) -> Shown<ExitCode> {
+    let servers = if cluster { "Three PostgreSQL servers with synchronous replication" } else { "A PostgreSQL server" };
+    say(&format!("{servers} in a temporary folder, a payment service, and three workers."))?;
+    let mut databases = Databases::start(cluster)?;
+    let (url, others) = (databases.shop(), databases.others());
+    let store = PgStore::open(&url).await?;
+    shop::install(&others).await?;
+    if cluster {
+        shop::install_on(&mut *store.pool().await?.acquire().await?).await?;
+    }
+    let mut service = Process::start(&["payments", "--database", &others])?;
     let payments = service.first_line()?;
-    let client = Client::new(Arc::new(PgStore::open(&url).await?));
-    let work = ["work", "--database", &url, "--payments", &payments];
+    let client = Client::new(Arc::new(store.clone()));
+    let mut work = vec!["work", "--database", &url, "--payments", &payments, "--kitchen", &others];
+    work.extend(cluster.then_some("--cluster"));
     let mut workers = [Process::start(&work)?, Process::start(&work)?, Process::start(&work)?];
     let operator = tokio::spawn(operate(client.clone()));
     let began = Instant::now();
@@ -80,14 +94,15 @@ pub async fn run(orders: u32) -> Shown<ExitCode> {
         let (restaurant, key) = (RESTAURANTS[number as usize % RESTAURANTS.len()], number as usize / RESTAURANTS.len());
         runs.push(client.start(process_order(order)).tenant(restaurant).key(format!("order {key}")).await?);
     }
-    say(&format!(
-        "{orders} orders of three restaurants are in. Workers are killed, one after the other, and the database is restarted."
-    ))?;
+    say(&format!("{orders} orders of three restaurants are in. Workers are killed, one after the other."))?;
     let mut kills = 0;
     for round in 0..12_usize {
         tokio::time::sleep(Duration::from_millis(450)).await;
         if round == 6 {
-            tokio::task::block_in_place(|| cluster.restart())?;
+            let open: i64 = number(&store.pool().await?, "SELECT count(*) FROM saga.saga_runs WHERE NOT ended").await?;
+            say(&format!("{} {open} orders were open.", tokio::task::block_in_place(|| databases.fail())?))?;
+            // Until the store has found the new primary.
+            while store.now().await.is_err() {}
         }
         // The one that was there is killed.
         workers[round % 3] = Process::start(&work)?;
@@ -101,8 +116,8 @@ pub async fn run(orders: u32) -> Shown<ExitCode> {
     for run in &runs {
         counts.add(run).await?;
     }
-    say(&format!("All have ended after {:.0} s: {} kills, one restart.", began.elapsed().as_secs_f64(), kills))?;
-    let reckoning = reckon(&url, &counts).await;
+    say(&format!("All have ended after {:.0} s: {} workers were killed.", began.elapsed().as_secs_f64(), kills))?;
+    let reckoning = reckon(&store.pool().await?, &PgPool::connect_lazy(&others)?, &counts).await;
     operator.abort();
     let wrong = reckoning?;
     Ok(if wrong == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -147,15 +162,15 @@ impl Counts {
     }
 }
 
+async fn number(database: &PgPool, query: &str) -> Shown<i64> {
+    Ok(sqlx::query(AssertSqlSafe(query.to_owned())).fetch_one(database).await?.try_get(0)?)
+}
+
 /// Compares everything with what the runs say; how much differs.
-async fn reckon(url: &str, counts: &Counts) -> Shown<u32> {
-    let mut connection = PgConnection::connect(url).await?;
-    let mut number = async |query: &str| -> Shown<i64> {
-        Ok(sqlx::query(AssertSqlSafe(query.to_owned())).fetch_one(&mut connection).await?.try_get(0)?)
-    };
+async fn reckon(own: &PgPool, others: &PgPool, counts: &Counts) -> Shown<u32> {
     // The last messages may still be on their way to the kitchen.
     let until = Instant::now() + Duration::from_secs(60);
-    while number("SELECT count(*) FROM saga.saga_outbox").await? > 0 && Instant::now() < until {
+    while number(own, "SELECT count(*) FROM saga.saga_outbox").await? > 0 && Instant::now() < until {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     let Counts { completed, refused, cancelled, taken, cents } = *counts;
@@ -164,23 +179,31 @@ async fn reckon(url: &str, counts: &Counts) -> Shown<u32> {
         (
             "runs of three restaurants",
             completed + refused + cancelled,
-            number("SELECT count(DISTINCT (tenant, key)) FROM saga.saga_runs WHERE tenant <> ''").await?,
+            number(own, "SELECT count(DISTINCT (tenant, key)) FROM saga.saga_runs WHERE tenant <> ''").await?,
         ),
-        ("taken from the stock", taken, shop::STOCK - number("SELECT amount::bigint FROM shop.stock").await?),
-        ("orders written down", completed, number("SELECT count(*) FROM shop.orders").await?),
-        ("payments that stand", completed, number("SELECT count(*) FROM payments.charges WHERE NOT refunded").await?),
+        ("taken from the stock", taken, shop::STOCK - number(own, "SELECT amount::bigint FROM shop.stock").await?),
+        ("orders written down", completed, number(own, "SELECT count(*) FROM shop.orders").await?),
+        (
+            "payments that stand",
+            completed,
+            number(others, "SELECT count(*) FROM payments.charges WHERE NOT refunded").await?,
+        ),
         (
             "cents that were charged",
             cents,
-            number("SELECT coalesce(sum(cents), 0)::bigint FROM payments.charges WHERE NOT refunded").await?,
+            number(others, "SELECT coalesce(sum(cents), 0)::bigint FROM payments.charges WHERE NOT refunded").await?,
         ),
         (
             "charges under one key twice",
             0,
-            number("SELECT count(*) - count(DISTINCT key) FROM payments.charges").await?,
+            number(others, "SELECT count(*) - count(DISTINCT key) FROM payments.charges").await?,
         ),
-        ("tickets in the kitchen", completed, number("SELECT count(*) FROM kitchen.tickets").await?),
-        ("orders with a ticket", completed, number("SELECT count(DISTINCT number) FROM kitchen.tickets").await?),
+        ("tickets in the kitchen", completed, number(others, "SELECT count(*) FROM kitchen.tickets").await?),
+        (
+            "orders with a ticket",
+            completed,
+            number(others, "SELECT count(DISTINCT number) FROM kitchen.tickets").await?,
+        ),
     ];
     let mut wrong = 0;
     for (what, expected, found) in lines {
@@ -188,9 +211,9 @@ async fn reckon(url: &str, counts: &Counts) -> Shown<u32> {
         wrong += u32::from(expected != found);
         say(&format!("  {mark:<6} {what:<28} {found:>8}  (the runs say {expected})"))?;
     }
-    let lost = number("SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_lost'").await?;
-    let again = number("SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'").await?;
-    let refunds = number("SELECT count(*) FROM payments.charges WHERE refunded").await?;
+    let lost = number(own, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_lost'").await?;
+    let again = number(own, "SELECT count(*) FROM saga.saga_journal WHERE kind = 'attempt_failed'").await?;
+    let refunds = number(others, "SELECT count(*) FROM payments.charges WHERE refunded").await?;
     say(&format!(
         "\n{lost} attempts were lost with their workers, {again} failed or were not answered, {refunds} payments were taken back."
     ))?;

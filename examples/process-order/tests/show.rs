@@ -3,10 +3,21 @@
 
 use std::process::Command;
 
-#[test]
-fn stock_orders_payments_and_tickets_agree_with_the_runs() {
-    let output = Command::new(env!("CARGO_BIN_EXE_process-order")).args(["show", "--orders", "150"]).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout);
+fn agrees(more: &[&str]) -> String {
+    let mut show = Command::new(env!("CARGO_BIN_EXE_process-order"));
+    let output = show.args(["show", "--orders", "150"]).args(more).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stdout).into_owned();
     assert!(output.status.success(), "{said}\n{}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(said.matches("  ok  ").count(), 8, "{said}");
+    said
+}
+
+#[test]
+fn stock_orders_payments_and_tickets_agree_with_the_runs() {
+    assert!(agrees(&[]).contains("The database was restarted."));
+}
+
+#[test]
+fn they_agree_after_the_primary_was_killed() {
+    assert!(agrees(&["--cluster"]).contains("The primary was killed"));
 }
