@@ -89,10 +89,11 @@ impl Patroni {
     ///
     /// # Errors
     /// With the logs, if that takes too long.
-    pub fn ready(&self) -> Result<usize, String> {
+    pub fn ready(&mut self) -> Result<usize, String> {
         let until = Instant::now() + PATIENCE;
         let streaming = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
         while Instant::now() < until {
+            self.nodes.iter_mut().try_for_each(Node::restart_what_failed)?;
             if let Some(primary) = self.primary()
                 && (!self.is_synchronous || self.synchronous_standby().is_some())
                 && self.sql(primary, streaming).is_ok_and(|count| count == "2")

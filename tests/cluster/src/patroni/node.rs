@@ -139,6 +139,12 @@ impl Node {
         Ok(())
     }
 
+    /// As the book's units do. Patroni 3.0 ends with an error when it meets an etcd that has just been created.
+    pub(super) fn restart_what_failed(&mut self) -> Result<(), String> {
+        let failed = self.running.extract_if(.., |(_, child)| matches!(child.try_wait(), Ok(Some(_))));
+        failed.collect::<Vec<(Program, Child)>>().into_iter().try_for_each(|(program, _)| self.start(program))
+    }
+
     /// SIGKILL.
     pub fn kill(&mut self, programs: &[Program]) {
         for (_, mut child) in self.running.extract_if(.., |(program, _)| programs.contains(program)) {
