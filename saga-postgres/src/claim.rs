@@ -103,7 +103,7 @@ static CLAIM: LazyLock<String> = LazyLock::new(|| {
              SET fence = r.fence + 1, claims = least(r.claims + 1, 4294967295), worker = $6,
                  due = least(clock.at + $7, $8)
              FROM due, clock WHERE r.run = due.run RETURNING due.due AS was_due, {RUN}, {UNCONSUMED}, clock.at, due.worker AS lost_by)
-         SELECT taken.*, clock.at, l.due, l.run FROM clock LEFT JOIN LATERAL (
+         SELECT taken.*, clock.at, l.due, l.run, statement_timestamp(), clock_timestamp() FROM clock LEFT JOIN LATERAL (
              SELECT f.due, f.run FROM front f WHERE f.run NOT IN (SELECT run FROM due) ORDER BY f.due, f.run LIMIT 1) l ON true
          LEFT JOIN taken ON true
          ORDER BY row_number() OVER (PARTITION BY taken.tenant ORDER BY taken.was_due, taken.run), taken.tenant <= $9, taken.tenant"
@@ -154,7 +154,8 @@ pub(crate) async fn claim(
         .bind(Instant(judged))
         .fetch_all(&mut *connection)
         .await?;
-    let (mut claimed, mut seen) = (Vec::with_capacity(found.len()), Seen { at: Timestamp(0), left: None });
+    let (mut claimed, mut seen) =
+        (Vec::with_capacity(found.len()), Seen { at: Timestamp(0), left: None, took: Duration::ZERO });
     for row in &found {
         seen = saw(row)?;
         if Columns::from(row, 1).next::<Option<Uuid>>()?.is_none() {
@@ -182,7 +183,8 @@ pub(crate) async fn claim(
 fn saw(found: &PgRow) -> Result<Seen, sqlx::Error> {
     let more = &mut Columns::from(found, 1 + rows::RUN_COLUMNS + 3);
     let (at, due, run) = (more.instant()?, more.maybe_instant()?, more.next::<Option<Uuid>>()?);
-    Ok(Seen { at, left: due.zip(run.map(RunId)) })
+    let (began, ended) = (more.instant()?, more.instant()?);
+    Ok(Seen { at, left: due.zip(run.map(RunId)), took: ended.since(began) })
 }
 
 fn taken(found: &PgRow) -> Result<Claimed, sqlx::Error> {

@@ -33,6 +33,8 @@ pub(crate) struct Seen {
     pub(crate) at: Timestamp,
     /// The first of all that were due and that it did not take.
     pub(crate) left: Option<Place>,
+    /// How long the server worked on it. The client cannot tell: it may have waited for a new primary, or for a standby.
+    pub(crate) took: Duration,
 }
 
 /// Nothing that is due is before this place.
@@ -69,11 +71,11 @@ impl ClaimCursor {
         floor.filter(is_believed).map(|floor| floor.place)
     }
 
-    /// What a claim saw that began at `from`, and how long it took.
-    pub(crate) fn saw(&self, definitions: &[DefinitionRow], from: Option<Place>, seen: Seen, took: Duration) {
+    /// What a claim saw that began at `from`.
+    pub(crate) fn saw(&self, definitions: &[DefinitionRow], from: Option<Place>, seen: Seen) {
         let mut floors = self.floors();
         let until = match (from, floors.remove(definitions)) {
-            (None, _) => Instant::now() + HOLDS.max(took * SHARE),
+            (None, _) => Instant::now() + HOLDS.max(seen.took * SHARE),
             // The server's clock was set back: what is due now may be before it.
             (Some(_), Some(floor)) if seen.at < floor.at => return,
             (Some(_), Some(floor)) => floor.until,
@@ -105,7 +107,7 @@ mod tests {
     const SOON: Duration = Duration::from_millis(1);
 
     fn seen(at: i64, left: Option<i64>) -> Seen {
-        Seen { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())) }
+        Seen { at: Timestamp(at), left: left.map(|due| (Timestamp(due), RunId::fresh())), took: SOON }
     }
 
     fn begins(cursor: &ClaimCursor) -> Option<i64> {
@@ -116,9 +118,9 @@ mod tests {
     fn a_claim_begins_where_the_one_before_left_something_or_a_moment_ago() {
         let cursor = ClaimCursor::default();
         assert_eq!(begins(&cursor), None);
-        cursor.saw(&[], None, seen(NOW, None), SOON);
+        cursor.saw(&[], None, seen(NOW, None));
         assert_eq!(begins(&cursor), Some(NOW - 500_000));
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW + 9, Some(5)), SOON);
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW + 9, Some(5)));
         assert_eq!(begins(&cursor), Some(5));
         let other = saga_core::store::conformance::requests::definition();
         assert_eq!(cursor.place(&[other], None), None, "nobody looked for these");
@@ -128,32 +130,32 @@ mod tests {
     fn all_is_looked_at_now_and_then_and_less_often_where_that_takes_long() {
         let cursor = ClaimCursor::default();
         let until = |cursor: &ClaimCursor| cursor.floors().get([].as_slice()).unwrap().until;
-        cursor.saw(&[], None, seen(NOW, None), SOON);
+        cursor.saw(&[], None, seen(NOW, None));
         let first = until(&cursor);
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW, None), SOON);
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW, None));
         assert_eq!(until(&cursor), first, "the second looked at a part");
-        cursor.saw(&[], None, seen(NOW, None), Duration::from_secs(1));
+        cursor.saw(&[], None, Seen { took: Duration::from_secs(1), ..seen(NOW, None) });
         assert!(until(&cursor) > Instant::now() + Duration::from_secs(40));
     }
 
     #[test]
     fn what_became_due_before_the_front_is_looked_at_also_where_a_claim_is_under_way() {
         let cursor = ClaimCursor::default();
-        cursor.saw(&[], None, seen(NOW, None), SOON);
+        cursor.saw(&[], None, seen(NOW, None));
         let from = cursor.place(&[], None);
         cursor.is_due(Some(Timestamp(NOW)));
         assert_eq!(cursor.place(&[], None), from);
         cursor.is_due(Some(Timestamp(4)));
-        cursor.saw(&[], from, seen(NOW, None), SOON);
+        cursor.saw(&[], from, seen(NOW, None));
         assert_eq!(begins(&cursor), None);
     }
 
     #[test]
     fn a_clock_that_was_set_back_has_all_looked_at() {
         let cursor = ClaimCursor::default();
-        cursor.saw(&[], None, seen(NOW, None), SOON);
+        cursor.saw(&[], None, seen(NOW, None));
         assert_eq!(cursor.place(&[], Some(Timestamp(NOW - 1))), None);
-        cursor.saw(&[], cursor.place(&[], None), seen(NOW - 1, None), SOON);
+        cursor.saw(&[], cursor.place(&[], None), seen(NOW - 1, None));
         assert_eq!(begins(&cursor), None);
     }
 }

@@ -29,7 +29,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
@@ -213,7 +213,7 @@ impl Store for PgStore {
         Box::pin(async move {
             let limited = !claim.limits.is_none();
             let mut dedicated = self.claims.lock().await;
-            let (statements, clock, began) = (self.statements(), self.reading(), Instant::now());
+            let (statements, clock) = (self.statements(), self.reading());
             let judged = match (self.clock.as_deref().zip(clock), self.judge.known()) {
                 (Some((given, now)), _) => self.judge.by(given, now, claim.lease),
                 (None, Some(judged)) => judged,
@@ -228,7 +228,7 @@ impl Store for PgStore {
             let work = work!(connection, [statements, asked, clock, from] claim::claim(connection, &statements, &asked, clock, judged, from));
             let claimed = if limited { dedicated.transact(work).await } else { dedicated.perform(work).await };
             let (claimed, seen) = claimed.map_err(Fault::store)?;
-            self.cursor.saw(&claim.definitions, from, seen, began.elapsed());
+            self.cursor.saw(&claim.definitions, from, seen);
             Ok(claimed)
         })
     }

@@ -4,7 +4,7 @@ use crate::common::{self, leased, signal};
 use saga_cluster::{Cluster, Cut, Proxy, Replicated, url_of};
 use saga_core::outbox::Outbox;
 use saga_core::store::conformance::requests;
-use saga_core::store::{OperatorStore, Store, StoreError, TransactionalStore, Write};
+use saga_core::store::{Due, LeaseAction, NewRun, OperatorStore, Store, StoreError, TransactionalStore, Write};
 use saga_faults::{wait_for, wait_until};
 use saga_postgres::sqlx;
 use saga_postgres::{PgOptions, PgStore, PgTransaction};
@@ -146,6 +146,26 @@ async fn a_commit_whose_primary_dies_over_it_is_there_once() {
         posted.await.unwrap().unwrap().remove(0).unwrap();
         assert_eq!(store.inbox(run, 0, 9).await.unwrap().len(), 1, "{cut:?}");
     }
+}
+
+/// During a fail-over claims are slow, and runs become visible long after they were due.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_claim_that_waited_for_the_standby_does_not_put_off_the_next_look_at_old_runs() {
+    let mut cluster = Replicated::start().unwrap();
+    let (worker, client) = (open(&cluster.url()).await, open(&cluster.url()).await);
+    common::written(&client, Write::Create(requests::new_run("first"))).await;
+    block_in_place(|| cluster.servers[1].kill());
+    let claimed = tokio::spawn({
+        let worker = worker.clone();
+        async move { common::claim(&worker, "w", 9).await }
+    });
+    wait_until!(cluster.servers[0].sql(WAITING).unwrap() == "1");
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    block_in_place(|| cluster.servers[1].restart().unwrap());
+    assert_eq!(claimed.await.unwrap().unwrap().len(), 1);
+    let then = LeaseAction::Release(Due::At(client.now().await.unwrap().minus(HOUR)));
+    common::written(&client, Write::Create(NewRun { then, ..requests::new_run("late") })).await;
+    wait_for!(common::claim(&worker, "w", 9).await.unwrap().pop(), seconds = 20);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -49,8 +49,8 @@ async fn recover(case: &Case, scene: &mut Scene) -> Outcome<[f64; 3]> {
     };
     let ours =
         first("a worker", bare, || Ok(scene.load.acknowledged()?.iter().map(|entry| entry.at).collect())).await?;
-    let outbox = first("the outbox", bare, || Ok(scene.probes.outbox.all())).await?;
     case.fault.afterwards(scene, began).await?;
+    let outbox = first("the outbox", bare, || Ok(scene.probes.outbox.all())).await?;
     tokio::time::sleep(Duration::from_secs(2)).await;
     Ok([bare, ours, outbox].map(|at| at.saturating_sub(began).as_secs_f64()))
 }
