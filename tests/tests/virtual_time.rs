@@ -50,3 +50,25 @@ async fn a_worker_does_not_spin_where_the_stores_clock_does_not_follow() {
     // Each look lets real time pass: 200 ms.
     assert!(claims.0.load(Ordering::SeqCst) < 200, "{claims:?}", claims = claims.0);
 }
+
+/// Fails every renewal, and counts them.
+#[derive(Default)]
+struct NoRenewals(AtomicU32);
+
+impl Interceptor for NoRenewals {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        self.0.fetch_add(u32::from(name == "renew"), Ordering::SeqCst);
+        let away = saga_core::store::StoreError::Unavailable("a fail-over".to_owned());
+        Box::pin(std::future::ready(if name == "renew" { Err(away) } else { Ok(()) }))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_renewal_that_failed_is_repeated_long_before_the_next_one_is_due() {
+    let (renewals, settings) = (Arc::new(NoRenewals::default()), saga_core::Settings::replicated());
+    let store = InterceptedStore::new(Arc::new(MemoryStore::with_clock(VirtualClock::start())), renewals.clone());
+    let _engine =
+        Engine::builder(Arc::new(store), ()).settings(settings.clone()).saga::<napping>().start().await.unwrap();
+    tokio::time::sleep(settings.renew).await;
+    assert!((10..30).contains(&renewals.0.load(Ordering::SeqCst)));
+}
