@@ -6,10 +6,15 @@ use saga_cluster::Replicated;
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
+
+// ANCHOR: imports
 use typed_sagas::operator::OperatorClient;
 use typed_sagas::shards::ShardTable;
 use typed_sagas::store::{Page, RunFilter};
-use typed_sagas::{Client, Engine, Made, PgOptions, RunOutcome, Saga, Settings, StepCx, StepError, UndoCx, saga, step};
+use typed_sagas::{Client, Engine, PgOptions, Settings};
+// ANCHOR_END: imports
+
+use typed_sagas::{Made, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
 
 #[step(compensable(undo = give_back), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {

@@ -2,11 +2,14 @@
 
 use super::{Shell, order};
 use saga_cluster::{Cluster, url_of};
+use saga_core::operator::{OperatorClient, Principal, Role};
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::shards::{ShardTable, Shards};
-use saga_core::store::{Page, RunFilter, Store, TransactionalStore};
+use saga_core::store::audit::{Actor, ActorKind};
+use saga_core::store::{OperatorStore, Page, RunFilter, Store, TransactionalStore};
 use saga_core::{Client, Engine, cron};
 use saga_faults::{Act, FakeRemote, wait_until};
+use saga_postgres::PgStore;
 use saga_sqlite::{SqliteStore, SqliteTransaction};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -187,4 +190,32 @@ fn store_check_names_a_primary_without_a_synchronous_standby() {
             && said.contains(&format!("warning: the server 127.0.0.1:{} has no synchronous standby", primary.port())),
         "{said}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn while_a_shard_is_away_lists_fail_with_its_name_and_the_runs_of_the_other_are_served() {
+    let (one, mut two) = (Cluster::start().unwrap(), Cluster::start().unwrap());
+    let view_of = async |second: String| {
+        let shards =
+            json!([{"name": "one", "address": one.url()}, {"name": "two", "address": second, "tenants": ["acme"]}]);
+        let table = ShardTable::from_json(&json!({ "shards": shards }).to_string()).unwrap();
+        Arc::new(table.open(async |address| PgStore::open(address).await).await.unwrap().view())
+    };
+    let view = view_of(two.url()).await;
+    let worker = Engine::builder(Arc::new(PgStore::open(&one.url()).await.unwrap()), FakeRemote::default());
+    let worker = worker.saga::<order>().start().await.unwrap();
+    let run = worker.start(order("4111".to_owned(), 1)).await.unwrap().run();
+    let twins = view_of(format!("{}?sslmode=disable", one.url())).await.warnings().await.unwrap();
+    assert_eq!(twins, ["the shards `one` and `two` have the same runs: give each a database of its own"]);
+
+    two.kill();
+    let list = async || view.list(RunFilter::default(), Page::first(9)).await;
+    assert!(list().await.unwrap_err().to_string().contains("shard `two`: it does not answer"));
+    let actor = Actor { id: "anna".to_owned(), name: "Anna".to_owned(), kind: ActorKind::Person };
+    let anna = Principal { actor, role: Role::Operator, payloads: false, origin: "a test".to_owned() };
+    let anna = OperatorClient::new(view.clone()).operator(anna);
+    assert!(anna.note(run, None, "still here").await.unwrap().is_accepted());
+    assert_eq!(anna.run(run, false).await.unwrap().deeds.len(), 1);
+    two.restart().unwrap();
+    wait_until!(list().await.is_ok());
 }

@@ -52,11 +52,11 @@ impl TryFrom<Written> for ShardTable {
             if address.trim().is_empty() {
                 return wrong(format!("the shard `{name}` has no address"));
             }
-            if let Some(other) = shards[..place].iter().find(|other| other.name == *name || other.address == *address) {
-                return wrong(format!(
-                    "the shards `{}` and `{name}` have the same name or the same address",
-                    other.name
-                ));
+            if shards[..place].iter().any(|other| other.name == *name) {
+                return wrong(format!("two shards are called `{name}`: give each its own name"));
+            }
+            if let Some(other) = shards[..place].iter().find(|other| other.address == *address) {
+                return wrong(format!("the shards `{}` and `{name}` have the same address", other.name));
             }
             for tenant in tenants {
                 if limits::name("a tenant", tenant).is_err() || tenant.trim() != tenant {

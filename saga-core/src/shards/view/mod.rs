@@ -3,6 +3,7 @@
 mod audit;
 mod batches;
 mod operators;
+mod outages;
 mod runs;
 mod schedules;
 mod warnings;
@@ -13,6 +14,7 @@ use crate::store::limits::LONGEST_BATCH;
 use crate::store::{OperatorStore, Page, RunRow, StoreError, StoreFuture};
 use std::collections::HashMap;
 use std::fmt;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::task::JoinSet;
 
@@ -22,12 +24,14 @@ const MOST_KNOWN: usize = 200_000;
 /// The stores of all shards as one, for an [`OperatorClient`](crate::operator::OperatorClient) or a [`Client`](crate::Client). It runs no workers: start an
 /// engine on each store.
 ///
-/// Lists and counts ask every shard, and fail with the name of one that does not answer.
+/// Lists and counts ask every shard, and fail with the name of one that does not answer. The runs of the other shards can still be read and acted on.
 #[derive(Clone)]
 pub struct ShardedStore {
     shards: Shards<Arc<dyn OperatorStore>>,
     /// A run never moves.
     known: Arc<Mutex<HashMap<RunId, usize>>>,
+    /// For each shard, whether it has stopped answering.
+    away: Arc<[AtomicBool]>,
 }
 
 impl fmt::Debug for ShardedStore {
@@ -43,7 +47,8 @@ impl ShardedStore {
 
     /// Shows these stores as one. [`Shards::view`] does the same for stores of one type.
     pub fn new(shards: Shards<Arc<dyn OperatorStore>>) -> ShardedStore {
-        ShardedStore { shards, known: Arc::default() }
+        let away = shards.parts.iter().map(|_| AtomicBool::new(false)).collect();
+        ShardedStore { shards, known: Arc::default(), away }
     }
 
     fn name(&self, place: usize) -> &str {
@@ -74,7 +79,7 @@ impl ShardedStore {
     fn ask_all<T: Send + 'static>(&self, ask: impl Ask<T>) -> JoinSet<(usize, Result<T, StoreError>)> {
         let asked = |place: usize| {
             let (view, ask) = (self.clone(), ask.clone());
-            async move { (place, view.on(place, ask).await) }
+            async move { (place, view.read(place, ask).await) }
         };
         self.places().map(asked).collect()
     }
@@ -83,6 +88,16 @@ impl ShardedStore {
     async fn all<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
         let mut answers = self.ask_all(ask).join_all().await;
         answers.sort_by_key(|(place, _)| *place);
+        answers.into_iter().map(|(_, answer)| answer).collect()
+    }
+
+    /// The answers of the shards that answer, if any does. For what the page of one run asks beside that run.
+    async fn available<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
+        let mut answers = self.ask_all(ask).join_all().await;
+        answers.sort_by_key(|(place, _)| *place);
+        if answers.iter().any(|(_, answer)| answer.is_ok()) {
+            answers.retain(|(_, answer)| answer.is_ok());
+        }
         answers.into_iter().map(|(_, answer)| answer).collect()
     }
 
@@ -150,7 +165,7 @@ impl ShardedStore {
     async fn locate(&self, run: RunId) -> Result<Option<(usize, RunRow)>, StoreError> {
         let known = self.known().get(&run).copied();
         if let Some(place) = known {
-            return Ok(self.on(place, |store| store.run(run)).await?.map(|row| (place, row)));
+            return Ok(self.read(place, |store| store.run(run)).await?.map(|row| (place, row)));
         }
         let found = self.any(move |store| store.run(run)).await?;
         let mut known = self.known();

@@ -90,11 +90,7 @@ impl OperatorStore for ShardedStore {
     }
 
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
-        let limit = limit.min(LONGEST_BATCH);
-        match filter.newest_first {
-            true => Box::pin(self.audit_before(filter, after, limit)),
-            false => Box::pin(self.audit_after(filter, after, limit)),
-        }
+        Box::pin(self.audit_page(filter, after, limit.min(LONGEST_BATCH)))
     }
 
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
@@ -104,7 +100,7 @@ impl OperatorStore for ShardedStore {
     fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
         Box::pin(async move {
             if let Some(run) = filter.run {
-                return self.on(self.place_of(run).await?, |store| store.questions(filter, page)).await;
+                return self.read(self.place_of(run).await?, |store| store.questions(filter, page)).await;
             }
             let oldest_first = |row: &QuestionRow| (row.review.opened, row.review.run, row.review.review);
             self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await

@@ -57,7 +57,9 @@ impl ShardedStore {
 
 impl Store for ShardedStore {
     fn now(&self) -> StoreFuture<'_, Timestamp> {
-        Box::pin(async move { Ok(self.all(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) })
+        Box::pin(
+            async move { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) },
+        )
     }
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
@@ -71,11 +73,11 @@ impl Store for ShardedStore {
     }
 
     fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
-        Box::pin(async move { self.on(self.place_of(run).await?, |store| store.journal(run, after, limit)).await })
+        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.journal(run, after, limit)).await })
     }
 
     fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
-        Box::pin(async move { self.on(self.place_of(run).await?, |store| store.inbox(run, after, limit)).await })
+        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.inbox(run, after, limit)).await })
     }
 
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
@@ -84,7 +86,7 @@ impl Store for ShardedStore {
 
     fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
         let (place, tenant, key) = (self.shards.table.place_of(tenant), tenant.to_owned(), key.to_owned());
-        Box::pin(async move { self.on(place, |store| store.find(&tenant, &key)).await })
+        Box::pin(async move { self.read(place, |store| store.find(&tenant, &key)).await })
     }
 
     fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
@@ -108,7 +110,7 @@ impl Store for ShardedStore {
 
     fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
         Box::pin(async move {
-            let mut paused = self.joined(|store| store.paused()).await?;
+            let mut paused = self.available(|store| store.paused()).await?.concat();
             paused.sort_by_key(|row| (row.saga.clone(), row.version));
             paused.dedup_by_key(|row| (row.saga.clone(), row.version));
             Ok(paused)
@@ -120,12 +122,13 @@ impl Store for ShardedStore {
     }
 
     fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
-        Box::pin(self.joined(|store| store.workers()))
+        Box::pin(async move { Ok(self.available(|store| store.workers()).await?.concat()) })
     }
 
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(async move {
-            let found = self.any(|store| store.trouble()).await?;
+            let found = self.ask_all(|store| store.trouble()).join_all().await.into_iter();
+            let found = found.filter_map(|(place, trouble)| Some((place, trouble.ok()??))).min();
             Ok(found.map(|(place, words)| format!("shard `{}`: {words}", self.name(place))))
         })
     }

@@ -10,6 +10,10 @@ const NEWEST: u32 = 100;
 
 impl ShardedStore {
     pub(super) async fn all_warnings(&self) -> Result<Vec<String>, StoreError> {
+        // Whatever else would be said of them is misleading.
+        if let Some(twins) = self.twins().await? {
+            return Ok(vec![twins]);
+        }
         let mut warnings = Vec::new();
         let (own, paused) = (self.all(|store| store.warnings()).await?, self.all(|store| store.paused()).await?);
         let (anywhere, mut names) = (self.paused().await?, BTreeSet::new());
@@ -36,6 +40,21 @@ impl ShardedStore {
         Ok(warnings)
     }
 
+    /// Two addresses may lead to one store. Then both have the same runs.
+    async fn twins(&self) -> Result<Option<String>, StoreError> {
+        let newest = self.all(|store| store.list(RunFilter::default(), Page::first(1))).await?;
+        for (place, run) in newest.iter().enumerate().filter_map(|(place, rows)| Some((place, rows.first()?.run))) {
+            let found = self.all(move |store| store.run(run)).await?;
+            if let Some(other) = self.places().find(|other| *other != place && found[*other].is_some()) {
+                let (one, other) = (self.name(place), self.name(other));
+                return Ok(Some(format!(
+                    "the shards `{one}` and `{other}` have the same runs: give each a database of its own"
+                )));
+            }
+        }
+        Ok(None)
+    }
+
     /// Tenants with runs on a shard that is not theirs. A tenant that was added to the table too late has them on the first shard.
     async fn misplaced(&self, place: usize) -> Result<Vec<String>, StoreError> {
         let table = &self.shards.table;
@@ -50,7 +69,7 @@ impl ShardedStore {
             let whose =
                 if tenant.is_empty() { "without a tenant".to_owned() } else { format!("of the tenant `{tenant}`") };
             format!(
-                "it has runs {whose}, which the table puts on `{}`. Their keys could start a second run there: correct the table, or purge these runs",
+                "it has runs {whose}, which the table puts on `{}`. Their keys could start a second run there: correct the table",
                 table.shard_of(tenant)
             )
         };
