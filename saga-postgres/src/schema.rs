@@ -134,7 +134,7 @@ pub(crate) async fn is_newest(dedicated: &mut DedicatedConnection, schema: &str)
     let found = dedicated.transact(work!(connection, [name] applied(connection, &name))).await?;
     match found {
         None => Err(Fault::Store(StoreError::NotAStore(format!(
-            "the database has no store in the schema {schema}: create it first, or name another schema"
+            "the database has no store in the schema {schema}: create it first with `saga store migrate`, or name another schema"
         )))),
         Some(found) if found > known => Err(Fault::Store(StoreError::NewerSchema { found, known })),
         Some(found) if found < known => Err(Fault::Store(StoreError::OlderSchema { found, known })),

@@ -86,8 +86,8 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         Arg::Value(word) if word == "fuzz" => return fuzzing(parser),
         Arg::Value(word) if word == "mutants" => Chore::Mutants,
         Arg::Value(word) if word == "bodies" => return bodies(parser),
-        Arg::Value(word) if word == "cluster" => Chore::Cluster(parser.raw_args()?.collect()),
-        Arg::Value(word) if word == "conformance" => Chore::Conformance(parser.raw_args()?.collect()),
+        Arg::Value(word) if word == "cluster" => passed_on(&mut parser, Chore::Cluster)?,
+        Arg::Value(word) if word == "conformance" => passed_on(&mut parser, Chore::Conformance)?,
         Arg::Value(word) if word == "compat" => Chore::Compat,
         Arg::Value(word) if word == "book" => Chore::Book,
         Arg::Value(word) if word == "install-check" => Chore::InstallCheck,
@@ -99,6 +99,12 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         None => Ok(chore),
         Some(extra) => Err(extra.unexpected()),
     }
+}
+
+/// A chore whose program reads the rest by itself.
+fn passed_on(parser: &mut Parser, chore: fn(Vec<OsString>) -> Chore) -> Result<Chore, lexopt::Error> {
+    let words: Vec<OsString> = parser.raw_args()?.collect();
+    Ok(if words.iter().any(|word| word == "--help" || word == "-h") { Chore::Help } else { chore(words) })
 }
 
 fn testing(mut parser: Parser) -> Result<Chore, lexopt::Error> {

@@ -31,7 +31,15 @@ pub(crate) fn parse(url: &str) -> Result<Vec<PgConnectOptions>, String> {
             _ => format!("server {} of {count}: {error}", place + 1),
         })
     };
-    (0..count).map(server).collect()
+    let servers: Vec<PgConnectOptions> = (0..count).map(server).collect::<Result<_, String>>()?;
+    let names: Vec<String> = servers.iter().map(name).collect();
+    // With `hostaddr`, one name may stand for several machines.
+    match (1..count).find(|place| !query.contains("hostaddr=") && names[..*place].contains(&names[*place])) {
+        Some(place) => {
+            Err(format!("server {} of {count} is named twice: name each server of the cluster once", place + 1))
+        }
+        None => Ok(servers),
+    }
 }
 
 /// Each parameter as `name=value`: once, or once for each server.
@@ -85,6 +93,7 @@ mod tests {
             ("postgres://ann:hunter2@a:1,/shop", "one comma"),
             ("postgres://ann:hunter2@a:1, b:2/shop", "no space"),
             ("postgres://ann:hunter2@a:1,b:two/shop", "server 2 of 2"),
+            ("postgres://ann:hunter2@a:1,b:1,a:1/shop", "server 3 of 3 is named twice"),
             ("postgres://ann:hunter2@a,b,c/shop?port=1,2", "one for each"),
             ("postgres://ann:hunter2@a,b/shop?target_session_attrs=standby", "needs the primary"),
         ] {

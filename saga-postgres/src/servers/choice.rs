@@ -55,7 +55,7 @@ impl Chooser {
             }
             // One question may have failed alone. Connections that still work go on.
             (None, Some(newest)) if !self.is_refused && self.answers[newest.place].report.is_err() => Ok(newest),
-            (None, _) => Err(StoreError::Unavailable(format!("no server takes writes: {}", self.described()))),
+            (None, _) => Err(StoreError::Unavailable(self.why_none())),
         });
         self.is_refused = chosen.is_err();
         chosen
@@ -113,6 +113,16 @@ impl Chooser {
             return Err(StoreError::Unsafe(format!("the primary {name} {NO_STANDBY}")));
         }
         Ok(())
+    }
+
+    /// Where all fail alike, the cause is rather the address or the password than an outage.
+    fn why_none(&self) -> String {
+        match self.answers.first().map(|answer| &answer.report) {
+            Some(report @ Err(error)) if self.answers.iter().all(|answer| answer.report == *report) => {
+                format!("no server accepts a connection: {error}")
+            }
+            _ => format!("no server takes writes: {}", self.described()),
+        }
     }
 
     fn described(&self) -> String {
