@@ -8,6 +8,18 @@ use std::ffi::OsString;
 pub(crate) fn cluster(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
     tools::patroni()?;
     succeed(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
+    if words.is_empty() {
+        succeed(workspace.cargo(&[
+            "test",
+            "--locked",
+            "--package",
+            "saga-crash",
+            "--test",
+            "restore_cluster",
+            "--",
+            "--ignored",
+        ]))?;
+    }
     run(workspace, &["--package", "saga-crash", "--bin", "cluster-faults"], words)
 }
 

@@ -144,12 +144,12 @@ impl Cluster {
         Cluster::made(self.settings.clone(), |standby| standby.run("pg_basebackup", &how))
     }
 
-    /// A server whose files a shell script makes, in the folder that `PGDATA` names: a restore.
+    /// A server whose files a shell script makes, in the folder that `PGDATA` names: a restore. It waits for no standby.
     ///
     /// # Errors
     /// What the script says if it fails, and as [`Cluster::start`].
     pub fn restored(script: &str, variables: &[(&str, &Path)]) -> Result<Cluster, String> {
-        Cluster::made(Vec::new(), |restored| {
+        Cluster::made(vec!["synchronous_standby_names=".to_owned()], |restored| {
             let mut shell = restored.shell(&format!("set -e\n{script}"));
             output(shell.env("PGDATA", restored.data()).envs(variables.iter().copied()))?;
             let Some((user, group)) = unprivileged() else { return Ok(()) };

@@ -3,6 +3,7 @@
 //! Decides when the cluster is ready, and that it ends with the process that started it.
 
 mod node;
+mod restore;
 
 pub use node::{Node, Program};
 
@@ -24,7 +25,7 @@ for _ in 1 2 3; do
     for process in $(find /proc -maxdepth 2 -name cwd -lname "$FOLDER/*" 2>/dev/null | cut -d/ -f3); do kill -KILL "$process"; done
     sleep 0.2
 done
-for lock in "$FOLDER"/*/data/postmaster.pid; do ipcrm -m "$(awk 'NR == 7 { print $2 }' "$lock")"; done
+for lock in $(find "$FOLDER" -maxdepth 3 -name postmaster.pid); do ipcrm -m "$(awk 'NR == 7 { print $2 }' "$lock")"; done
 rm -rf "$FOLDER""#;
 
 /// How long a cluster may take to become ready.
