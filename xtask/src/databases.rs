@@ -8,7 +8,7 @@ use std::ffi::OsString;
 pub(crate) fn cluster(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
     tools::patroni()?;
     succeed(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
-    if words.is_empty() {
+    if !words.iter().any(|word| word.to_string_lossy().starts_with("--only")) {
         succeed(workspace.cargo(&[
             "test",
             "--locked",
