@@ -26,7 +26,7 @@ const SLOW_PACKAGES: &[&str] =
 const BROWSER: &str = "browser";
 
 /// A little fewer than the workspace has. If fewer pass, a filter or a feature has hidden some.
-const FEWEST_TESTS: u64 = 830;
+const FEWEST_TESTS: u64 = 865;
 const FEWEST_QUICK_TESTS: u64 = 380;
 const FEWEST_DOCTESTS: u64 = 35;
 
