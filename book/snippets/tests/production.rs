@@ -26,7 +26,7 @@ fn every_metric_is_in_the_book() {
     let named: BTreeSet<String> =
         table.flat_map(|line| line.split('`')).filter(|part| part.starts_with("saga_")).map(str::to_owned).collect();
     let mut found = BTreeSet::new();
-    for name in ["saga-core", "saga-sqlite"] {
+    for name in ["saga-core", "saga-sqlite", "saga-postgres"] {
         counted(&Path::new("../..").join(name).join("src"), &mut found);
     }
     assert!(found.len() > 9, "{found:?}");
