@@ -49,8 +49,9 @@ async fn asked(store: Arc<dyn Store>, runs: usize) -> Engine<FakeRemote> {
     for number in 0..runs {
         let record = Record { id: number.to_string(), note: None };
         engine.start(import(record)).key(format!("r{number}")).await.unwrap();
+        // One after the other: reviews are listed in the order in which they opened.
+        wait_until!(engine.store().reviews(true, Page::first(99)).await.unwrap().len() > number);
     }
-    wait_until!(engine.store().reviews(true, Page::first(99)).await.unwrap().len() >= runs);
     engine
 }
 
