@@ -194,9 +194,11 @@ impl fmt::Display for Journal {
     }
 }
 
-/// See [`promises::end`].
+/// See [`promises::end`]. Here a run that is missing fails the test.
 pub(crate) async fn end(client: &Client, run: RunId) -> Option<String> {
-    promises::end(client, run).await.unwrap()
+    let end = promises::end(client, run).await.unwrap();
+    assert_ne!(end.as_deref(), Some("missing"), "the store has no run {run}");
+    end
 }
 
 /// The open review of a run.
