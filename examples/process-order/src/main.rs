@@ -74,7 +74,7 @@ async fn main() -> ExitCode {
 
 async fn done(command: Command, cluster: bool) -> Result<ExitCode, Box<dyn Error>> {
     match command {
-        Command::Show { orders } => return show::play(orders, cluster).await,
+        Command::Show { orders } => return show::run(orders, cluster).await,
         Command::Work { database, payments, kitchen } => {
             let options = PgOptions::url(&database);
             let store = if cluster { options.replicated() } else { options }.open().await?;

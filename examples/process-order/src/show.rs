@@ -52,19 +52,11 @@ fn say(words: &str) -> Shown<()> {
     Ok(writeln!(std::io::stdout(), "{words}")?)
 }
 
-/// Shows it.
+/// Shows it; with `cluster`, on three servers whose primary is killed.
 ///
 /// # Errors
 /// If the show itself cannot go on.
-pub async fn run(orders: u32) -> Shown<ExitCode> {
-    play(orders, false).await
-}
-
-/// The same, or with `cluster` on three servers whose primary is killed.
-///
-/// # Errors
-/// If the show itself cannot go on.
-pub async fn play(orders: u32, cluster: bool) -> Shown<ExitCode> {
+pub async fn run(orders: u32, cluster: bool) -> Shown<ExitCode> {
     let servers = if cluster { "Three PostgreSQL servers with synchronous replication" } else { "A PostgreSQL server" };
     say(&format!("{servers} in a temporary folder, a payment service, and three workers."))?;
     let mut databases = Databases::start(cluster)?;

@@ -1,10 +1,9 @@
 //! PgBouncer before a server: the real one, as Debian has it, gone with whoever started it.
 
-use crate::{Cluster, Port, Server, folder};
+use crate::{Cluster, Port, Server, folder, server_program};
 use std::ffi::OsString;
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
-use std::path::{Path, PathBuf};
 
 /// A running pooler. It is stopped when this is dropped, or when this process ends in whatever way.
 #[derive(Debug)]
@@ -31,7 +30,7 @@ impl Bouncer {
             settings.join("\n")
         );
         fs::write(&place, text).map_err(|error| error.to_string())?;
-        let mut server = Server::start(&program()?, &[OsString::from(&place)], folder.path())?;
+        let mut server = Server::start(&server_program("pgbouncer")?, &[OsString::from(&place)], folder.path())?;
         let answers = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
         let started = server.wait_until(answers, folder.path());
         let bouncer = Bouncer { _folder: folder, port: reserved, server: Some(server) };
@@ -50,13 +49,4 @@ impl Drop for Bouncer {
             server.end("kill");
         }
     }
-}
-
-fn program() -> Result<PathBuf, String> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let places = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
-    places
-        .map(|place| place.join("pgbouncer"))
-        .find(|program| program.exists())
-        .ok_or_else(|| "PgBouncer is not installed: install it (Debian: `apt-get install pgbouncer`)".to_owned())
 }

@@ -322,6 +322,16 @@ impl Drop for Cluster {
     }
 }
 
+/// A server that Debian puts where only root's path leads, by the name of its program and package.
+fn server_program(name: &str) -> Result<PathBuf, String> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let places = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
+    places
+        .map(|place| place.join(name))
+        .find(|program| program.exists())
+        .ok_or_else(|| format!("{name} is not installed: install it (Debian: `apt-get install {name}`)"))
+}
+
 /// The library that gives a process a wrong clock.
 ///
 /// # Errors

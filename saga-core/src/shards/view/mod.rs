@@ -84,21 +84,25 @@ impl ShardedStore {
         self.places().map(asked).collect()
     }
 
-    /// The answers of all shards, in their order.
-    async fn all<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
+    /// The answer or the error of each shard, in their order.
+    async fn each<T: Send + 'static>(&self, ask: impl Ask<T>) -> Vec<Result<T, StoreError>> {
         let mut answers = self.ask_all(ask).join_all().await;
         answers.sort_by_key(|(place, _)| *place);
         answers.into_iter().map(|(_, answer)| answer).collect()
     }
 
+    /// The answers of all shards, in their order.
+    async fn all<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
+        self.each(ask).await.into_iter().collect()
+    }
+
     /// The answers of the shards that answer, if any does. For what the page of one run asks beside that run.
     async fn available<T: Send + 'static>(&self, ask: impl Ask<T>) -> Result<Vec<T>, StoreError> {
-        let mut answers = self.ask_all(ask).join_all().await;
-        answers.sort_by_key(|(place, _)| *place);
-        if answers.iter().any(|(_, answer)| answer.is_ok()) {
-            answers.retain(|(_, answer)| answer.is_ok());
+        let mut answers = self.each(ask).await;
+        if answers.iter().any(Result::is_ok) {
+            answers.retain(Result::is_ok);
         }
-        answers.into_iter().map(|(_, answer)| answer).collect()
+        answers.into_iter().collect()
     }
 
     /// The rows of all shards, one shard after the other.

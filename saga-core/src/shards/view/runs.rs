@@ -25,6 +25,14 @@ pub(super) fn by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
     State::ALL.into_iter().filter_map(sum).collect()
 }
 
+/// Each saga that one of the shards has paused, once.
+pub(super) fn paused_anywhere(shards: &[Vec<PausedRow>]) -> Vec<PausedRow> {
+    let mut paused = shards.concat();
+    paused.sort_by_key(|row| (row.saga.clone(), row.version));
+    paused.dedup_by_key(|row| (row.saga.clone(), row.version));
+    paused
+}
+
 impl ShardedStore {
     /// Commits the writes in their order, neighbours on one shard together.
     async fn commit_into(
@@ -109,12 +117,7 @@ impl Store for ShardedStore {
     }
 
     fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
-        Box::pin(async move {
-            let mut paused = self.available(|store| store.paused()).await?.concat();
-            paused.sort_by_key(|row| (row.saga.clone(), row.version));
-            paused.dedup_by_key(|row| (row.saga.clone(), row.version));
-            Ok(paused)
-        })
+        Box::pin(async move { Ok(paused_anywhere(&self.available(|store| store.paused()).await?)) })
     }
 
     fn schedules(&self) -> Option<&dyn ScheduleStore> {
@@ -127,8 +130,8 @@ impl Store for ShardedStore {
 
     fn trouble(&self) -> StoreFuture<'_, Option<String>> {
         Box::pin(async move {
-            let found = self.ask_all(|store| store.trouble()).join_all().await.into_iter();
-            let found = found.filter_map(|(place, trouble)| Some((place, trouble.ok()??))).min();
+            let mut all = self.each(|store| store.trouble()).await.into_iter().enumerate();
+            let found = all.find_map(|(place, trouble)| Some((place, trouble.ok()??)));
             Ok(found.map(|(place, words)| format!("shard `{}`: {words}", self.name(place))))
         })
     }

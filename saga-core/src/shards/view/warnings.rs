@@ -1,6 +1,7 @@
 //! What is wrong with the shards together: where they and the table disagree. Nothing prevents that, because no transaction spans two of them.
 
 use super::ShardedStore;
+use super::runs::paused_anywhere;
 use crate::store::limits::LONGEST_BATCH;
 use crate::store::{Page, RunFilter, Store, StoreError};
 use std::collections::BTreeSet;
@@ -16,7 +17,7 @@ impl ShardedStore {
         }
         let mut warnings = Vec::new();
         let (own, paused) = (self.all(|store| store.warnings()).await?, self.all(|store| store.paused()).await?);
-        let (anywhere, mut names) = (self.paused().await?, BTreeSet::new());
+        let (anywhere, mut names) = (paused_anywhere(&paused), BTreeSet::new());
         let schedules = match self.schedules() {
             Some(_) => self.schedules_of_all(String::new(), LONGEST_BATCH).await?,
             None => Vec::new(),

@@ -7,7 +7,7 @@ mod restore;
 
 pub use node::{Node, Program};
 
-use crate::{Port, Proxy, Server, folder, output, programs, psql};
+use crate::{Port, Proxy, Server, folder, output, programs, psql, server_program};
 use node::Ports;
 use std::fs;
 use std::os::unix::process::CommandExt as _;
@@ -127,6 +127,14 @@ impl Patroni {
         output(command.args(["switchover", "--force", "--candidate", &standby.name])).map(drop)
     }
 
+    /// A new proxy to the server of each machine.
+    ///
+    /// # Errors
+    /// If one gets no port.
+    pub fn proxies(&self) -> std::io::Result<Vec<Proxy>> {
+        self.nodes.iter().map(|node| Proxy::to(node.port())).collect()
+    }
+
     /// Starts HAProxy before the servers that these proxies lead to. Returns its port.
     ///
     /// # Errors
@@ -140,9 +148,7 @@ impl Patroni {
         }
         let file = folder.path().join("haproxy.cfg");
         fs::write(&file, configuration).map_err(|error| error.to_string())?;
-        let debian = Path::new("/usr/sbin/haproxy");
-        let program = if debian.exists() { debian } else { Path::new("haproxy") };
-        let mut server = Server::start(program, &["-f".into(), file.into()], folder.path())?;
+        let mut server = Server::start(&server_program("haproxy")?, &["-f".into(), file.into()], folder.path())?;
         let (number, url) = (port.number(), Patroni::url([port.number()]));
         // It begins with all servers, until its checks have found the primary.
         let is_primary = || psql(&self.programs, &url, "SELECT pg_is_in_recovery()").is_ok_and(|said| said == "f");

@@ -4,6 +4,7 @@ use crate::scene::Scene;
 use saga_cluster::{Cut, Program, Proxy};
 use saga_core::store::conformance::requests;
 use saga_core::store::{Store, Write};
+use saga_core::time::seconds;
 use saga_crash::acknowledged::now;
 use saga_crash::load::Outcome;
 use std::time::Duration;
@@ -12,10 +13,6 @@ use tokio::time::sleep;
 
 const MACHINE: &[Program] = &[Program::Patroni, Program::Postgres, Program::Etcd];
 const DATABASE: &[Program] = &[Program::Patroni, Program::Postgres];
-
-const fn seconds(count: u64) -> Duration {
-    Duration::from_secs(count)
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
@@ -161,7 +158,7 @@ impl Fault {
 
 /// A signal without a key: only the store's look-up keeps it from arriving twice.
 async fn commit_in_doubt(scene: &mut Scene) -> Outcome<Duration> {
-    let wires: Vec<Proxy> = scene.cluster.nodes.iter().map(|node| Proxy::to(node.port())).collect::<Result<_, _>>()?;
+    let wires: Vec<Proxy> = scene.cluster.proxies()?;
     let store = saga_postgres::PgStore::open(&saga_cluster::Patroni::url(wires.iter().map(Proxy::port))).await?;
     let new = requests::new_run("in doubt");
     let (run, wire) = (new.run, &wires[scene.primary]);

@@ -21,7 +21,7 @@ pub(crate) struct Scene {
 impl Scene {
     pub(crate) async fn set_up(is_synchronous: bool, has_haproxy: bool, lease: Duration) -> Outcome<Scene> {
         let mut cluster = block_in_place(|| Patroni::start(is_synchronous))?;
-        let wires: Vec<Proxy> = cluster.nodes.iter().map(|node| Proxy::to(node.port())).collect::<Result<_, _>>()?;
+        let wires: Vec<Proxy> = cluster.proxies()?;
         let url = match has_haproxy {
             true => Patroni::url([block_in_place(|| cluster.haproxy(&wires))?]),
             false => Patroni::url(wires.iter().map(Proxy::port)),
