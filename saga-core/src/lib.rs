@@ -42,11 +42,13 @@ pub mod shards;
 pub mod simulate;
 pub mod store;
 
+pub use contract::Limit;
 pub use contract::duration as time;
 #[allow(deprecated, reason = "former names stay")]
 pub use engine::StartHere;
 #[doc(hidden)]
 pub use engine::aloud::speak_up;
+pub use engine::replay::{Replay, ReplayError, replay};
 #[cfg(feature = "schedules")]
 pub use engine::schedules::{NewSchedule, Schedule, ScheduleStatus};
 pub use engine::trace;
@@ -54,6 +56,7 @@ pub use engine::{
     BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
     NotifyError, OutcomeOrReview, PayloadCodec, RunOutcome, Sending, Settings, StartRun, Status, StepView, Uncommitted,
 };
+pub use journal::Amount;
 pub use journaled::Journaled;
 pub use payload::{LARGEST_PAYLOAD, Payload, PayloadError};
 pub use run::{CallNumber, RunId, Timestamp};
@@ -61,16 +64,17 @@ pub use run::{CallNumber, RunId, Timestamp};
 pub use saga::transaction::{Begin, NoTransaction, Open, Worked, begin};
 #[doc(hidden)]
 pub use saga::{
-    AfterUndo, All, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Given, Input, InputReader,
-    InputWriter, Join, Labels, Machine, More, Order, Part, Race, Reading, SignalShape, Steps, StepsOn, UndoContext,
-    UndoOutput, WithParts, compared, consumed, generated, items, lent, needed, nodes, owned, text,
+    AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Extras, Given, Input,
+    InputReader, InputWriter, Join, Labels, Machine, More, Order, Part, Race, Reading, SignalForm, SignalShape, Steps,
+    StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, generated, items,
+    lent, needed, nodes, owned, text,
 };
 pub use saga::{
     Answers, AskedOf, Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found,
     Label, Labelled, Made, Matching, NotAStep, Ordered, PlainFailure, Provides, Reply, Request, RunsOn, Saga, SagaType,
     SentTo, Shows, Signal, SignalWait, Site, SiteOn, Start, Step, StepCx, StepError, StepErrorRecord, StepTable,
     Unanswered, UndoCx, UndoReason, again, answer_request, child, fallback, new_uuid, now, request, show_state, signal,
-    sleep, sleep_until, start_detached, undo,
+    since, sleep, sleep_until, start_detached, undo,
 };
 #[cfg(feature = "schedules")]
 #[doc(hidden)]
@@ -91,7 +95,9 @@ pub mod inside {
 #[doc(hidden)]
 pub mod documented {
     pub use crate::saga::told::{answer_request, request, show_state};
-    pub use crate::saga::waits::{again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
+    pub use crate::saga::waits::{
+        again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
+    };
     pub use crate::saga::{Failure, Signal};
 }
 

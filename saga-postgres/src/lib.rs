@@ -36,6 +36,7 @@ mod participant;
 mod pooled_connection;
 mod pooler;
 mod read;
+mod registers;
 mod rows;
 mod schedules;
 mod schema;

@@ -57,15 +57,21 @@ pub(crate) async fn take(
 }
 
 const TOLD: &str = "
-    UPDATE {schema}.saga_reviews SET notify_at = NULL
+    UPDATE {schema}.saga_reviews SET notify_at = $5, notify_tries = CASE WHEN $5 IS NULL THEN notify_tries ELSE 0 END
     WHERE run = $1 AND review = $2 AND owner = $3 AND opened = $4 AND settled_at IS NULL";
 
-pub(crate) async fn told(connection: &mut PgConnection, statements: &Statements, told: &Notice) -> Result<(), Fault> {
+pub(crate) async fn told(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    told: &Notice,
+    again: Option<Timestamp>,
+) -> Result<(), Fault> {
     let query = sqlx::query(statements.get(TOLD))
         .bind(told.run.0)
         .bind(i64::from(told.review))
         .bind(kept(&told.owner))
-        .bind(Instant(told.opened));
+        .bind(Instant(told.opened))
+        .bind(again.map(Instant));
     query.execute(connection).await?;
     Ok(())
 }

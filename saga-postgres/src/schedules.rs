@@ -5,7 +5,7 @@ use crate::dedicated_connection::work;
 use crate::fast_path::Doubts;
 use crate::fault::Fault;
 use crate::instant::Instant;
-use crate::operator::act::act;
+use crate::operator::act::{Task, act};
 use crate::rows::{Columns, page};
 use crate::statements::Statements;
 use crate::unit::Unit;
@@ -110,7 +110,7 @@ async fn change(
     let Done { answers, due } = batch(connection, statements, clock, &starts, &Doubts::default()).await?;
     answers.into_iter().try_for_each(ScheduleWrite::started).map_err(Fault::Refused)?;
     if let Some(record) = &write.record {
-        act(connection, statements, &Change::Record, record, clock.map(Clock::reading))
+        act(connection, statements, &Task::Change(Change::Record), record, clock.map(Clock::reading))
             .await?
             .0
             .map_err(Fault::Refused)?;

@@ -24,6 +24,7 @@ const MIGRATIONS: &[(&str, &str)] = &[
             include_str!("migrations/006/blobs.sql"),
         ),
     ),
+    ("registers", include_str!("migrations/007_registers.sql")),
 ];
 
 /// The name of a schema, as an identifier.

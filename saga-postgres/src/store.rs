@@ -5,7 +5,7 @@ use crate::dedicated_connection::{DedicatedConnection, work};
 use crate::fault::Fault;
 use crate::judge::Judge;
 use crate::listen_notify::Hints;
-use crate::operator::act::act;
+use crate::operator::act::{Task, act};
 use crate::operator::{messages, read as operator_read, record};
 use crate::options::PgOptions;
 use crate::servers::{Servers, warnings};
@@ -20,8 +20,8 @@ use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
     MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter,
-    QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
-    StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
+    StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use sqlx::PgPool;
@@ -317,7 +317,18 @@ impl Store for PgStore {
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
         let told = notice.clone();
         let statements = self.statements();
-        Box::pin(self.read(work!(connection, [statements, told] notices::told(connection, &statements, &told))))
+        Box::pin(self.read(work!(connection, [statements, told] notices::told(connection, &statements, &told, None))))
+    }
+
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        let (statements, told) = (self.statements(), notice.clone());
+        Box::pin(
+            self.read(work!(connection, [statements, told] notices::told(connection, &statements, &told, Some(at)))),
+        )
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
     }
 
     fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
@@ -426,16 +437,16 @@ impl Store for PgStore {
     }
 }
 
-impl OperatorStore for PgStore {
-    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+impl PgStore {
+    fn carry_out(&self, task: Task, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         let (clock, deed) = (self.reading(), Arc::new(deed));
-        let doing = move |change: Change| {
-            let (statements, change, deed) = (self.statements(), Arc::new(change), deed.clone());
-            work!(connection, [statements, change, deed, clock] act(connection, &statements, &change, &deed, clock))
+        let doing = move |task: Task| {
+            let (statements, task, deed) = (self.statements(), Arc::new(task), deed.clone());
+            work!(connection, [statements, task, deed, clock] act(connection, &statements, &task, &deed, clock))
         };
         Box::pin(async move {
             let mut deeds = self.deeds.lock().await;
-            match deeds.transact(doing(change)).await {
+            match deeds.transact(doing(task)).await {
                 Ok((changed, due)) => {
                     self.cursor.is_due(due);
                     Ok(changed)
@@ -443,11 +454,17 @@ impl OperatorStore for PgStore {
                 // The database itself refuses what was written: then that is what is written down.
                 Err(fault) => {
                     let Some(refused) = fault.refusal() else { return Err(fault.store()) };
-                    let written_down = deeds.transact(doing(Change::Refuse(refused.to_string()))).await;
+                    let written_down = deeds.transact(doing(Task::Change(Change::Refuse(refused.to_string())))).await;
                     written_down.map(|_| Err(refused)).map_err(Fault::store)
                 }
             }
         })
+    }
+}
+
+impl OperatorStore for PgStore {
+    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        self.carry_out(Task::Change(change), deed)
     }
 
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
@@ -505,6 +522,19 @@ impl OperatorStore for PgStore {
     fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
         let statements = self.statements();
         Box::pin(self.read(work!(connection, [statements, page] messages::undelivered(connection, &statements, page))))
+    }
+
+    fn change_review(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        self.carry_out(Task::Review(run, change), deed)
+    }
+
+    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        self.carry_out(Task::Remove(runs), deed)
     }
 
     fn settle_message(

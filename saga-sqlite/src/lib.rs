@@ -33,6 +33,7 @@ mod outbox;
 mod participant;
 mod read;
 mod readers;
+mod registers;
 mod rows;
 mod schedules;
 mod schema;

@@ -40,12 +40,12 @@ pub(crate) fn take(connection: &Connection, wait: Duration, limit: u32, now: Tim
     Ok(taken)
 }
 
-pub(crate) fn told(connection: &Connection, told: &Notice) -> Result<(), Fault> {
+pub(crate) fn told(connection: &Connection, told: &Notice, again: Option<Timestamp>) -> Result<(), Fault> {
     connection
         .prepare_cached(
-            "UPDATE saga_reviews SET notify_at = NULL
+            "UPDATE saga_reviews SET notify_at = ?5, notify_tries = iif(?5 IS NULL, notify_tries, 0)
              WHERE run = ?1 AND review = ?2 AND owner = ?3 AND opened = ?4 AND notify_at IS NOT NULL",
         )?
-        .execute(params![told.run.to_string(), told.review, told.owner, told.opened.0])?;
+        .execute(params![told.run.to_string(), told.review, told.owner, told.opened.0, again.map(|at| at.0)])?;
     Ok(())
 }

@@ -23,6 +23,7 @@ const MIGRATIONS: Migrations = &[
     ("journal_in_order", include_str!("migrations/006_journal_in_order.sql")),
     ("dead_letters", include_str!("migrations/007_dead_letters.sql")),
     ("ways_to_start", include_str!("migrations/008_ways_to_start.sql")),
+    ("registers", include_str!("migrations/009_registers.sql")),
 ];
 
 /// The newest schema that this library knows.

@@ -13,8 +13,9 @@ use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
     Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
     MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter,
-    QuestionRow, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
-    StoredEntry, TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
+    QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
+    StoreError, StoreFuture, StoredEntry, TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    rules,
 };
 use saga_core::{RunId, Timestamp};
 use std::fmt;
@@ -233,7 +234,16 @@ impl Store for SqliteStore {
 
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
         let told = notice.clone();
-        self.write(Urgency::Next, move |connection, _| notices::told(connection, &told))
+        self.write(Urgency::Next, move |connection, _| notices::told(connection, &told, None))
+    }
+
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        let told = notice.clone();
+        self.write(Urgency::Next, move |connection, _| notices::told(connection, &told, Some(at)))
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
     }
 
     fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
@@ -326,6 +336,23 @@ impl OperatorStore for SqliteStore {
 
     fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
         self.read(move |connection| operator::undelivered(connection, page))
+    }
+
+    fn change_review(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        self.write_guarded(Urgency::Next, move |connection, now, guard| {
+            operator::change_review(connection, run, &change, deed.clone(), now, guard)
+        })
+    }
+
+    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        self.write_guarded(Urgency::Next, move |connection, now, guard| {
+            operator::remove(connection, &runs, deed.clone(), now, guard)
+        })
     }
 
     fn settle_message(

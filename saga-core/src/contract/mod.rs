@@ -5,11 +5,13 @@
 
 mod class;
 pub mod duration;
+mod limit;
 mod memory;
 pub(crate) mod outline;
 mod policy;
 
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
+pub use limit::Limit;
 pub(crate) use memory::KeyMemory;
 pub use outline::Names;
 pub use policy::Retry;

@@ -81,7 +81,9 @@ pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
         }
         Entry::ChildRecalled { call } => {
-            let why = run.cause.as_deref().map_or_else(|| "another branch was first".to_owned(), super::summary::words);
+            let went_back = run.withdrawn().iter().any(|calls| calls.contains(&call.0));
+            let lost = if went_back { "it goes back to an earlier step" } else { "another branch was first" };
+            let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::words);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
         }

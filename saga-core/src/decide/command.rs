@@ -1,8 +1,8 @@
 //! What arrives for a run from outside: signals, cancels and decisions, and what taking them up writes.
 
-use super::{Next, Situation};
+use super::{Next, Situation, directive};
 use crate::exchange::StepErrorRecord;
-use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run};
+use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, RunPhase, side};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
@@ -68,9 +68,12 @@ impl Command {
     }
 }
 
-/// Takes up the first cancel, decision or release that waits. Signals wait for the body, and what a child says for its call.
+/// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child says for its call.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
+        Command::Signal { payload, .. } if item.is_directive() => {
+            directive::take(at, item.number, payload).map(Next::Write)
+        }
         Command::Signal { .. } | Command::ChildReported { .. } => None,
         Command::Release => Some(Next::Write(vec![Entry::Released { request: item.number }])),
         Command::Cancel { by, reason } => {
@@ -84,6 +87,26 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
 
 fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by: &str, note: &str) -> Vec<Entry> {
     let refused = |why: &str| vec![Entry::DecisionRefused { review, request, by: by.to_owned(), why: why.to_owned() }];
+    let settled = || Entry::ReviewSettled {
+        review,
+        request,
+        decision: decision.clone(),
+        by: by.to_owned(),
+        note: note.to_owned(),
+    };
+    if let Some(call) = side::asked_by(review) {
+        return match (hinders_an_answer(at, call, request), decision) {
+            (Some(why), _) => refused(why),
+            (None, Decision::MarkApplied { output }) => {
+                vec![settled(), Entry::SignalReceived { call, signal: request, payload: output.clone() }]
+            }
+            (None, Decision::Escalate { .. }) => vec![settled()],
+            (None, _) => refused("that is not among the actions that this review offers"),
+        };
+    }
+    if side::is_discrepancy(review) {
+        return refused("a discrepancy is settled with `Operator::decide`");
+    }
     let Some(open) = at.run.open_review().filter(|open| open.number == review) else {
         return refused("the review is not open");
     };
@@ -97,15 +120,22 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if needs_evidence && note.trim().is_empty() {
         return refused("say on what evidence: the note is empty");
     }
-    let mut entries = vec![Entry::ReviewSettled {
-        review,
-        request,
-        decision: decision.clone(),
-        by: by.to_owned(),
-        note: note.to_owned(),
-    }];
+    let mut entries = vec![settled()];
     entries.extend(consequence(at, open, decision, by));
     entries
+}
+
+/// Why a wait does not take what a person has answered.
+fn hinders_an_answer(at: &Situation<'_>, call: CallNumber, item: u64) -> Option<&'static str> {
+    let Some((_, wait)) = at.run.open_waits().find(|(open, _)| *open == call && at.run.phase == RunPhase::Forward)
+    else {
+        return Some("the run does not wait for it any more");
+    };
+    let arrived = at.inbox.iter().zip(at.arrived).find(|(known, _)| known.number == item).map(|(_, at)| *at);
+    if arrived.zip(wait.until).is_some_and(|(arrived, until)| arrived >= until) {
+        return Some("the time of the wait was over");
+    }
+    at.run.open_review().map(|_| "another review stops the run: settle that first")
 }
 
 /// The calls whose effects, certain or possible, are left when the run is given up.

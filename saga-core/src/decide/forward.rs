@@ -19,7 +19,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         // What is under way is settled first.
         return if attempting { REST } else { Next::Write(vec![Entry::UnwindStarted { cause }]) };
     }
-    if attempting && at.cancel_waits() {
+    if attempting && at.command_waits() {
         return REST;
     }
     if at.run.calls.is_empty() && at.run.delayed_until.is_some_and(|until| until > at.now) {
@@ -27,6 +27,9 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     if let Some(output) = &at.run.held {
         return super::children::held(at.run, output);
+    }
+    if at.run.is_going_back() {
+        return back(at);
     }
     let has_races = at.definition.has_races();
     let unless_too_early = |next: Next| if attempting && is_question(&next) { REST } else { next };
@@ -67,7 +70,8 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         // A body that can only wait for what rests need not be there.
         BodyState::Unknown if idle || at.definition.has_branches() => Next::Poll,
         BodyState::Unknown => rest,
-        BodyState::Asks(requests) => match requests::answered(at, requests).or_else(|| requests::new(at, requests)) {
+        BodyState::Asks(requests) => match requests::answered(at.run, requests).or_else(|| requests::new(at, requests))
+        {
             Some(next) if !(attempting && is_question(&next)) => next,
             _ => rest,
         },
@@ -91,6 +95,17 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         }
     }
 }
+/// The next undo on the way back to a step. The body is not asked before all of them are done.
+fn back(at: &Situation<'_>) -> Next {
+    match at.run.open_undos().next().filter(|_| !at.run.is_attempting()) {
+        Some((call, step)) => match at.contract(step) {
+            Ok(contract) => unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])),
+            Err(diverged) => diverged,
+        },
+        None => REST,
+    }
+}
+
 /// Nothing to do until an attempt that is under way has ended.
 const REST: Next = Next::Rest { until: None };
 

@@ -9,10 +9,12 @@
 mod actions;
 mod children;
 mod command;
+pub(crate) mod directive;
 mod forward;
 mod outcome;
 mod preview;
 mod races;
+pub(crate) mod reported;
 mod reports;
 mod requests;
 mod settle;
@@ -32,10 +34,12 @@ pub(crate) use command::left;
 pub use command::{Command, Item};
 pub use outcome::{Outcome, outcome};
 pub use preview::{Plan, Planned, preview};
+pub(crate) use requests::{answered, fits_open};
 pub(crate) use settle::has_forgotten;
 #[allow(deprecated, reason = "former names stay")]
 pub use summary::Head;
 pub use summary::{RunSummary, State};
+pub(crate) use waits::{is_for, name_of};
 
 use crate::contract::StepContract;
 use crate::definition::Definition;
@@ -131,6 +135,11 @@ pub(crate) fn next(at: &Situation<'_>) -> Next {
     if run.open_review().is_some() {
         return Next::Rest { until: None };
     }
+    // A cancel or the deadline ends a pause: what the run holds must not stay because somebody forgot it.
+    if run.paused().is_some() && (run.phase != RunPhase::Forward || at.stop_wanted().is_none()) {
+        let has_a_deadline = run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none();
+        return Next::Rest { until: run.deadline.filter(|_| has_a_deadline) };
+    }
     match &run.phase {
         RunPhase::Forward => forward::next(at),
         RunPhase::Unwinding(_) if run.is_attempting() => Next::Rest { until: None },
@@ -173,10 +182,13 @@ impl Situation<'_> {
         (self.run.worker.as_deref() != Some(self.worker)).then(|| self.worker.to_owned())
     }
 
-    /// Whether a cancel waits to be taken up and would be heeded.
-    fn cancel_waits(&self) -> bool {
-        let is_cancel = |item: &Item| matches!(item.command, Command::Cancel { .. });
-        !self.run.past_pivot() && self.inbox.iter().any(is_cancel)
+    /// Whether something waits until no attempt is under way: a cancel that would be heeded, a person's answer, or a directive.
+    fn command_waits(&self) -> bool {
+        self.inbox.iter().any(|item| match item.command {
+            Command::Cancel { .. } => !self.run.past_pivot(),
+            Command::Decide { .. } => true,
+            _ => item.is_directive(),
+        })
     }
 
     /// Whether forward work must not go on: a cancel was accepted or the deadline passed, and no pivot stands in the way.

@@ -12,7 +12,7 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),
-        BodyState::Asks(asked) => requests::answered(at, asked).or_else(|| {
+        BodyState::Asks(asked) => requests::answered(at.run, asked).or_else(|| {
             let is_decided = |request: &Request| {
                 matches!(request.kind, RequestKind::Withdraw { .. }) && requests::is_new(at, request)
             };

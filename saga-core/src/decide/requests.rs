@@ -4,17 +4,33 @@ use super::{JOURNAL_LIMIT, Next, Situation, waits};
 use crate::contract::Class;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
 use crate::journal::{
-    CallState, Entry, LOST, NEVER_BEGAN, Reason, SHOWN, StepStatus, WaitKind, answer_to, start_of, undo_of,
+    By, CallState, Entry, LOST, NEVER_BEGAN, Reason, Run, SHOWN, StepStatus, WaitKind, answer_to, start_of, undo_of,
 };
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
 /// The next answer that the journal has. Answers are given in the order in which they came about: that is what makes a replay ask in the same order.
-pub(super) fn answered(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
+pub(crate) fn answered(run: &Run, requests: &[Request]) -> Option<Next> {
     let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
-    let known = wanted.filter_map(|request| Some((request, at.run.calls.get(request.call.0 as usize)?)));
+    let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
     let settled = known.filter_map(|(request, known)| Some((known.settled()?, request, known)));
     settled.min_by_key(|(settled, ..)| *settled).map(|(_, request, known)| answer(request, known))
+}
+
+/// Checks a request whose call the journal has, and has not settled.
+pub(crate) fn fits_open(request: &Request, known: &CallState) -> Result<(), String> {
+    let mut known = known.clone();
+    match &mut known {
+        CallState::Step(step) => {
+            step.status = StepStatus::Done { output: Payload::from_bytes(*b"null"), by: By::Reply }
+        }
+        CallState::Wait(wait) => wait.ended = Some(None),
+        CallState::Value(_) => {}
+    }
+    match answer(request, &known) {
+        Next::Diverged(why) if request.kind != RequestKind::Withdrawn => Err(why),
+        _ => Ok(()),
+    }
 }
 
 /// Begins the first request that the journal does not have.

@@ -11,8 +11,13 @@ use crate::run::CallNumber;
 use std::borrow::Cow;
 
 /// A wait as the journal names it: its signal, and the value by which it chooses.
-pub(super) fn name_of<'a>(signal: &'a str, matching: Option<&str>) -> Cow<'a, str> {
+pub(crate) fn name_of<'a>(signal: &'a str, matching: Option<&str>) -> Cow<'a, str> {
     matching.map_or(Cow::Borrowed(signal), |value| Cow::Owned(format!("{signal}[{}]", cut(value))))
+}
+
+/// Whether the wait with this name is for that signal.
+pub(crate) fn is_for(wait: &str, signal: &str) -> bool {
+    wait.strip_prefix(signal).is_some_and(|rest| rest.is_empty() || rest.starts_with('['))
 }
 
 /// A wait that has not ended.
@@ -35,7 +40,7 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str) 
         (Some(arrived), Some(until)) => *arrived < until,
         _ => true,
     };
-    let meant = |signal: &str| name.strip_prefix(signal).is_some_and(|rest| rest.is_empty() || rest.starts_with('['));
+    let meant = |signal: &str| is_for(name, signal);
     let signals = at.inbox.iter().enumerate().filter(|(index, _)| in_time(*index));
     let mut signals = signals.filter_map(|(_, item)| match &item.command {
         Command::Signal { name, payload } if meant(name) => Some((item.number, payload)),

@@ -360,17 +360,17 @@ pub const fn can_be_required(node: NodeKind, words: &str) {
 const LONGEST: usize = 640;
 
 /// A text that is put together in a constant.
-struct Text {
+pub(super) struct Text {
     bytes: [u8; LONGEST],
     length: usize,
 }
 
 impl Text {
-    const fn new() -> Text {
+    pub(super) const fn new() -> Text {
         Text { bytes: [0; LONGEST], length: 0 }
     }
 
-    const fn and(mut self, more: &str) -> Text {
+    pub(super) const fn and(mut self, more: &str) -> Text {
         let more = more.as_bytes();
         let mut index = 0;
         while index < more.len() && self.length < LONGEST {
@@ -381,7 +381,7 @@ impl Text {
         self
     }
 
-    const fn as_str(&self) -> &str {
+    pub(super) const fn as_str(&self) -> &str {
         match core::str::from_utf8(self.bytes.split_at(self.length).0) {
             Ok(text) => text,
             Err(_) => "the order rules of this saga are not met",

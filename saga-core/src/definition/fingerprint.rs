@@ -38,6 +38,11 @@ impl Definition {
     }
 }
 
+/// The same for one place, without where it leads.
+pub(super) const fn of_call(kind: &NodeKind) -> u64 {
+    node(0, &Node { kind: *kind, first: 0, edges: 0 }, &[])
+}
+
 const fn byte(hash: u64, byte: u8) -> u64 {
     (hash ^ byte as u64).wrapping_mul(0x0000_0100_0000_01b3)
 }

@@ -6,6 +6,7 @@
 
 mod blueprint;
 mod checked;
+mod continues;
 mod draw;
 mod fingerprint;
 mod flow;
@@ -18,13 +19,14 @@ mod values;
 
 pub use blueprint::{Blueprint, BlueprintEdge, BlueprintNode, Promise, Shape};
 pub use checked::{Checked, can_be_required, required};
+pub(crate) use continues::SINCE;
 pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub(crate) use flow::DEADLINE;
 pub use flow::{Fault, Flow, LONGEST_BODY};
 pub(crate) use parts::{Spliced, part_node};
 pub(crate) use races::{ANSWERS, SHOWS};
-pub(crate) use values::Values;
+pub(crate) use values::{SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;

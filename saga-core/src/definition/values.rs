@@ -8,6 +8,7 @@ use crate::contract::KeyMemory;
 use crate::shape::JsonShape;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// The shapes of the values of a saga.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -25,6 +26,42 @@ pub(crate) struct Values {
     /// The fields of a run's first entry that follow from the definition, for a start in SQL.
     #[serde(default)]
     pub(crate) started: serde_json::Value,
+    /// The names of its parameters, in their order.
+    #[serde(default)]
+    pub(crate) parameters: Vec<String>,
+    /// The names of its labels.
+    #[serde(default)]
+    pub(crate) labels: Vec<String>,
+    /// Whether its workers encode payloads.
+    #[serde(default)]
+    pub(crate) is_coded: bool,
+    /// By the name of the signal.
+    #[serde(default)]
+    pub(crate) signal_notes: BTreeMap<String, SignalNotes>,
+    /// By the name of the step, for those that have any.
+    #[serde(default)]
+    pub(crate) step_notes: BTreeMap<String, StepNotes>,
+}
+
+/// What the type of a signal says for people.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct SignalNotes {
+    pub(crate) remind: Option<Duration>,
+    pub(crate) two_people: bool,
+    /// The field by which waits choose.
+    pub(crate) matching: Option<String>,
+    /// The doc comments of the type, its variants and its fields, in their order, each with its path: the names, with dots between them.
+    pub(crate) docs: Vec<(String, String)>,
+}
+
+/// What a step says for people.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct StepNotes {
+    pub(crate) has_worth: bool,
+    pub(crate) two_people_above: Option<u64>,
+    pub(crate) link: Option<String>,
 }
 
 /// A definition as a worker leaves it in the store.

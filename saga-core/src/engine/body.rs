@@ -1,7 +1,10 @@
 //! A body in memory: builds it, polls it, and says where it is. Nothing wakes a body but its driver.
 
 use crate::decide::BodyState;
-use crate::exchange::{Answer, BodyFault, DecodeError, Exchange, Request, RequestKind, Saga, cut, shown, unpanicked};
+use crate::exchange::{
+    Answer, BodyFault, DecodeError, Exchange, Past, Request, RequestKind, Saga, cut, shown, unpanicked,
+};
+use crate::journal::Run;
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId};
@@ -56,6 +59,16 @@ impl Body {
             returned.map_err(NotTaken::Value)
         });
         Body { future: Some(future), exchange, unanswered: Arc::default() }
+    }
+
+    /// Tells it the past of its run, before it is polled.
+    pub(crate) fn recall(&self, run: &Run) {
+        self.exchange.recall(Past { version: run.version, withdrawn: run.withdrawn().to_vec() });
+    }
+
+    /// The number that its next call gets.
+    pub(crate) fn next_call(&self) -> CallNumber {
+        self.exchange.next_call()
     }
 
     pub(crate) fn answer(&mut self, call: CallNumber, answer: Answer) {

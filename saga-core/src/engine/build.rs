@@ -3,6 +3,7 @@
 use super::claims::Claims;
 use super::client::Client;
 use super::leases::StoreClock;
+use super::limits::{Queue, limit_loop};
 use super::notify::{AnyNotifier, Notifier, notify_loop};
 use super::random::Random;
 use super::registry::Registry;
@@ -11,7 +12,7 @@ use super::settings::Settings;
 use super::shared::{Paused, Shared};
 use super::slots::Slots;
 use super::suspects::Suspects;
-use super::worker::{Worker, claim_loop, clean_loop, drained, renew_loop, sweep_loop};
+use super::worker::{Worker, amounts_loop, claim_loop, clean_loop, drained, renew_loop, sweep_loop};
 use super::writer::Writer;
 use crate::blobs::Blobs;
 use crate::contract::duration::LONGEST;
@@ -165,6 +166,15 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         if let Some((parent, child)) = self.registry.missing_child() {
             return Err(BuildError::ChildMissing { parent: parent.name, child: child.name, version: child.version });
         }
+        let wrong = |setting, range| BuildError::Setting { setting, range };
+        let mut limits =
+            self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
+        if self.random.is_counted() {
+            // A simulation plays one run.
+            limits.clear();
+        } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
+            return Err(wrong("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
+        }
         let worker = WorkerId::fresh(&self.settings.name);
         let rows = self.registry.rows();
         let changed = self.store.enroll(&worker, rows.clone(), self.settings.lease).await?;
@@ -174,7 +184,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         }
         // A simulation draws no pictures.
         if !self.random.is_counted() {
-            self.store.describe(self.registry.described()).await?;
+            self.store.describe(self.registry.described(self.seal.has_codec())).await?;
         }
         let now = self.store.now().await?;
         let paused = Paused::default();
@@ -200,6 +210,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             renews: AtomicBool::new(true),
             paused,
             claims: Claims::new(),
+            limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
             settings: self.settings,
         });
         let client = Client {
@@ -215,6 +226,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
         if !shared.random.is_counted() {
             shared.leases.polls.watch();
+            loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
+            let sagas = shared.registry.with_amounts().into_iter();
+            loops.extend(sagas.map(|saga| tokio::spawn(amounts_loop(shared.clone(), saga))));
             loops.extend(shared.seal.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
             #[cfg(feature = "schedules")]
             loops.push(tokio::spawn(super::worker::schedules::schedule_loop(shared.clone())));

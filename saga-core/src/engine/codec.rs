@@ -4,10 +4,12 @@ use super::seal::Seal;
 use crate::decide::{Command, Item};
 use crate::definition::Definition;
 use crate::exchange::cut;
-use crate::journal::{Broken, Entry, RULES, Run};
+use crate::journal::{Broken, Entry, RULES, Run, side};
 use crate::payload::{self, PayloadError, unwritable};
 use crate::run::RunId;
-use crate::store::{InboxItem, NewEntry, ReviewChange, ReviewRow, Store, StoreError, StoredEntry, limits};
+use crate::store::{
+    DefinitionRow, InboxItem, NewEntry, ReviewChange, ReviewRow, RunRow, Store, StoreError, StoredEntry, limits,
+};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -53,11 +55,11 @@ pub(crate) fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Resul
 }
 
 /// The fields that [`encode`] writes into the first entry of every run of this definition.
-pub(crate) fn started_fields(definition: &Definition) -> serde_json::Value {
+pub(crate) fn started_fields(row: &DefinitionRow, definition: &Definition) -> serde_json::Value {
     serde_json::json!({
         "saga": definition.name,
-        "version": definition.version,
-        "fingerprint": definition.fingerprint(),
+        "version": row.version,
+        "fingerprint": row.fingerprint,
         "deadline": definition.deadline.and_then(|deadline| u64::try_from(deadline.as_micros()).ok()),
         "rules": RULES,
     })
@@ -149,6 +151,35 @@ pub(crate) async fn load_behind(
     }
 }
 
+/// All entries of these runs as they are stored, in their order.
+pub(crate) async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<StoredEntry>>, StoreError> {
+    /// So many entries of each are read together with those of the others.
+    const BEGINNING: u32 = 64;
+    let mut journals = store.journals(rows.iter().map(|row| row.run).collect(), BEGINNING).await?;
+    journals.resize(rows.len(), Vec::new());
+    for (journal, row) in journals.iter_mut().zip(rows) {
+        while let after = journal.last().map_or(0, |last| last.sequence)
+            && after < row.length
+        {
+            let page = store.journal(row.run, after, limits::LONGEST_BATCH).await?;
+            if page.is_empty() {
+                break;
+            }
+            journal.extend(page);
+        }
+    }
+    Ok(journals)
+}
+
+/// So many runs are folded together by whoever reads many.
+pub(crate) const TOGETHER: usize = 100;
+
+/// These runs, for whoever only looks. None for one that cannot be read, or is gone.
+pub(crate) async fn load_many(store: &dyn Store, seal: &Seal, rows: &[RunRow]) -> Result<Vec<Option<Run>>, StoreError> {
+    let (journals, seal) = (journals(store, rows).await?, seal.clone().lenient());
+    Ok(rows.iter().zip(journals).map(|(row, journal)| fold(None, row.run, &journal, &seal).ok().flatten()).collect())
+}
+
 /// The last entry of a journal of this length.
 pub(crate) async fn last_entry(store: &dyn Store, seal: &Seal, id: RunId, length: u64) -> Result<Entry, LoadError> {
     let stored = seal.journal(store, id, length.saturating_sub(1), 1).await?;
@@ -204,7 +235,7 @@ pub(crate) fn review_change(entry: &Entry, run: &Run) -> Option<ReviewChange> {
             Some(ReviewChange::Escalate { review: *review, owner: owner.clone() })
         }
         Entry::ReviewSettled { review, decision, by, .. } => {
-            let decision = decision.action().name().to_owned();
+            let decision = if side::is_side(*review) { side::ANSWERED } else { decision.action().name() }.to_owned();
             Some(ReviewChange::Settle { review: *review, decision, by: by.clone() })
         }
         Entry::DecisionRefused { review, .. } => Some(ReviewChange::Refuse { review: *review }),
@@ -217,6 +248,11 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
     match entry {
         Entry::SignalReceived { signal: item, .. }
         | Entry::ChildReported { item, .. }
+        | Entry::EffectReported { item, .. }
+        | Entry::Paused { item, .. }
+        | Entry::Resumed { item, .. }
+        | Entry::WentBack { item, .. }
+        | Entry::Dismissed { item, .. }
         | Entry::CancelTaken { request: item, .. }
         | Entry::Released { request: item }
         | Entry::ReviewSettled { request: item, .. }
@@ -238,6 +274,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::Detached { .. }
         | Entry::Labelled { .. }
         | Entry::Traced { .. }
+        | Entry::Valued { .. }
         | Entry::StateShown { .. }
         | Entry::RequestAnswered { .. }
         | Entry::StartDelayed { .. }

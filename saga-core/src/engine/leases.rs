@@ -144,6 +144,11 @@ impl HeldLeases {
             }
         });
         // Now: whoever hears that it has ended may start the next one at once.
+        self.give_slot_back(lease);
+    }
+
+    /// Another run may have the slot of this one.
+    pub(crate) fn give_slot_back(&self, lease: &HeldLease) {
         if let Some(slot) = lease.slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
             drop(slot);
             self.freed.notify_one();

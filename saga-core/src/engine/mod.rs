@@ -3,6 +3,7 @@
 //! Decides nothing about what follows from a journal: it asks `decide` and does what it is told.
 
 pub(crate) mod aloud;
+pub(crate) mod amounts;
 mod attempt;
 mod blocked;
 pub(crate) mod body;
@@ -20,6 +21,7 @@ mod handle;
 pub(crate) mod inside;
 mod large;
 mod leases;
+mod limits;
 mod local_start;
 mod looks;
 mod notes;
@@ -27,6 +29,7 @@ mod notify;
 pub(crate) mod quarantine;
 mod random;
 mod registry;
+pub(crate) mod replay;
 mod requests;
 mod rest;
 #[cfg(feature = "schedules")]
@@ -34,6 +37,7 @@ pub(crate) mod schedules;
 pub(crate) mod seal;
 mod settings;
 mod shared;
+pub(crate) mod side_reviews;
 mod skipped;
 mod slots;
 mod start;

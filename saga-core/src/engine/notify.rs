@@ -5,7 +5,9 @@
 
 use super::body::caught;
 use super::shared::Shared;
-use crate::store::Notice;
+use crate::definition::Values;
+use crate::journal::Reason;
+use crate::store::{Notice, Store, StoreError};
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -86,7 +88,7 @@ pub(super) async fn notify_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>
         for notice in notices {
             let (shared, notifier, permit) = (shared.clone(), notifier.clone(), permits.pop());
             tokio::spawn(async move {
-                tell(&shared, &*notifier, &notice).await;
+                tell(&shared, &*notifier, notice).await;
                 drop(permit);
             });
         }
@@ -103,7 +105,21 @@ pub(super) async fn notify_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>
     }
 }
 
-async fn tell<P: Send + Sync + 'static>(shared: &Shared<P>, notifier: &dyn AnyNotifier, notice: &Notice) {
+/// The time between two reminders, if the review asks for a signal that says so. The store knows it: this worker may not have the saga.
+async fn reminders(store: &dyn Store, notice: &Notice) -> Result<Option<Duration>, StoreError> {
+    let Some(signal) = notice.step.as_ref().filter(|_| notice.reason == Reason::AnswerWanted) else { return Ok(None) };
+    let Some(row) = store.run(notice.run).await? else { return Ok(None) };
+    let values = store.described(&row.definition).await?.and_then(|text| Values::read(&text));
+    Ok(values.and_then(|values| values.signal_notes.get(signal)?.remind))
+}
+
+async fn tell<P: Send + Sync + 'static>(shared: &Shared<P>, notifier: &dyn AnyNotifier, mut notice: Notice) {
+    let Ok(period) = reminders(&*shared.store, &notice).await else {
+        return tracing::warn!(run = %notice.run, "could not read when to remind; the engine tries again");
+    };
+    let periods = |period: Duration| shared.clock.now().since(notice.opened).as_micros() / period.as_micros().max(1);
+    notice.reminder = period.map_or(0, |period| u32::try_from(periods(period)).unwrap_or(u32::MAX - 1));
+    let notice = &notice;
     let telling = caught(notifier.notify(notice));
     let failed = match tokio::time::timeout(shared.settings.notify_within, telling).await {
         Ok(Ok(Ok(()))) => None,
@@ -119,7 +135,13 @@ async fn tell<P: Send + Sync + 'static>(shared: &Shared<P>, notifier: &dyn AnyNo
             tracing::warn!(%run, review, owner, attempt, error, "could not notify the owner; the engine tries again");
         }
         None => {
-            if let Err(error) = shared.store.notified(notice).await {
+            let stored = match period {
+                Some(period) => {
+                    shared.store.remind(notice, notice.opened.plus(period.saturating_mul(notice.reminder + 1)))
+                }
+                None => shared.store.notified(notice),
+            };
+            if let Err(error) = stored.await {
                 tracing::warn!(%run, review, owner, %error, "could not store that the owner was notified: the owner gets the notice again");
             }
         }

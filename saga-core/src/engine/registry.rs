@@ -1,18 +1,19 @@
 //! The sagas an engine knows: several versions of one side by side.
 
 use super::body::Body;
-use crate::contract::KeyMemory;
-use crate::definition::{Blueprint, Definition, Values};
+use crate::contract::{KeyMemory, Limit};
+use crate::definition::{Blueprint, Definition, SignalNotes, StepNotes, Values};
 use crate::exchange::DecodeError;
+use crate::journal::Run;
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::RunId;
 use crate::saga::table::{AnyStep, StepTable};
-use crate::saga::{self, AfterUndo, Labels, RunsOn, SagaType, can_begin};
+use crate::saga::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::shape::JsonShape;
 use crate::store::DefinitionRow;
 use std::any::TypeId;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// One registered saga.
@@ -22,14 +23,18 @@ pub(crate) struct Registered<P> {
     pub(crate) steps: StepTable<P>,
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
+    label_names: &'static [&'static str],
+    pub(crate) alone: Option<Alone>,
+    /// The signals for which it asks people.
+    pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
     begins: fn(RunId, &Payload) -> Result<(), DecodeError>,
     output: fn(&Payload) -> Result<(), PayloadError>,
     /// The shapes of its inputs, by name.
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
-    /// The shapes of the signals for which it waits, by name.
-    signal_shapes: fn() -> Vec<(&'static str, JsonShape)>,
+    /// The signals for which it waits.
+    signals: Vec<SignalShape>,
     /// Two sagas may have one name, one version and one shape, and still be two.
     saga: TypeId,
 }
@@ -38,6 +43,7 @@ impl<P> Registered<P> {
     pub(crate) fn of<S: RunsOn<P>>() -> Registered<P> {
         let mut steps = StepTable::new();
         S::register(&mut steps);
+        let signals: Vec<SignalShape> = S::SIGNALS.iter().copied().chain(S::signals_of_parts()).collect();
         Registered {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
@@ -49,9 +55,10 @@ impl<P> Registered<P> {
             output: |output| output.read::<S::Output>().map(drop),
             input_shapes: saga::shapes::<S>,
             output_shape: S::Output::shape,
-            signal_shapes: || {
-                S::SIGNALS.iter().copied().chain(S::signals_of_parts()).map(|(name, shape)| (name, shape())).collect()
-            },
+            asked: signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect(),
+            signals,
+            label_names: S::LABEL_NAMES,
+            alone: S::ALONE,
             saga: TypeId::of::<S>(),
         }
     }
@@ -66,8 +73,17 @@ impl<P> Registered<P> {
         (self.begins)(run, inputs)
     }
 
-    pub(crate) fn body(&self, run: RunId, inputs: &Payload) -> Body {
-        (self.build)(run, inputs.clone())
+    pub(crate) fn body(&self, run: &Run) -> Body {
+        let body = (self.build)(run.id, run.inputs.clone());
+        if run.version != self.definition.version || !run.withdrawn().is_empty() {
+            body.recall(run);
+        }
+        body
+    }
+
+    /// Whether it stands for an earlier version that its saga continues.
+    fn is_continued(&self) -> bool {
+        self.row.version != self.definition.version
     }
 }
 
@@ -95,10 +111,24 @@ impl<P> Registry<P> {
 
     /// Adds a saga; `false` if its name and version are taken by another saga.
     pub(crate) fn add<S: RunsOn<P>>(&mut self) -> bool {
+        for old in S::continued() {
+            let row = super::children::row_of(old);
+            // An earlier version that is registered itself keeps its runs; otherwise the newest one has them.
+            if self
+                .sagas
+                .get(&row)
+                .is_none_or(|known| known.is_continued() && known.definition.version < S::DEFINITION.version)
+            {
+                self.sagas.insert(row.clone(), Arc::new(Registered { row, ..Registered::of::<S>() }));
+            }
+        }
         let registered = Registered::of::<S>();
         let clashes = self.sagas.keys().any(|known| {
             (&known.saga, known.version) == (&registered.row.saga, registered.row.version) && *known != registered.row
-        }) || self.sagas.get(&registered.row).is_some_and(|known| known.saga != registered.saga);
+        }) || self
+            .sagas
+            .get(&registered.row)
+            .is_some_and(|known| known.saga != registered.saga && !known.is_continued());
         self.sagas.insert(registered.row.clone(), Arc::new(registered));
         !clashes
     }
@@ -117,7 +147,10 @@ impl<P> Registry<P> {
                 output: saga.output,
                 input_shapes: saga.input_shapes,
                 output_shape: saga.output_shape,
-                signal_shapes: saga.signal_shapes,
+                signals: saga.signals.clone(),
+                asked: saga.asked.clone(),
+                label_names: saga.label_names,
+                alone: saga.alone,
                 saga: saga.saga,
             })
         };
@@ -130,8 +163,11 @@ impl<P> Registry<P> {
 
     /// The highest version of a saga, from `least` on, that can read these inputs.
     pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered<P>, String> {
-        let mut versions: Vec<_> =
-            self.sagas.values().filter(|saga| saga.row.saga == name && saga.row.version >= least).collect();
+        let mut versions: Vec<_> = self
+            .sagas
+            .values()
+            .filter(|saga| saga.row.saga == name && saga.row.version >= least && !saga.is_continued())
+            .collect();
         versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
         let mut why = format!("a worker has only versions of `{name}` before v{least}");
         for saga in versions {
@@ -154,25 +190,43 @@ impl<P> Registry<P> {
     }
 
     /// The machines, for people and programs that do not have this code.
-    pub(crate) fn described(&self) -> Vec<(DefinitionRow, String)> {
-        let text = |saga: &Registered<P>| self.values(saga).beside(&Blueprint::of(saga.definition));
+    pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
+        let text = |saga: &Registered<P>| {
+            let blueprint = Blueprint { version: saga.row.version, ..Blueprint::of(saga.definition) };
+            Values { is_coded, ..self.values(saga) }.beside(&blueprint)
+        };
         self.sagas.iter().filter_map(|(row, saga)| Some((row.clone(), text(saga)?))).collect()
     }
 
     /// The shapes of what a saga reads from outside.
     fn values(&self, saga: &Registered<P>) -> Values {
-        let input = (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape));
+        let input: Vec<(String, JsonShape)> =
+            (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
         let child = |child: &'static Definition| {
             let known = self.sagas.get(&super::children::row_of(child))?;
             Some((child.name.to_owned(), (known.output_shape)()))
         };
         let children = saga.definition.children().filter_map(child);
-        let signals = (saga.signal_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape));
+        let signals = saga.signals.iter().map(|signal| (signal.name.to_owned(), (signal.shape)()));
+        let signal_notes = |SignalShape { name, form, .. }: &SignalShape| {
+            let docs = form.docs.iter().map(|&(path, doc)| (path.to_owned(), doc.to_owned())).collect();
+            let matching = form.matching.map(str::to_owned);
+            ((*name).to_owned(), SignalNotes { remind: form.remind, two_people: form.two_people, matching, docs })
+        };
+        let step_notes = |(name, extras): (&&str, &Extras)| {
+            let (has_worth, link) = (extras.worth.is_some(), extras.link.map(str::to_owned));
+            ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
+        };
         Values {
+            parameters: input.iter().map(|(name, _)| name.clone()).collect(),
+            labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
+            is_coded: false,
+            signal_notes: saga.signals.iter().map(signal_notes).collect(),
+            step_notes: saga.steps.extras.iter().map(step_notes).collect(),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),
-            started: super::codec::started_fields(saga.definition),
+            started: super::codec::started_fields(&saga.row, saga.definition),
             keys: saga
                 .definition
                 .steps()
@@ -180,6 +234,23 @@ impl<P> Registry<P> {
                 .filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?)))
                 .collect(),
         }
+    }
+
+    /// The limits of all steps, by name; `None` if two differ and have one name.
+    pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Limit>> {
+        let mut limits = BTreeMap::new();
+        let mut all = self.sagas.values().flat_map(|saga| saga.steps.extras.values()).filter_map(|extras| extras.limit);
+        all.all(|limit| *limits.entry(limit.name).or_insert(limit) == limit).then_some(limits)
+    }
+
+    pub(crate) fn has_alone(&self) -> bool {
+        self.sagas.values().any(|saga| saga.alone.is_some())
+    }
+
+    /// The names of the sagas with a step that says what it is worth.
+    pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
+        let has_amounts = |saga: &&Arc<Registered<P>>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
+        self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
     }
 
     pub(crate) fn rows(&self) -> Vec<DefinitionRow> {

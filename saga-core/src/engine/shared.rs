@@ -3,6 +3,7 @@
 use super::claims::Claims;
 use super::completion::{Completion, CompletionWaiters};
 use super::leases::{HeldLease, HeldLeases, StoreClock};
+use super::limits::Queue;
 use super::random::Random;
 use super::registry::Registry;
 use super::seal::Seal;
@@ -17,6 +18,7 @@ use crate::exchange::cut;
 use crate::journal::{Reason, Run};
 use crate::run::RunId;
 use crate::store::{DefinitionRow, PausedRow, SetAside, Store, WorkerId};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -55,6 +57,8 @@ pub(crate) struct Shared<P> {
     pub(crate) renews: AtomicBool,
     pub(crate) paused: Paused,
     pub(crate) claims: Claims,
+    /// By the name of the limit.
+    pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
 }
 
 /// The sagas whose runs are not to be taken up, as the store had them a moment ago.

@@ -16,6 +16,7 @@ use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -126,9 +127,28 @@ pub(crate) enum BodyFault {
     Panicked(String),
 }
 
+/// The version under which a run began, and the numbers of the calls that it has taken back.
+#[derive(Debug)]
+pub(crate) struct Past {
+    pub(crate) version: u32,
+    pub(crate) withdrawn: Vec<Range<u32>>,
+}
+
+impl State {
+    /// Moves on to a number that was not taken back.
+    fn pass_withdrawn(&mut self) {
+        let withdrawn = self.past.as_ref().map_or(&[][..], |past| &past.withdrawn);
+        while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
+            self.next = calls.end;
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 struct State {
     next: u32,
+    /// What a replay has to know of the run's past, where there is anything.
+    past: Option<Box<Past>>,
     asked: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,
     fault: Option<Box<BodyFault>>,
@@ -187,6 +207,7 @@ impl Exchange {
         self.with(|state| {
             let call = CallNumber(state.next);
             state.next += 1;
+            state.pass_withdrawn();
             // Most bodies ask for one thing at a time.
             if state.asked.is_empty() {
                 state.asked.reserve_exact(1);
@@ -197,6 +218,19 @@ impl Exchange {
             }
             call
         })
+    }
+
+    /// Before the body asks for anything.
+    pub(crate) fn recall(&self, past: Past) {
+        self.with(|state| {
+            state.past = Some(Box::new(past));
+            state.pass_withdrawn();
+        });
+    }
+
+    /// Whether the run began under this version of its saga, or a later one.
+    pub(crate) fn began_since(&self, version: u32) -> bool {
+        self.with(|state| state.past.as_ref().is_none_or(|past| past.version >= version))
     }
 
     pub(crate) fn next_call(&self) -> CallNumber {

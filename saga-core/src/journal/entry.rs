@@ -3,9 +3,11 @@
 //! Instants are not in here: the store stamps each entry, and spans count from that stamp, so that no process's own clock is
 //! ever stored (MailFathom#1989).
 
+use super::amount::Amount;
 use super::label::LabelValue;
 use super::micros;
 use super::review::{Action, Decision, Reason};
+use super::side::Discrepancy;
 use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
@@ -358,6 +360,63 @@ pub enum Entry {
         /// The span that is their parent.
         context: TraceContext,
     },
+    /// What the effect of the step that has just begun is worth. Since journal format 3.
+    Valued {
+        /// The call.
+        call: CallNumber,
+        /// The amount. It is no payload: a codec does not encode it.
+        amount: Amount,
+    },
+    /// The other side has reported what became of an effect. Since journal format 3.
+    EffectReported {
+        /// The call.
+        call: CallNumber,
+        /// The number of the report in the run's inbox.
+        item: u64,
+        /// Whether the effect is there.
+        applied: bool,
+        /// Who passed the report on.
+        by: String,
+        /// How it contradicts the journal, if it does.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        contradicts: Option<Discrepancy>,
+    },
+    /// Nothing begins until the run is resumed, or begins to unwind. Since journal format 3.
+    Paused {
+        /// The number of the request in the run's inbox.
+        item: u64,
+        /// Who asked.
+        by: String,
+        /// Why.
+        why: String,
+    },
+    /// The pause is over. Since journal format 3.
+    Resumed {
+        /// The number of the request in the run's inbox.
+        item: u64,
+        /// Who asked.
+        by: String,
+    },
+    /// All calls from one on are undone, and the body then makes them again under new numbers. Since journal format 3.
+    WentBack {
+        /// The call that waits for the undos.
+        call: CallNumber,
+        /// The first call that is taken back.
+        to: CallNumber,
+        /// The number of the request in the run's inbox.
+        item: u64,
+        /// Who asked.
+        by: String,
+        /// Why.
+        why: String,
+    },
+    /// A request in the inbox changes nothing about the run. Since journal format 3.
+    Dismissed {
+        /// Its number.
+        item: u64,
+        /// What it was, and why it changes nothing.
+        why: String,
+    },
 }
 
 impl Entry {
@@ -400,6 +459,12 @@ impl Entry {
             Entry::RequestAnswered { .. } => "request_answered",
             Entry::Labelled { .. } => "labelled",
             Entry::Traced { .. } => "traced",
+            Entry::Valued { .. } => "valued",
+            Entry::EffectReported { .. } => "effect_reported",
+            Entry::Paused { .. } => "paused",
+            Entry::Resumed { .. } => "resumed",
+            Entry::WentBack { .. } => "went_back",
+            Entry::Dismissed { .. } => "dismissed",
         }
     }
 
@@ -430,6 +495,9 @@ impl Entry {
             | Entry::WaitStarted { call, .. }
             | Entry::WaitStartedUntil { call, .. }
             | Entry::BranchesLost { call, .. }
+            | Entry::WentBack { call, .. }
+            | Entry::Valued { call, .. }
+            | Entry::EffectReported { call, .. }
             | Entry::StateShown { call, .. }
             | Entry::RequestAnswered { call, .. }
             | Entry::SignalReceived { call, .. }

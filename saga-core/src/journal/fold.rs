@@ -53,6 +53,7 @@ impl Run {
             reviews: Vec::new(),
             inbox_taken: Vec::new(),
             rules: RULES,
+            rare: None,
             index: Index::default(),
         })
     }
@@ -110,6 +111,10 @@ impl Run {
                 | Entry::DecisionRefused { .. }
                 | Entry::CancelTaken { .. }
                 | Entry::Released { .. }
+                | Entry::EffectReported { .. }
+                | Entry::Paused { .. }
+                | Entry::Resumed { .. }
+                | Entry::Dismissed { .. }
         );
         if !answers && self.open_review().is_some() {
             return Err("a review is open: nothing goes on before it is settled");
@@ -165,7 +170,11 @@ impl Run {
                 Ok(())
             }
             Entry::AttemptStarted { call, phase, attempt, .. } => {
-                self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))
+                self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))?;
+                if *phase == Phase::Undo {
+                    self.rare().undos.push((*call, at));
+                }
+                Ok(())
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
@@ -236,6 +245,9 @@ impl Run {
                 step.undone = Some(*by);
                 step.doubt = None;
                 self.give_back(*call)?;
+                if *by == By::Person {
+                    self.rare().undos.push((*call, at));
+                }
                 Ok(())
             }
             Entry::Kept { call } => {
@@ -263,6 +275,21 @@ impl Run {
             }
             Entry::Traced { context } => {
                 self.trace = Some(Box::new(context.clone()));
+                Ok(())
+            }
+            Entry::Valued { call, amount } => self.value(*call, amount),
+            Entry::EffectReported { call, item, applied, .. } => {
+                self.hear(*call, *applied).map(|()| self.inbox_taken.push(*item))
+            }
+            Entry::WentBack { call, to, item, .. } => self.go_back(*call, *to).map(|()| self.inbox_taken.push(*item)),
+            Entry::Paused { item, by, why } => {
+                self.rare().paused.get_or_insert_with(|| (by.clone(), why.clone()));
+                self.inbox_taken.push(*item);
+                Ok(())
+            }
+            Entry::Resumed { item, .. } => {
+                self.rare().paused = None;
+                self.inbox_taken.push(*item);
                 Ok(())
             }
             Entry::StateShown { call, state } => self.show(*call, state),
@@ -300,6 +327,7 @@ impl Run {
                 }
                 self.cause = Some(Box::new(cause.clone()));
                 self.phase = RunPhase::Unwinding(cause.clone());
+                self.rare.iter_mut().for_each(|rare| rare.paused = None);
                 Ok(())
             }
             Entry::ReviewOpened { review, call, reason, owner, last, first, actions } => {
@@ -326,7 +354,7 @@ impl Run {
                 Ok(())
             }
             Entry::ReviewSettled { review, request, decision, .. } => self.settled(*review, *request, decision),
-            Entry::DecisionRefused { request, .. } => {
+            Entry::DecisionRefused { request, .. } | Entry::Dismissed { item: request, .. } => {
                 self.inbox_taken.push(*request);
                 Ok(())
             }
@@ -399,7 +427,7 @@ impl Run {
     }
 
     fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
-        if number == SET_ASIDE {
+        if number == SET_ASIDE || super::side::is_side(number) {
             // That review is the store's; here stands only who decided what, and on what evidence.
             self.inbox_taken.push(request);
             return Ok(());

@@ -3,14 +3,17 @@
 //! Decides the meaning of every entry, once: the engine, the stores' tests, the simulator and the console fold the same way.
 //! Knows no clock and no store; the times in it are the ones that the store wrote beside the entries.
 
+mod amount;
 mod broken;
 mod children;
 mod entry;
 mod fold;
+mod interventions;
 mod label;
 mod micros;
 mod payloads;
 mod review;
+pub(crate) mod side;
 mod starts;
 mod state;
 mod terms;
@@ -19,11 +22,13 @@ mod trace;
 mod undos;
 mod waits;
 
+pub use amount::Amount;
 pub use broken::Broken;
 pub use entry::Entry;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use review::{Action, Decision, Reason, Review, SET_ASIDE};
+pub use side::Discrepancy;
 pub(crate) use starts::start_of;
 pub(crate) use state::RULES;
 pub use state::{Attempts, CallState, ChildState, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState};

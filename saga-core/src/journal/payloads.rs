@@ -42,6 +42,12 @@ impl Entry {
             | Entry::StartDelayed { .. }
             | Entry::Labelled { .. }
             | Entry::Traced { .. }
+            | Entry::Valued { .. }
+            | Entry::EffectReported { .. }
+            | Entry::Paused { .. }
+            | Entry::Resumed { .. }
+            | Entry::WentBack { .. }
+            | Entry::Dismissed { .. }
             | Entry::ChildRecalled { .. }
             | Entry::Released { .. }
             | Entry::WaitStarted { .. }

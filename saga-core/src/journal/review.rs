@@ -27,10 +27,14 @@ pub enum Reason {
     JournalBroken,
     /// No running worker has the definition of the run.
     DefinitionMissing,
+    /// The run waits for a signal that a person gives: see `#[signal(ask = "..")]`. The review does not stop the run.
+    AnswerWanted,
+    /// The other side's books contradict the journal. The run may have ended.
+    Discrepancy,
 }
 
 impl Reason {
-    /// All of them.
+    /// The reasons for which a run stops. [`Reason::every`] has the others too.
     pub const ALL: [Reason; 7] = [
         Reason::UnknownOutcome,
         Reason::UndoFailed,
@@ -41,9 +45,14 @@ impl Reason {
         Reason::DefinitionMissing,
     ];
 
+    /// All of them.
+    pub fn every() -> impl Iterator<Item = Reason> {
+        Reason::ALL.into_iter().chain([Reason::AnswerWanted, Reason::Discrepancy])
+    }
+
     /// The reason with this name.
     pub fn named(name: &str) -> Option<Reason> {
-        Reason::ALL.into_iter().find(|reason| reason.name() == name)
+        Reason::every().find(|reason| reason.name() == name)
     }
 
     /// The name, as it stands in the store.
@@ -56,6 +65,8 @@ impl Reason {
             Reason::CrashLoop => "crash_loop",
             Reason::JournalBroken => "journal_broken",
             Reason::DefinitionMissing => "definition_missing",
+            Reason::AnswerWanted => "answer_wanted",
+            Reason::Discrepancy => "discrepancy",
         }
     }
 }

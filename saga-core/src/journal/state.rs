@@ -74,6 +74,7 @@ pub struct Run {
     pub inbox_taken: Vec<u64>,
     /// Under which rules it began: see [`RULES`].
     pub(crate) rules: u32,
+    pub(super) rare: Option<Box<super::interventions::Rare>>,
     /// Where to look, so that no review walks a long run.
     pub(super) index: Index,
 }
@@ -353,6 +354,11 @@ impl StepState {
             StepStatus::Done { .. } => self.undone.is_none() && self.consumed_by.is_none() && !self.kept,
             StepStatus::Failed { .. } => false,
         }
+    }
+
+    /// Whether its undo is, or was, called in case, while its outcome was unknown.
+    pub(crate) fn is_being_neutralised(&self) -> bool {
+        self.status == StepStatus::Open && (self.neutralise || self.undone.is_some())
     }
 
     /// Whether an effect may be out there that is neither undone nor consumed.

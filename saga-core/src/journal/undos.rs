@@ -31,7 +31,7 @@ pub(crate) fn undone_by(kind: &str) -> Option<CallNumber> {
 }
 
 impl Run {
-    /// Whether the call is of a branch that has lost a race.
+    /// Whether the call is of a branch that has lost a race, or the run has gone back before it.
     pub fn has_lost(&self, call: CallNumber) -> bool {
         self.index.lost.has(call)
     }
@@ -42,6 +42,13 @@ impl Run {
     }
 
     pub(super) fn lose(&mut self, call: CallNumber, lost: &[CallNumber]) -> Result<(), &'static str> {
+        self.withdraw(call, lost)?;
+        self.rare().races.extend(lost.iter().min().map(|first| (*first, call)));
+        Ok(())
+    }
+
+    /// The body wants these calls no more. `call` waits until they are undone.
+    pub(super) fn withdraw(&mut self, call: CallNumber, lost: &[CallNumber]) -> Result<(), &'static str> {
         self.is_next(call)?;
         if self.phase != RunPhase::Forward || lost.iter().any(|lost| *lost >= call) {
             return Err("these calls cannot lose here");

@@ -1,15 +1,17 @@
 //! The actions of operators. Each function writes exactly one audit record, whether the action succeeds or not.
 
 use super::answer::{Answer, CarriedOut};
-use super::offers::{CANCELLED, hinders_sending, sends_forward, two_people};
+use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
 use crate::decide::{Command, State};
 use crate::engine::{ClientError, codec, quarantine};
-use crate::journal::{Action, Decision, Entry, SET_ASIDE};
+use crate::journal::{Action, Decision, Entry, SET_ASIDE, side};
 use crate::run::{RunId, Timestamp};
 use crate::store::audit::AuditRecord;
-use crate::store::{Change, Changed, InboxKind, InboxPost, Proposal, QuestionFilter, QuestionRow, Refused, limits};
+use crate::store::{
+    Change, Changed, InboxKind, InboxPost, Proposal, QuestionFilter, QuestionRow, Refused, ReviewChange, limits,
+};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -91,8 +93,8 @@ impl Operator {
     pub(super) async fn decide_in(&self, run: RunId, review: u32, decided: Decided<'_>) -> Result<Answer, ClientError> {
         let Decided { decision, why, seen, batch } = decided;
         let action = decision.action();
-        let deed = AuditRecord { batch, seen, review: Some(review), ..self.deed(action.name(), Some(run), why) };
-        let deed = AuditRecord { detail: words(&decision), ..deed };
+        let deed = AuditRecord { batch, seen, review: Some(review), ..self.deed(name(review, action), Some(run), why) };
+        let deed = AuditRecord { detail: words(review, &decision), ..deed };
         let needs_why = if is_sensitive(action) { why } else { "none needed" };
         if let Some(why) = self.hindrance(Right::of(action), needs_why) {
             return self.refuse(deed, why).await;
@@ -114,8 +116,7 @@ impl Operator {
         if action == Action::Abandon {
             deed.detail.push_str(&self.desk.left(run).await?);
         }
-        let blueprint = self.desk.blueprint(&question.definition).await?;
-        if two_people(blueprint.as_deref(), &question.review, action) {
+        if self.desk.needs_two(&question, action).await? {
             if let Some(own) = question.proposal.as_ref().filter(|proposal| proposal.by == self.id()) {
                 let why =
                     format!("you have proposed {} already: withdraw that first, to propose something else", own.action);
@@ -194,7 +195,8 @@ impl Operator {
         if let Some(why) = self.desk.output_refused(&question, &decision).await? {
             return self.refuse(deed, format!("{why}: withdraw what {by} proposed, and propose it again")).await;
         }
-        let deed = AuditRecord { detail: format!("{}, proposed by {by} at {at}: {note}", words(&decision)), ..deed };
+        let deed =
+            AuditRecord { detail: format!("{}, proposed by {by} at {at}: {note}", words(review, &decision)), ..deed };
         let both = format!("{by} and {}", self.id());
         self.hand_in(run, review, decision, &both, &note, deed).await
     }
@@ -324,7 +326,12 @@ impl Operator {
             }
         }
         let settled = self.desk.question(run, review).await?.and_then(|question| question.review.settled);
-        let action = settled.and_then(|(decision, ..)| Action::named(&decision));
+        let action = match settled.as_ref().map(|(decision, ..)| decision.as_str()) {
+            Some(side::CORRECTED) => Some(Action::MarkUndone),
+            // The store has escalated it at once.
+            None if side::is_discrepancy(review) => Some(Action::Escalate),
+            decision => decision.and_then(Action::named),
+        };
         Ok(action.map_or(CarriedOut::NotYet, |action| CarriedOut::Yes { action }))
     }
 
@@ -338,6 +345,20 @@ impl Operator {
         why: &str,
         deed: AuditRecord,
     ) -> Result<Answer, ClientError> {
+        if side::is_discrepancy(review) {
+            let change = match decision {
+                Decision::Escalate { owner } => ReviewChange::Escalate { review, owner },
+                _ => ReviewChange::Settle { review, decision: side::CORRECTED.to_owned(), by: by.to_owned() },
+            };
+            if let ReviewChange::Escalate { owner, .. } = &change
+                && let Err(refused) = limits::name("the new owner", owner)
+            {
+                return self.refuse(deed, refused.to_string()).await;
+            }
+            return self.told(self.desk.store.change_review(run, change, deed).await?, run, review).await;
+        }
+        // What other branches do meanwhile changes nothing about what a wait asks.
+        let deed = AuditRecord { seen: deed.seen.filter(|_| !side::is_side(review)), ..deed };
         let mut tries = 1;
         loop {
             let kind = if review == SET_ASIDE {
@@ -355,12 +376,12 @@ impl Operator {
             match self.desk.store.act(Change::Post(post), deed.clone()).await? {
                 // Something arrived for a quarantined run while its end was computed.
                 Err(Refused::InboxMoved { .. }) if tries < TRIES => tries += 1,
-                changed => return self.answer(changed, run, review).await,
+                changed => return self.told(changed, run, review).await,
             }
         }
     }
 
-    fn post(
+    pub(super) fn post(
         &self,
         run: RunId,
         kind: InboxKind,
@@ -375,7 +396,7 @@ impl Operator {
     }
 
     /// What the store made of a decision. Who was first is named.
-    async fn answer(&self, changed: Result<Changed, Refused>, run: RunId, review: u32) -> Result<Answer, ClientError> {
+    async fn told(&self, changed: Result<Changed, Refused>, run: RunId, review: u32) -> Result<Answer, ClientError> {
         let refused = match changed {
             Ok(Changed::Done { at }) => return Ok(Answer::Done { at }),
             Ok(Changed::Purged(_)) => return Ok(Answer::Refused { why: "the store did something else".to_owned() }),
@@ -442,7 +463,7 @@ impl Operator {
         AuditRecord { saga: Some(saga.to_owned()), detail: format!("v{version}"), ..self.deed(action, None, why) }
     }
 
-    fn id(&self) -> String {
+    pub(super) fn id(&self) -> String {
         self.who.actor.id.clone()
     }
 }
@@ -517,10 +538,19 @@ fn already(question: &QuestionRow) -> Option<Answer> {
     Some(Answer::Already { by, at, what: "a decision".to_owned() })
 }
 
+/// What the audit records call a decision.
+fn name(review: u32, action: Action) -> &'static str {
+    match action {
+        Action::MarkApplied if side::is_side(review) => "answer",
+        Action::MarkUndone if side::is_side(review) => "mark_corrected",
+        action => action.name(),
+    }
+}
+
 /// A decision in words, without what it says about payloads.
-fn words(decision: &Decision) -> String {
+fn words(review: u32, decision: &Decision) -> String {
     match decision {
         Decision::Escalate { owner } => format!("escalate to {owner}"),
-        other => other.action().name().replace('_', " "),
+        other => name(review, other.action()).replace('_', " "),
     }
 }

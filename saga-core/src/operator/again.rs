@@ -4,13 +4,13 @@ use super::Operator;
 use super::act::NO_CODEC;
 use super::answer::Answer;
 use super::role::Right;
-use crate::decide::RunSummary;
+use super::start::Typed;
 use crate::engine::{ClientError, codec};
-use crate::journal::{Entry, Run};
+use crate::journal::Entry;
 use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
 use crate::store::audit::{AuditFilter, AuditRecord, Recorded};
-use crate::store::{Change, Due, LeaseAction, NewRun, Refused, limits};
+use crate::store::{Change, Refused, RunRow, limits};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
@@ -138,34 +138,14 @@ impl Operator {
         }
         let stored = self.desk.store.journal(run, 0, 1).await?;
         let seal = &self.desk.client.seal;
-        let Some(Ok(Entry::Started { saga, version, fingerprint, tenant, deadline, .. })) =
-            stored.first().map(|first| codec::decode(first, seal))
-        else {
+        let Some(Ok(Entry::Started { deadline, .. })) = stored.first().map(|first| codec::decode(first, seal)) else {
             return self.refuse(deed, "its beginning cannot be read".to_owned()).await.map(Err);
         };
         if self.desk.lacks_codec(run).await? {
             return self.refuse(deed, NO_CODEC.to_owned()).await.map(Err);
         }
-        let mut inputs = Payload::from_bytes(inputs.as_bytes());
-        seal.seal("the input", &mut inputs)?;
-        let mut first =
-            Entry::Started { saga, version, fingerprint, tenant, inputs: inputs.clone(), deadline, parent: None };
-        let state =
-            Run::begin(fresh, &first, Timestamp(0)).map_err(|broken| ClientError::Journal(broken.to_string()))?;
-        let entry = codec::encode(&mut first, Some(&state), seal).map_err(ClientError::Journal)?;
-        let new = NewRun {
-            run: fresh,
-            tenant: row.tenant,
-            key: key.map_or_else(|| fresh.to_string(), str::to_owned),
-            definition: row.definition,
-            owner: row.owner,
-            input_digest: crate::engine::children::digest(seal, &inputs),
-            input_size: crate::engine::seal::Seal::size(&inputs),
-            entries: vec![entry],
-            head: RunSummary::of(&state),
-            claim: None,
-            then: LeaseAction::Release(Due::Now),
-        };
+        let RunRow { definition, owner, tenant, .. } = row;
+        let new = Typed { run: fresh, definition, owner, deadline, tenant, key, inputs }.new_run(seal)?;
         match self.desk.store.act(Change::Begin(Box::new(new)), deed).await? {
             Ok(_) => {
                 // The new run's page names the old one, too.
@@ -180,7 +160,7 @@ impl Operator {
     }
 
     /// Who has a key already, for people.
-    async fn taken(&self, key: &str, run: RunId) -> Result<Answer, ClientError> {
+    pub(super) async fn taken(&self, key: &str, run: RunId) -> Result<Answer, ClientError> {
         let started = self.started_again(run).await?;
         let from = started.iter().find(|recorded| recorded.deed.detail.starts_with(FROM_RUN));
         let by = from.map_or_else(String::new, |recorded| format!(" by {}", recorded.deed.actor.id));

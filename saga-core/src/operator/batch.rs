@@ -113,10 +113,6 @@ impl Operator {
             // From there on once more: those of the same instant may be on both pages. Where all of a page are, it is left behind.
             let last = rows.last().map_or(before, |row| row.created.plus(Duration::from_micros(1)));
             (skip, before) = if last < before { (0, last) } else { (skip + rows.len() as u64, before) };
-            let can_be_cancelled = |row: &RunRow| {
-                let is_open = !row.state.is_terminal() && row.state != State::Unwinding;
-                is_open && !row.past_pivot && !row.cancel_requested
-            };
             let wanted = rows.into_iter().filter(|row| met.insert(row.run) && can_be_cancelled(row));
             items.extend(wanted.map(|row| (row.run, None)));
             if is_last || items.len() >= LARGEST {
@@ -124,6 +120,34 @@ impl Operator {
                 return Ok(items);
             }
         }
+    }
+
+    /// As [`Operator::matching`], for runs that somebody has chosen one by one.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn chosen(&self, runs: &[RunId], action: &BatchAction) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
+        let mut items = Vec::new();
+        for run in BTreeSet::from_iter(runs) {
+            let Some(row) = self.desk.store.run(*run).await? else { continue };
+            match action.offered() {
+                None => items.extend(can_be_cancelled(&row).then_some((*run, None))),
+                Some(action) => {
+                    let open = QuestionFilter { run: Some(*run), ..QuestionFilter::default() };
+                    let mut reviews = self
+                        .desk
+                        .store
+                        .questions(open, Page::first(limits::LONGEST_BATCH))
+                        .await?
+                        .into_iter()
+                        .map(|row| row.review);
+                    let offering =
+                        reviews.find(|review| review.requested.is_none() && review.actions.contains(&action));
+                    items.extend(offering.map(|review| (*run, Some(review.review))));
+                }
+            }
+        }
+        Ok(items)
     }
 
     /// The runs of a list that ask for this, each with its review, the oldest review first. There are far fewer reviews than runs: so
@@ -294,4 +318,9 @@ impl Operator {
             }
         }
     }
+}
+
+fn can_be_cancelled(row: &RunRow) -> bool {
+    let is_open = !row.state.is_terminal() && row.state != State::Unwinding;
+    is_open && !row.past_pivot && !row.cancel_requested
 }

@@ -6,6 +6,7 @@ use crate::engine::{ClientError, Status, status::Around};
 use crate::run::{RunId, Timestamp};
 use crate::store::{Page, RunFilter, RunRow};
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// So many of the newest runs are read, and as many open ones.
 const READ: u64 = 20_000;
@@ -27,7 +28,7 @@ pub struct SearchResult {
 }
 
 impl Operator {
-    /// Finds runs, also ended ones, by their identity, their key, the key under which a step was sent, the other side's reference in a review, or a text
+    /// Finds runs, also ended ones, by their identity, their key, a label, the key under which a step was sent, the other side's reference in a review, or a text
     /// in their key, their last error, or the reason why they do not move.
     ///
     /// # Errors
@@ -39,6 +40,13 @@ impl Operator {
         if !text.is_empty() {
             if let Some(run) = self.run_named("", text).await? {
                 found.extend(store.run(run).await?);
+            }
+            // A condition such as `customer=C-17`, or the value of any label.
+            let labels: BTreeSet<String> =
+                self.all_values().await?.into_iter().flat_map(|(_, values)| values.labels).collect();
+            let conditions = labels.iter().map(|label| format!("{label}={text}")).chain([text.to_owned()]);
+            for condition in conditions.filter_map(|condition| condition.parse().ok()) {
+                found.extend(store.list(RunFilter::default().label(condition), Page::first(MOST)).await?);
             }
             since = store.list(RunFilter::default(), Page { skip: READ, limit: 1 }).await?.pop().map(|row| row.created);
             let mut parts = vec![RunFilter { created_from: since, ..RunFilter::default() }];

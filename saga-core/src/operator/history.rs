@@ -6,7 +6,9 @@ use crate::definition::Blueprint;
 use crate::engine::codec;
 use crate::engine::seal::Seal;
 use crate::engine::view::{MASK, inputs};
-use crate::journal::{Cause, ChildReport, Delay, End, Entry, Look, NEVER_BEGAN, Phase, WaitKind, undone_by};
+use crate::journal::{
+    Cause, ChildReport, Decision, Delay, End, Entry, Look, NEVER_BEGAN, Phase, WaitKind, side, undone_by,
+};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use crate::saga::{FailureReport, StepErrorRecord};
@@ -262,6 +264,15 @@ fn words(entry: &Entry) -> String {
         Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
         Entry::Labelled { name, value } => format!("{name} = {value}"),
         Entry::Traced { context } => format!("is part of trace {}", context.trace_id()),
+        Entry::Valued { amount, .. } => format!("is worth {amount}"),
+        Entry::EffectReported { applied, by, contradicts, .. } => {
+            let but = if contradicts.is_some() { ", which contradicts the journal" } else { "" };
+            format!("{by} reports that the effect is {}{but}", if *applied { "there" } else { "not there" })
+        }
+        Entry::Paused { by, why, .. } => format!("{by} pauses the run: {why}"),
+        Entry::Resumed { by, .. } => format!("{by} resumes the run"),
+        Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
+        Entry::Dismissed { why, .. } => why.clone(),
         Entry::StateShown { .. } => "shows its state".to_owned(),
         Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {
@@ -283,6 +294,11 @@ fn words(entry: &Entry) -> String {
         Entry::UnwindStarted { cause } => format!("effects are undone from here on: {}", cause_words(cause)),
         Entry::ReviewOpened { review, reason, owner, last, .. } => {
             format!("question {review} to {owner}: {}: {}", reason.name(), failed(last))
+        }
+        Entry::ReviewSettled { review, decision: Decision::MarkApplied { .. }, by, note, .. }
+            if side::is_side(*review) =>
+        {
+            format!("{by} answers: {note}")
         }
         Entry::ReviewSettled { review, decision, by, note, .. } => {
             format!("{by} decides question {review}: {}: {note}", decision.action())

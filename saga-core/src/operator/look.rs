@@ -2,13 +2,13 @@
 
 use super::answer::Answer;
 use super::history::{MOST_SHOWN, Shown, readable};
-use super::offers::{CANCELLED, hinders_sending, sends_forward, two_people};
+use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
 use crate::decide::{Command, Planned, State, preview};
 use crate::definition::Blueprint;
 use crate::engine::{ClientError, Status, view::MASK};
-use crate::journal::{Action, Decision, Reason, Run};
+use crate::journal::{Action, Decision, Reason, Run, side};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::saga::FailureReport;
 use crate::store::audit::{AuditEntry, AuditFilter};
@@ -212,7 +212,15 @@ impl Operator {
         Ok(Ok(self.desk.store.audit(filter, after, limit).await?))
     }
 
-    pub(super) fn question(&self, row: QuestionRow, blueprint: Option<&Blueprint>) -> Question {
+    pub(super) async fn question(&self, row: QuestionRow) -> Result<Question, ClientError> {
+        let (blueprint, mut need_two) = (self.desk.blueprint(&row.definition).await?, Vec::new());
+        for action in row.review.actions.iter().filter(|_| row.review.settled.is_none()) {
+            need_two.extend(self.desk.needs_two(&row, *action).await?.then_some(*action));
+        }
+        Ok(self.with_offers(row, blueprint.as_deref(), &need_two))
+    }
+
+    fn with_offers(&self, row: QuestionRow, blueprint: Option<&Blueprint>, need_two: &[Action]) -> Question {
         let QuestionRow { review, tenant, key, length, assignee, proposal, .. } = row;
         let decided = match (&review.settled, &review.requested) {
             (Some((what, by, at)), _) => Some(Answer::Already { by: by.clone(), at: *at, what: what.clone() }),
@@ -224,16 +232,18 @@ impl Operator {
         let offer = |action: &Action| Offer {
             action: *action,
             sensitive: is_sensitive(*action),
-            two_people: two_people(blueprint, &review, *action),
+            two_people: need_two.contains(action),
             refused: decided
                 .as_ref()
                 .map(Answer::to_string)
                 .or_else(|| self.hindrance(Right::of(*action), "none needed")),
         };
-        let proposed = proposal.map(|Proposal { by, at, action, note, body }| {
-            let output = self.proposed_output(&body, blueprint, review.step.as_deref());
-            Proposed { action, by, at, why: note, output }
-        });
+        let proposed = proposal.filter(|_| review.settled.is_none() || !side::is_side(review.review)).map(
+            |Proposal { by, at, action, note, body }| {
+                let output = self.proposed_output(&body, blueprint, review.step.as_deref());
+                Proposed { action, by, at, why: note, output }
+            },
+        );
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
         Question {
             run: review.run,
@@ -264,7 +274,10 @@ impl Operator {
         else {
             return None;
         };
-        let shows = step.and_then(|step| blueprint?.step(step)).is_some_and(|promise| promise.shows("output"));
+        // What is no step is a signal: whoever agrees to an answer has to read it.
+        let shows = step
+            .zip(blueprint)
+            .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
         let shown = Shown { blueprint, payloads: self.who.payloads, most: MOST_SHOWN };
         let is_open = self.desk.client.seal.open(&mut output).is_ok();
         Some(shown.text(if shows && is_open { readable(&output) } else { MASK.to_owned() }))

@@ -23,8 +23,11 @@
 mod act;
 mod adopt;
 mod again;
+mod amounts;
 mod answer;
 mod batch;
+mod effects;
+mod export;
 mod find;
 mod history;
 mod look;
@@ -32,15 +35,25 @@ mod messages;
 mod offers;
 mod page;
 mod pages;
+mod report;
 mod role;
 #[cfg(feature = "schedules")]
 mod schedules;
+mod second_person;
+mod signals;
+mod start;
+mod steer;
 mod typed;
 
+pub use crate::engine::amounts::{Amounts, Sums};
+pub use crate::shape::form::{Field, FieldError, FieldKind, Form};
 pub use adopt::{Adopted, Adoption};
 pub use again::Restart;
+pub use amounts::StepFacts;
 pub use answer::{Answer, CarriedOut};
 pub use batch::{BatchAction, Progress};
+pub use effects::{Effect, EffectState, Effects};
+pub use export::Export;
 pub use find::SearchResult;
 #[allow(deprecated, reason = "former names stay")]
 pub use history::Moment;
@@ -48,9 +61,12 @@ pub use history::{AttemptView, HistoryEntry};
 pub use look::{Consequences, Offer, Overview, Proposed, Question};
 pub use messages::UndeliveredPlace;
 pub use page::{RunPage, StepPage};
+pub use report::{Report, Reported};
 #[allow(deprecated, reason = "former names stay")]
 pub use role::Who;
 pub use role::{Principal, Right, Role, is_sensitive, open_states};
+pub use start::NewStart;
+pub use steer::{ProposedWayBack, WayBack};
 pub use typed::Expected;
 
 use crate::definition::Blueprint;

@@ -3,6 +3,7 @@
 use super::{Operator, Question};
 use crate::engine::{ClientError, Status, status::Around};
 use crate::run::{RunId, Timestamp};
+use crate::store::limits::LONGEST_BATCH;
 use crate::store::{
     BatchRow, Page, Quarantined, QuestionFilter, QuestionRow, Refused, RunFilter, RunRow, after, rules,
 };
@@ -67,11 +68,30 @@ impl Operator {
         self.offered(rows).await
     }
 
+    /// Lists the open reviews with a proposal of somebody else, which waits for a second person: the oldest first, at most `limit`.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn awaiting_agreement(&self, filter: QuestionFilter, limit: u32) -> Result<Vec<Question>, ClientError> {
+        let (filter, mut page) = (QuestionFilter { settled: false, ..filter }, Page::first(LONGEST_BATCH));
+        let is_of_another =
+            |row: &QuestionRow| row.proposal.as_ref().is_some_and(|proposal| proposal.by != self.who.actor.id);
+        let mut found: Vec<QuestionRow> = Vec::new();
+        while found.len() < limit as usize
+            && let rows = self.desk.store.questions(filter.clone(), page).await?
+            && !rows.is_empty()
+        {
+            page.skip += rows.len() as u64;
+            found.extend(rows.into_iter().filter(is_of_another));
+        }
+        found.truncate(limit as usize);
+        self.offered(found).await
+    }
+
     async fn offered(&self, rows: Vec<QuestionRow>) -> Result<Vec<Question>, ClientError> {
         let mut questions = Vec::new();
         for row in rows {
-            let blueprint = self.desk.blueprint(&row.definition).await?;
-            questions.push(self.question(row, blueprint.as_deref()));
+            questions.push(self.question(row).await?);
         }
         Ok(questions)
     }

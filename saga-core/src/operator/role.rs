@@ -121,14 +121,16 @@ impl Right {
             Right::Look => "see runs, reviews and definitions",
             Right::Arrange => "add notes, assign and escalate reviews",
             Right::Act => {
-                "retry and verify steps, retry messages, cancel runs, start new runs with another input, run schedules now"
+                "retry and verify steps, retry messages, start, cancel, pause and resume runs, run schedules now, open reviews of discrepancies"
             }
-            Right::Decide => "compensate, mark steps as applied, not applied or undone by hand, and skip messages",
+            Right::Decide => {
+                "compensate, mark steps as applied, not applied or undone by hand, answer and send signals, take runs back to a step, report effects, and skip messages"
+            }
             Right::Audit => "read the audit records of what everybody did",
             Right::Approve => "approve decisions that another person proposed",
             Right::Abandon => "abandon runs, and leave their effects",
             Right::Pause => "pause and resume sagas; pause, resume, backfill and delete schedules",
-            Right::Purge => "remove runs that ended long ago",
+            Right::Purge => "export runs; archive and remove runs that ended long ago",
             Right::Adopt => "adopt runs that began in another system",
         }
     }

@@ -5,7 +5,7 @@
 use super::{Operator, OperatorClient};
 use crate::definition::Values;
 use crate::engine::ClientError;
-use crate::journal::Decision;
+use crate::journal::{Decision, Reason};
 use crate::run::RunId;
 use crate::shape::JsonShape;
 use crate::store::{DefinitionRow, QuestionRow, Refused};
@@ -85,11 +85,15 @@ impl OperatorClient {
         Ok(self.described(definition).await?.and_then(|text| Values::read(&text)))
     }
 
-    /// The step that a review is about, and what it returns.
+    /// The value that a review takes, in words, and its shape.
     async fn output(&self, question: &QuestionRow) -> Result<Option<(String, JsonShape)>, ClientError> {
         let Some(step) = question.review.step.clone() else { return Ok(None) };
-        let shape = self.values(&question.definition).await?.and_then(|mut values| values.outputs.remove(&step));
-        Ok(Some((step, shape.unwrap_or_default())))
+        let values = self.values(&question.definition).await?.unwrap_or_default();
+        let (mut shapes, whole) = match question.review.reason {
+            Reason::AnswerWanted => (values.signals.unwrap_or_default(), "the answer".to_owned()),
+            _ => (values.outputs, format!("the result of `{step}`")),
+        };
+        Ok(Some((whole, shapes.remove(&step).unwrap_or_default())))
     }
 
     pub(super) async fn input_refused(
@@ -121,14 +125,18 @@ impl OperatorClient {
         let mut output = output.clone();
         // What cannot be opened here is for a worker to judge.
         drop(self.client.seal.open(&mut output));
-        let (Ok(text), Some((step, shape))) = (output.plain(), self.output(question).await?) else { return Ok(None) };
-        let whole = format!("the result of `{step}`");
-        if serde_json::from_slice::<serde::de::IgnoredAny>(text).is_err() {
-            return Ok(Some(match shape {
-                JsonShape::Any => format!("{whole} is no JSON: a text needs quotes, such as `\"...\"`"),
-                shape => format!("{whole} is no JSON: it has to be {shape}"),
-            }));
-        }
-        Ok(shape.refusal(text, &whole).or_else(|| shape.mistake(text, &whole)))
+        let (Ok(text), Some((whole, shape))) = (output.plain(), self.output(question).await?) else { return Ok(None) };
+        Ok(refusal(&shape, text, &whole))
     }
+}
+
+/// Why a text that somebody typed is no value of this shape. `whole` names the value.
+pub(super) fn refusal(shape: &JsonShape, text: &[u8], whole: &str) -> Option<String> {
+    if serde_json::from_slice::<serde::de::IgnoredAny>(text).is_err() {
+        return Some(match shape {
+            JsonShape::Any => format!("{whole} is no JSON: a text needs quotes, such as `\"...\"`"),
+            shape => format!("{whole} is no JSON: it has to be {shape}"),
+        });
+    }
+    shape.refusal(text, whole).or_else(|| shape.mistake(text, whole))
 }

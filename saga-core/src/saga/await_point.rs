@@ -7,11 +7,12 @@
 
 use super::environment::Provides;
 use super::kind::{SagaType, SignalShape};
-use super::message::Signal;
+use super::message::{Signal, SignalForm};
 use super::step::Step;
 use super::table::StepTable;
 use crate::contract::StepContract;
 use crate::definition::NodeKind;
+use crate::exchange::Reads;
 use crate::shape::JsonShape;
 use std::marker::PhantomData;
 
@@ -71,6 +72,8 @@ waits! {
     new_uuid "w--UU" => NodeKind::Value("new_uuid");
     /// The type behind [`crate::undo()`]. The order rules look at it as at a step that requires others.
     undo "w-!UD" => NodeKind::Value("undo");
+    /// The type behind [`crate::since()`].
+    since "w--SV" => NodeKind::Value(crate::definition::SINCE);
     /// The type behind [`crate::show_state()`].
     show_state "w--SS" => NodeKind::Value(crate::definition::SHOWS);
     /// The type behind [`crate::answer_request()`].
@@ -90,7 +93,8 @@ impl<M: Signal> signal<M> {
     /// Its place in the machine. Found before that of [`NotASignal`], which stands in where `M` is no signal.
     pub const NODE: NodeKind = NodeKind::Signal { name: M::NAME, bounded: true };
     /// Its name and its shape. Found before that of [`NotASignal`] likewise.
-    pub const SHAPE: SignalShape = (M::NAME, M::shape);
+    pub const SHAPE: SignalShape =
+        SignalShape { name: M::NAME, shape: M::shape, reads: Reads(super::waits::reads::<M>), form: M::FORM };
 }
 
 /// The type behind [`crate::request()`].
@@ -102,7 +106,8 @@ pub trait NotASignal {
     /// A wait without a name.
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
     /// Any shape.
-    const SHAPE: SignalShape = ("", || JsonShape::Any);
+    const SHAPE: SignalShape =
+        SignalShape { name: "", shape: || JsonShape::Any, reads: Reads(|_| Ok(None)), form: SignalForm::NONE };
 }
 
 impl<M> NotASignal for signal<M> {}

@@ -3,11 +3,11 @@
 use super::after_undo::{AfterUndo, AnyStart};
 use super::inputs::{InputReader, InputWriter};
 use super::label::Labels;
-use super::message::Signal;
+use super::message::{Signal, SignalForm};
 use super::table::StepTable;
 use crate::definition::outline::Chain;
 use crate::definition::{Checked, Definition, NodeKind};
-use crate::exchange::{DecodeError, EncodeError, Exchange, Saga};
+use crate::exchange::{DecodeError, EncodeError, Exchange, Reads, Saga};
 use crate::journaled::Journaled;
 use crate::payload::Payload;
 use crate::run::RunId;
@@ -17,9 +17,20 @@ use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::Pin;
 
-/// The name of a signal, and the shape of its JSON. Used by generated code.
+/// What a worker knows of the type of a signal. Used by generated code.
 #[doc(hidden)]
-pub type SignalShape = (&'static str, fn() -> JsonShape);
+#[derive(Debug, Clone, Copy)]
+pub struct SignalShape {
+    pub(crate) name: &'static str,
+    pub(crate) shape: fn() -> JsonShape,
+    pub(crate) reads: Reads,
+    pub(crate) form: SignalForm,
+}
+
+/// The machine of `Old`, and those that it continues. Used by generated code.
+pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
+    [const { &Old::DEFINITION }].into_iter().chain(Old::continued()).collect()
+}
 
 /// A boxed body.
 pub type BodyFuture<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
@@ -106,6 +117,12 @@ pub trait SagaType: Sized + 'static {
     /// Its labels.
     #[doc(hidden)]
     const LABELS: Option<Labels> = None;
+    /// Their names.
+    #[doc(hidden)]
+    const LABEL_NAMES: &'static [&'static str] = &[];
+    /// The key for which it has one run at a time.
+    #[doc(hidden)]
+    const ALONE: Option<super::Alone> = None;
     /// What reads that.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;
@@ -119,6 +136,12 @@ pub trait SagaType: Sized + 'static {
     /// Begins the body.
     #[doc(hidden)]
     fn body<'a>(saga: &'a mut Saga, inputs: &InputReader<'_>) -> Begun<'a, Self>;
+
+    /// The earlier versions whose open runs it continues.
+    #[doc(hidden)]
+    fn continued() -> Vec<&'static Definition> {
+        Vec::new()
+    }
 
     /// The signals for which its parts wait.
     #[doc(hidden)]

@@ -2,6 +2,7 @@
 
 use crate::journaled::Journaled;
 use serde::Serialize;
+use std::time::Duration;
 
 /// A message that a saga can wait for. Derive it: `#[derive(Signal)]`; `#[signal(name = "..")]` gives it another name.
 #[diagnostic::on_unimplemented(
@@ -12,11 +13,35 @@ pub trait Signal: Journaled + Send + 'static {
     /// Its name in the journal and the inbox.
     const NAME: &'static str;
 
+    /// What its type says for people. Written by the derive.
+    #[doc(hidden)]
+    const FORM: SignalForm = SignalForm::NONE;
+
     /// The value by which waits choose, as JSON. Written by the derive.
     #[doc(hidden)]
     fn chosen_by(&self) -> Option<String> {
         None
     }
+}
+
+/// What `#[signal(..)]` and the doc comments of a signal say. Used by generated code.
+#[derive(Debug, Clone, Copy)]
+pub struct SignalForm {
+    /// Who is asked for it.
+    pub ask: Option<&'static str>,
+    /// How often they are reminded.
+    pub remind: Option<Duration>,
+    /// Whether a second person has to agree.
+    pub two_people: bool,
+    /// The field by which waits choose.
+    pub matching: Option<&'static str>,
+    /// The type, its variants and its fields by their paths, each with its doc comment.
+    pub docs: &'static [(&'static str, &'static str)],
+}
+
+impl SignalForm {
+    /// It says nothing.
+    pub const NONE: SignalForm = SignalForm { ask: None, remind: None, two_people: false, matching: None, docs: &[] };
 }
 
 /// A signal of which a wait can choose by one of its fields, see [`SignalWait::matching`](crate::SignalWait::matching). Derive it with the signal:

@@ -10,6 +10,7 @@ mod call;
 mod context;
 mod environment;
 mod evidence;
+mod extras;
 pub mod generated;
 mod inputs;
 mod join;
@@ -31,7 +32,8 @@ pub use after_undo::{AfterUndo, AnyStart, UndoReason};
 pub use await_point::{NotAStep, Site, SiteOn, fallback};
 #[doc(hidden)]
 pub use await_point::{
-    again, answer_request, child, new_uuid, now, request, show_state, signal, sleep, sleep_until, start_detached, undo,
+    again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep, sleep_until,
+    start_detached, undo,
 };
 pub(crate) use by_number::{by_number_of_inputs, offer};
 pub use call::Call;
@@ -39,14 +41,15 @@ pub(crate) use context::{AttemptCx, Cancelled, EnvironmentOf, Home};
 pub use context::{CheckContext, Fence, Made, StepCx, UndoContext, UndoCx, UndoOutput};
 pub use environment::Provides;
 pub use evidence::Done;
+pub use extras::{Alone, Extras, WholeNumber, Worth};
 pub use inputs::{Input, InputReader, InputWriter};
 pub use join::{All, Branch, Branches, Given, Join};
 pub(crate) use kind::check_sent_to;
-pub use kind::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start};
+pub use kind::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, SignalShape, Start, continued};
 pub(crate) use kind::{can_begin, shapes};
 pub use label::{Label, Labelled, Labels, Ordered};
 pub use machine::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
-pub use message::{Matching, Signal, compared};
+pub use message::{Matching, Signal, SignalForm, compared};
 pub use params::{consumed, items, lent, needed, owned, text};
 pub use part::{Part, WithParts};
 pub use plain::PlainFailure;
@@ -55,7 +58,7 @@ pub(crate) use step::{Act, Acted, Acting, Answered, StoreFailure};
 pub use step::{Attempt, Step};
 pub use table::StepTable;
 pub use told::{Answers, AskedOf, Reply, Request, Shows, answer_request, request, show_state};
-pub use waits::{SignalWait, again, child, new_uuid, now, signal, sleep, sleep_until, start_detached, undo};
+pub use waits::{SignalWait, again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo};
 
 pub use crate::exchange::{
     DecodeError, EncodeError, Failure, FailureReport, Found, Saga, StepError, StepErrorRecord, Unanswered,

@@ -28,6 +28,9 @@ pub trait Step: Sized + 'static {
     const OUTLINE: &'static str;
     /// What the step promises.
     const CONTRACT: StepContract = StepContract::read(Self::OUTLINE);
+    /// What it declares besides.
+    #[doc(hidden)]
+    const EXTRAS: Option<super::Extras> = None;
     /// The environment it works in.
     type Env: Send + Sync + 'static;
     /// What it makes.

@@ -23,6 +23,8 @@ use std::sync::Arc;
 /// The steps of one saga, for an engine with environment `P`. Filled by generated code.
 pub struct StepTable<P> {
     steps: BTreeMap<&'static str, Arc<dyn AnyStep<P>>>,
+    /// Of those that have any.
+    pub(crate) extras: BTreeMap<&'static str, super::Extras>,
 }
 
 /// What one attempt works on.
@@ -70,7 +72,7 @@ pub(crate) trait AnyStep<P>: Send + Sync {
 
 impl<P> StepTable<P> {
     pub(crate) fn new() -> Self {
-        StepTable { steps: BTreeMap::new() }
+        StepTable { steps: BTreeMap::new(), extras: BTreeMap::new() }
     }
 
     /// Adds a step.
@@ -79,11 +81,15 @@ impl<P> StepTable<P> {
         P: Provides<S::Env>,
     {
         self.steps.insert(S::CONTRACT.name, Arc::new(Typed::<S>(PhantomData)));
+        self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 
     /// The same steps with another hand on each.
     pub(crate) fn wrapped<Q>(&self, wrap: impl Fn(Arc<dyn AnyStep<P>>) -> Arc<dyn AnyStep<Q>>) -> StepTable<Q> {
-        StepTable { steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect() }
+        StepTable {
+            steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect(),
+            extras: self.extras.clone(),
+        }
     }
 
     /// The shapes of their outputs, by name.

@@ -286,6 +286,13 @@ pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
     ask(saga, RequestKind::Uuid, value)
 }
 
+/// Whether the run began under this version of its saga, or a later one: `if since(cx, 2).await { .. }`.
+///
+/// A saga that `continues` an earlier version puts its new calls behind it. The answer never changes in the life of a run.
+pub fn since(saga: &mut Saga, version: u32) -> Wait<'_, bool> {
+    Box::pin(std::future::ready(saga.exchange.began_since(version)))
+}
+
 /// Reads the answer to a request that gives no value.
 pub(super) fn nothing(call: CallNumber, answer: Answer) -> Result<(), BodyFault> {
     if answer == Answer::Nothing { Ok(()) } else { Err(BodyFault::Mismatch { call }) }

@@ -4,6 +4,7 @@
 //! told of a type is [`JsonShape::Any`].
 
 mod explore;
+pub(crate) mod form;
 #[cfg(test)]
 mod tests;
 mod typed;

@@ -22,6 +22,7 @@ mod after;
 pub mod audit;
 mod clock;
 mod error;
+mod exported;
 mod fairness;
 #[doc(hidden)]
 pub mod group_commit;
@@ -32,9 +33,11 @@ mod memory;
 mod news;
 mod operators;
 mod pace;
+mod registers;
 mod rows;
 pub mod rules;
 mod schedules;
+mod walk;
 pub mod working;
 mod writes;
 
@@ -45,6 +48,7 @@ pub(crate) use after::after;
 pub use audit::Changed;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
 pub use error::{Refused, StoreError};
+pub use exported::ExportedRun;
 pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use memory::MemoryStore;
@@ -54,11 +58,13 @@ pub use operators::{
     UndeliveredRow,
 };
 pub use pace::Pace;
+pub use registers::RegisterStore;
 pub use rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Proposal, Quarantined, ReviewRow,
     RunFilter, RunRow, StoredEntry, WorkerId, WorkerRow,
 };
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
+pub(crate) use walk::RunWalk;
 pub use writes::{
     Append, AsideDecision, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, Relative, ReviewChange,
     SetAside, Write, Written,
@@ -214,6 +220,12 @@ pub trait Store: Any + Send + Sync {
     /// owner, who is still to be told.
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()>;
 
+    /// As [`Store::notified`], but the owner is told again at this instant, as if for the first time. A store without it sends no reminders.
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        let _ = at;
+        self.notified(notice)
+    }
+
     /// Quarantines a run because it cannot be read or does not fit its code. It keeps its state, its lease ends, a review
     /// with that reason and the number 0 is opened once, for the owner that the run was created with, and it becomes due again
     /// after `retry_in`, in case it is repaired: the next append that gets it further settles the review, see
@@ -264,6 +276,11 @@ pub trait Store: Any + Send + Sync {
 
     /// The part of the store that keeps schedules, if it has one.
     fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        None
+    }
+
+    /// The part of the store that keeps registers, if it has one. Sagas with a `limit` or with `alone` need it.
+    fn registers(&self) -> Option<&dyn RegisterStore> {
         None
     }
 

@@ -4,7 +4,7 @@
 
 use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use super::rows::{Page, Proposal, ReviewRow, RunFilter};
-use super::writes::{InboxPost, NewRun};
+use super::writes::{InboxPost, NewRun, ReviewChange};
 use super::{DefinitionRow, Refused, Store, StoreFuture, rules};
 use crate::decide::State;
 use crate::journal::Reason;
@@ -65,11 +65,44 @@ pub trait OperatorStore: Store {
         deed: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         let _ = action;
-        let refused = rules::no_such_message(message);
-        Box::pin(async move {
-            self.act(Change::Refuse(refused.to_string()), deed).await.map(|recorded| recorded.and(Err(refused)))
-        })
+        refuse(self, rules::no_such_message(message), deed)
     }
+
+    /// Changes a review that does not stop its run, without a worker, and writes down who did it, in one transaction: opens one about a
+    /// [`Discrepancy`](crate::journal::Discrepancy), also of a run that has ended, or settles or escalates one. Refused if the review to open is there
+    /// already, or the review to change is not open.
+    ///
+    /// # Errors
+    /// As for [`OperatorStore::act`].
+    fn change_review(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        drop((run, change));
+        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), deed)
+    }
+
+    /// As [`Change::Purge`], for those of these runs that have ended and have no open review.
+    ///
+    /// # Errors
+    /// As for [`OperatorStore::act`].
+    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        drop(runs);
+        refuse(self, Refused::Rejected("this store has to implement `OperatorStore::remove`".to_owned()), deed)
+    }
+}
+
+/// Writes down a refusal, and answers with it.
+fn refuse<S: OperatorStore + ?Sized>(
+    store: &S,
+    refused: Refused,
+    deed: AuditRecord,
+) -> StoreFuture<'_, Result<Changed, Refused>> {
+    Box::pin(async move {
+        store.act(Change::Refuse(refused.to_string()), deed).await.map(|recorded| recorded.and(Err(refused)))
+    })
 }
 
 /// What an operator does about a message that could not be delivered.
@@ -161,7 +194,7 @@ pub enum Change {
     Freeze(NewBatch),
     /// What is left of a batch is not worked off.
     Stop(Uuid),
-    /// Runs that need nothing more are removed, whole: at most `limit` of those that ended longer than `ended_for` ago, oldest first.
+    /// Runs that need nothing more are removed, whole: at most `limit` of those that ended longer than `ended_for` ago and have no open review, oldest first.
     Purge {
         /// How long ago they must have ended.
         ended_for: Duration,

@@ -184,6 +184,8 @@ pub struct Notice {
     pub opened: Timestamp,
     /// The number of this attempt to notify the owner: 1 for the first.
     pub attempt: u32,
+    /// How many periods of the signal's `remind` have passed since the review was opened: 0 in the first notice.
+    pub reminder: u32,
 }
 
 impl Notice {
@@ -191,7 +193,7 @@ impl Notice {
     pub fn of(row: ReviewRow, attempt: u32) -> Notice {
         let ReviewRow { run, saga, review, call, step, reason, owner, last, actions, opened, .. } = row;
         let FailureReport { code, reference, .. } = last;
-        Notice { run, saga, review, call, step, reason, owner, code, reference, actions, opened, attempt }
+        Notice { run, saga, review, call, step, reason, owner, code, reference, actions, opened, attempt, reminder: 0 }
     }
 }
 

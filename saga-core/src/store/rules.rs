@@ -11,7 +11,7 @@ use super::writes::{Append, AsideDecision, Due, InboxKind, InboxPost, LeaseActio
 use crate::contract::{Class, Retry};
 use crate::decide::{State, actions_aside};
 use crate::exchange::{FailureReport, cut};
-use crate::journal::Reason;
+use crate::journal::{Reason, side};
 use crate::run::{RunId, Timestamp};
 use std::time::Duration;
 
@@ -119,6 +119,7 @@ impl Standing {
     /// # Errors
     /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
     pub fn decision(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
+        self.open()?;
         self.arrange(review, question.filter(|_| review != SET_ASIDE))
     }
 
@@ -141,7 +142,9 @@ impl Standing {
     /// # Errors
     /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
     pub fn arrange(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
-        self.open()?;
+        if !side::is_discrepancy(review) {
+            self.open()?;
+        }
         match question {
             None => Err(Refused::ReviewNotOpen { run: self.run, review }),
             Some(None) => Ok(()),
@@ -267,12 +270,12 @@ pub fn identity_taken(run: RunId) -> Refused {
 /// Whether a review with this number may be opened.
 ///
 /// # Errors
-/// `Rejected` if there is one, or if the number is kept for quarantined runs.
+/// `Rejected` if the number is kept for quarantined runs, or if there is one that stops its run. Another one that is there stays as it is.
 pub fn open_review(run: RunId, review: u32, there: bool) -> Result<(), Refused> {
     if review == SET_ASIDE {
         return Err(Refused::Rejected(format!("review {SET_ASIDE} is kept for runs that are set aside")));
     }
-    if there {
+    if there && !side::is_side(review) {
         return Err(Refused::Rejected(format!("run {run} has a review {review} already")));
     }
     Ok(())

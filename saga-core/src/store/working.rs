@@ -8,7 +8,7 @@ pub use super::kinds::ItemKind;
 use super::memory::state::{Held, Item, Runs};
 use super::rows::{InboxItem, ReviewRow, RunRow, StoredEntry};
 use super::writes::{
-    Append, AsideDecision, InboxKind, InboxPost, LeaseAction, NewRun, Relative, SetAside, Write, Written,
+    Append, AsideDecision, InboxKind, InboxPost, LeaseAction, NewRun, Relative, ReviewChange, SetAside, Write, Written,
 };
 use super::{Refused, limits, rules};
 use crate::journal::Reason;
@@ -246,6 +246,14 @@ impl WorkingSet {
     /// If it is refused; then it left no trace.
     pub fn write(&mut self, write: Write, now: Timestamp) -> Result<Written, Refused> {
         self.runs.write(write, now)
+    }
+
+    /// Opens, settles or escalates a review: see [`super::OperatorStore::change_review`]. [`Touched::add_aside`] names what it needs.
+    ///
+    /// # Errors
+    /// If it is refused; then it left no trace.
+    pub fn change_review(&mut self, run: RunId, change: ReviewChange, now: Timestamp) -> Result<(), Refused> {
+        self.runs.change_side_review(run, change, now)
     }
 
     /// Sets a run aside: see [`super::Store::quarantine`].

@@ -146,6 +146,18 @@ pub enum ReviewChange {
     },
 }
 
+impl ReviewChange {
+    /// The number of the review.
+    pub fn review(&self) -> u32 {
+        match self {
+            ReviewChange::Open(row) => row.review,
+            ReviewChange::Settle { review, .. }
+            | ReviewChange::Escalate { review, .. }
+            | ReviewChange::Refuse { review } => *review,
+        }
+    }
+}
+
 /// An item for a run's inbox.
 #[derive(Debug, Clone)]
 pub struct InboxPost {

@@ -4,26 +4,37 @@ use super::{arranged, record};
 use crate::fast_path::Doubts;
 use crate::fault::Fault;
 use crate::instant::Instant;
+use crate::load::load;
 use crate::rows::{self, Columns};
 use crate::statements::Statements;
 use crate::unit::{Outcome, Unit};
 use crate::words::kept;
 use crate::work;
+use crate::write_back::write_back;
 use crate::writer::{Done, batch};
 use saga_core::store::audit::AuditRecord;
-use saga_core::store::{Change, Changed, NewBatch, Refused, Write, limits, rules};
+use saga_core::store::working::Touched;
+use saga_core::store::{Change, Changed, NewBatch, Refused, ReviewChange, Write, limits, rules};
 use saga_core::{RunId, Timestamp};
-use sqlx::PgConnection;
-use std::sync::Arc;
-use std::time::Duration;
+use sqlx::postgres::PgArguments;
+use sqlx::query::Query;
+use sqlx::{PgConnection, Postgres};
+use std::sync::{Arc, LazyLock};
 
 /// What became of a deed, and since when runs are due by it that nobody has.
 pub(crate) type Acted = (Result<Changed, Refused>, Option<Timestamp>);
 
+/// What an operator has the store do.
+pub(crate) enum Task {
+    Change(Change),
+    Review(RunId, ReviewChange),
+    Remove(Vec<RunId>),
+}
+
 pub(crate) async fn act(
     connection: &mut PgConnection,
     statements: &Statements,
-    change: &Change,
+    task: &Task,
     deed: &AuditRecord,
     clock: Option<Timestamp>,
 ) -> Result<Acted, Fault> {
@@ -42,12 +53,20 @@ pub(crate) async fn act(
         None => work::now(&mut *connection).await?,
     };
     let mut due = None;
-    let changed = match carry_out(&mut *connection, statements, change, deed, (now, clock), &mut due).await {
+    let changed = match task {
+        Task::Change(change) => carry_out(&mut *connection, statements, change, deed, (now, clock), &mut due).await,
+        Task::Review(run, change) => change_review(&mut *connection, statements, *run, change, now).await,
+        Task::Remove(runs) => {
+            let runs: Vec<uuid::Uuid> = runs.iter().map(|run| run.0).collect();
+            delete(&mut *connection, sqlx::query(statements.get(&REMOVE)).bind(runs)).await
+        }
+    };
+    let changed = match changed {
         Err(Fault::Refused(refused)) => Err(refused),
         changed => Ok(changed?),
     };
-    let refused = match (change, &changed) {
-        (Change::Refuse(why), _) => Some(why.clone()),
+    let refused = match (task, &changed) {
+        (Task::Change(Change::Refuse(why)), _) => Some(why.clone()),
         (_, changed) => changed.as_ref().err().map(Refused::to_string),
     };
     let mut deed = deed.clone();
@@ -109,9 +128,26 @@ async fn carry_out(
             }
         }
         Change::Purge { ended_for, limit } => {
-            return Ok(Changed::Purged(purge(connection, statements, *ended_for, *limit, now).await?));
+            let query = sqlx::query(statements.get(&PURGE)).bind(Instant(now.minus(*ended_for)));
+            return delete(connection, query.bind(rows::page(*limit))).await;
         }
     }
+    Ok(Changed::Done { at: now })
+}
+
+async fn change_review(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    run: RunId,
+    change: &ReviewChange,
+    now: Timestamp,
+) -> Result<Changed, Fault> {
+    let mut touched = Touched::default();
+    touched.add_aside(run);
+    let (mut set, _) = load(&mut *connection, statements, &touched, Some(now)).await?;
+    set.change_review(run, change.clone(), now).map_err(Fault::Refused)?;
+    write_back(&mut *connection, statements, set.changes()).await?;
+    arranged::forget(connection, statements, run, change.review()).await?;
     Ok(Changed::Done { at: now })
 }
 
@@ -147,22 +183,26 @@ const STOP: &str = "
     UPDATE {schema}.saga_batches SET stopped_by = coalesce(stopped_by, $2), stopped_at = coalesce(stopped_at, $3)
     WHERE batch = $1";
 
-/// Everything about a run goes with its row. What ended long ago began before that: so they are found by an index that no commit changes.
+/// What ended long ago began before that: so they are found by an index that no commit changes.
+static PURGE: LazyLock<String> =
+    LazyLock::new(|| deletion("created < $1 AND updated < $1 ORDER BY created, run LIMIT $2"));
+
+static REMOVE: LazyLock<String> = LazyLock::new(|| deletion("run = ANY($1)"));
+
+/// Deletes those of these runs that nothing needs any more. Everything about a run goes with its row.
 ///
 /// They are chosen once, in a list of their own: PostgreSQL may run a subquery of `IN` several times, and it would then find others each time.
-const PURGE: &str = "
-    WITH gone AS MATERIALIZED (
-        SELECT run FROM {schema}.saga_runs WHERE ended AND created < $1 AND updated < $1 ORDER BY created, run LIMIT $2 FOR UPDATE SKIP LOCKED)
-    DELETE FROM {schema}.saga_runs r USING gone WHERE r.run = gone.run RETURNING r.run, r.created";
+fn deletion(which: &str) -> String {
+    format!(
+        "WITH gone AS MATERIALIZED (
+            SELECT run FROM {{schema}}.saga_runs r
+            WHERE ended AND NOT EXISTS (SELECT FROM {{schema}}.saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL)
+                AND {which} FOR UPDATE SKIP LOCKED)
+        DELETE FROM {{schema}}.saga_runs r USING gone WHERE r.run = gone.run RETURNING r.run, r.created"
+    )
+}
 
-async fn purge(
-    connection: &mut PgConnection,
-    statements: &Statements,
-    ended_for: Duration,
-    limit: u32,
-    now: Timestamp,
-) -> Result<Vec<RunId>, Fault> {
-    let query = sqlx::query(statements.get(PURGE)).bind(Instant(now.minus(ended_for))).bind(rows::page(limit));
+async fn delete(connection: &mut PgConnection, query: Query<'_, Postgres, PgArguments>) -> Result<Changed, Fault> {
     let mut gone = Vec::new();
     for row in &query.fetch_all(connection).await? {
         let from = &mut Columns::of(row);
@@ -170,5 +210,5 @@ async fn purge(
         gone.push((from.instant()?, run));
     }
     gone.sort();
-    Ok(gone.into_iter().map(|(_, run)| run).collect())
+    Ok(Changed::Purged(gone.into_iter().map(|(_, run)| run).collect()))
 }

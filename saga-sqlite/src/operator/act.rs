@@ -6,7 +6,8 @@ use crate::write::{standing, within};
 use crate::writer::{Guard, alone};
 use rusqlite::{Connection, params};
 use saga_core::store::audit::AuditRecord;
-use saga_core::store::{Change, Changed, NewBatch, Refused, Write, limits, rules};
+use saga_core::store::working::Touched;
+use saga_core::store::{Change, Changed, NewBatch, Refused, ReviewChange, Write, limits, rules};
 use saga_core::{RunId, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
@@ -24,6 +25,44 @@ pub(crate) fn act(
     };
     recorded(connection, deed, refusal, now, guard, |deed| carry_out(connection, change.clone(), deed, now))
 }
+
+pub(crate) fn change_review(
+    connection: &Connection,
+    run: RunId,
+    change: &ReviewChange,
+    deed: AuditRecord,
+    now: Timestamp,
+    guard: Guard,
+) -> Result<Result<Changed, Refused>, Fault> {
+    recorded(connection, deed, None, now, guard, |_| {
+        let mut touched = Touched::default();
+        touched.add_aside(run);
+        crate::write::change(connection, &touched, |set| set.change_review(run, change.clone(), now))?;
+        arranged::forget(connection, run, change.review())?;
+        Ok(Changed::Done { at: now })
+    })
+}
+
+pub(crate) fn remove(
+    connection: &Connection,
+    runs: &[RunId],
+    deed: AuditRecord,
+    now: Timestamp,
+    guard: Guard,
+) -> Result<Result<Changed, Refused>, Fault> {
+    recorded(connection, deed, None, now, guard, |_| {
+        let mut delete = connection.prepare_cached(&format!("DELETE FROM saga_runs WHERE run = ?1 AND {UNNEEDED}"))?;
+        let mut gone = Vec::new();
+        for run in runs {
+            gone.extend((delete.execute([run.to_string()])? > 0).then_some(*run));
+        }
+        Ok(Changed::Purged(gone))
+    })
+}
+
+/// The condition for a run that nothing needs any more.
+const UNNEEDED: &str =
+    "ended = 1 AND NOT EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = saga_runs.run AND v.settled_at IS NULL)";
 
 /// Does `work`, which may add to what is written down. `refusal`: why it was refused before it came here.
 pub(super) fn recorded(
@@ -112,11 +151,11 @@ fn stop(connection: &Connection, batch: Uuid, by: &str, now: Timestamp) -> Resul
 /// Removes runs that ended long ago, oldest first. Everything about them goes with their row.
 fn purge(connection: &Connection, ended_for: Duration, limit: u32, now: Timestamp) -> Result<Vec<RunId>, Fault> {
     let before = now.minus(ended_for);
-    let mut statement = connection.prepare_cached(
+    let mut statement = connection.prepare_cached(&format!(
         "SELECT run FROM saga_runs INDEXED BY saga_runs_created
-         WHERE created < ?1 AND ended = 1 AND updated < ?1
+         WHERE created < ?1 AND {UNNEEDED} AND updated < ?1
              AND rowid NOT IN (SELECT row FROM saga_unreadable) ORDER BY created, run LIMIT ?2",
-    )?;
+    ))?;
     let most = i64::try_from(rules::page(limit)).unwrap_or(i64::MAX);
     let found = statement.query_map(params![before.0, most], |row| row.get::<_, String>(0))?;
     let mut gone = Vec::new();

@@ -71,6 +71,10 @@ impl<B: Interceptor> InterceptedStore<B> {
 }
 
 impl<B: Interceptor> Store for InterceptedStore<B> {
+    fn registers(&self) -> Option<&dyn saga_core::store::RegisterStore> {
+        self.store.registers()
+    }
+
     fn now(&self) -> StoreFuture<'_, Timestamp> {
         self.through("now", |store| store.now())
     }

@@ -67,6 +67,10 @@ impl Attempts {
         self.are_due() || !self.under_way.is_empty()
     }
 
+    pub(super) fn is_due(&self, call: CallNumber) -> bool {
+        self.due.iter().any(|start| start.call == call)
+    }
+
     pub(super) fn take_due(&mut self) -> Vec<Perform> {
         std::mem::take(&mut self.due)
     }

@@ -2,12 +2,12 @@
 //!
 //! Decides nothing, and knows no store: it gives what is to be appended, and hears what became of that.
 
-use crate::decide::RunSummary;
+use crate::decide::{RunSummary, State};
 use crate::engine::codec;
 use crate::engine::seal::Seal;
 use crate::journal::{Decision, Entry, Run};
 use crate::run::Timestamp;
-use crate::store::{Append, LeaseAction, NewEntry, Relative};
+use crate::store::{Append, LeaseAction, NewEntry, Relative, ReviewChange};
 
 /// So many entries are written even where nothing asks for it: well below what one append may hold.
 const FULL: usize = 256;
@@ -19,6 +19,10 @@ pub(super) struct JournalBuffer {
     encoded: Vec<NewEntry>,
     /// What the entries write to other runs.
     relatives: Vec<Relative>,
+    /// What the entries do to side reviews.
+    pub(super) side_reviews: Vec<ReviewChange>,
+    /// Why the run does not move, where the journal cannot tell: it waits for its turn.
+    pub(super) held_up: Option<String>,
     /// How many of the entries are facts: they are kept whatever is decided about the rest.
     facts: usize,
     /// The length of the journal in the store.
@@ -83,13 +87,29 @@ impl JournalBuffer {
             fence,
             length: self.stored,
             entries: self.take_encoded(),
-            head: RunSummary::of(run),
+            head: self.summary(run),
             inbox_seen,
             inbox_taken: self.entries.iter().filter_map(codec::taken).collect(),
             relatives: self.relatives.clone(),
-            reviews: self.entries.iter().filter_map(|entry| codec::review_change(entry, run)).collect(),
+            reviews: self
+                .entries
+                .iter()
+                .filter_map(|entry| codec::review_change(entry, run))
+                .chain(self.side_reviews.iter().cloned())
+                .collect(),
             then,
         }
+    }
+
+    fn summary(&self, run: &Run) -> RunSummary {
+        let mut summary = RunSummary::of(run);
+        if let Some(why) = &self.held_up {
+            summary.why = Some(why.clone());
+            if summary.state == State::Running {
+                summary.state = State::Waiting;
+            }
+        }
+        summary
     }
 
     pub(super) fn take_encoded(&mut self) -> Vec<NewEntry> {

@@ -24,6 +24,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             inbox: Inbox::default(),
             attempts: Attempts::default(),
             create: None,
+            tickets: Vec::new(),
+            has_its_turn: false,
         }
     }
 
@@ -84,11 +86,11 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         if last.first().is_none_or(|last| last.at != run.updated) {
             return RunDriver::load(shared, registered, row, lease, Vec::new()).await.map(Box::new);
         }
-        let reviewed = |run: &Run| (run.reviews.len(), run.open_review().is_some());
+        let reviewed = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
         let before = reviewed(&run);
         let run = codec::load_behind(Some(run), &*shared.store, &shared.seal, row.run).await?;
         let mut driver = Box::new(RunDriver::new(run, registered, lease));
-        // What a body was stuck on may be over when a person has decided.
+        // What a body was stuck on may be over when a person has decided, and it may be past a step to which the run went back.
         if before == reviewed(&driver.run) {
             driver.body = body;
         }

@@ -7,14 +7,17 @@
 //! stored, the [`Attempts`], and the [`Inbox`]. It asks them in turn.
 
 mod after_undo;
+mod alone;
 mod attempts;
 mod body;
 mod inbox;
 mod journal_buffer;
+mod limits;
 mod load;
 mod perform;
 mod persist;
 mod readable;
+mod side_reviews;
 mod turns;
 
 use self::attempts::Attempts;
@@ -23,12 +26,13 @@ use self::inbox::Inbox;
 use self::journal_buffer::{JournalBuffer, asks, begins};
 use super::codec::{self, LoadError};
 use super::leases::HeldLease;
+use super::limits::Ticket;
 use super::registry::Registered;
 use super::shared::Shared;
 use super::suspects;
 use crate::decide::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Situation, child_effects, next, to_perform};
 use crate::journal::{CallState, Entry, Reason, Run};
-use crate::run::{RunId, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::{Due, LeaseAction, NewRun, Refused, RunRow, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,6 +52,10 @@ pub(crate) struct RunDriver<P> {
     attempts: Attempts,
     /// Set until the run itself is durable.
     create: Option<Box<PendingCreate>>,
+    /// The places at limits of attempts that have not begun.
+    tickets: Vec<(CallNumber, Ticket)>,
+    /// Whether it is known to have the key of its saga's `alone`.
+    has_its_turn: bool,
 }
 
 /// A run that is to be created together with its first intent.
@@ -78,6 +86,10 @@ enum Pause {
     Create,
     /// What is due or under way; or, if that is nothing, something to arrive.
     Until(Option<Timestamp>),
+    /// Its turn at the limit of this call.
+    Limit(CallNumber),
+    /// Its turn for the key of `alone`.
+    Alone,
     /// That its end is in the store.
     End,
 }
@@ -194,11 +206,17 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let Some(pause) = self.go_on(shared)? else { return Ok(()) };
         match pause {
             Pause::Create => self.persist(shared, LeaseAction::Keep, false).await,
-            Pause::Until(_) if self.attempts.are_due() => self.begin(shared).await,
+            Pause::Until(_) | Pause::Limit(_) if self.attempts.are_due() => self.begin(shared).await,
+            Pause::Limit(_) if self.attempts.are_there() => self.accompany(shared, None).await,
+            Pause::Limit(call) => Box::pin(self.wait_at_limit(shared, call)).await,
+            Pause::Alone => Box::pin(self.wait_for_its_turn(shared)).await,
             Pause::Until(until) if self.attempts.are_there() => self.accompany(shared, until).await,
             Pause::Until(until) => self.rest(shared, until).await,
             Pause::End => {
                 self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
+                if self.registered.alone.is_some() {
+                    Box::pin(self.give_up_its_turn(shared)).await;
+                }
                 shared.ended(&self.run, &self.lease);
                 Err(Stop::Gone)
             }
@@ -211,10 +229,13 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
                 return Ok(Some(Pause::Until(Some(shared.clock.now().plus(suspects::AGAIN)))));
             }
+            Next::Write(entries) if let Some(call) = self.held_by_a_limit(shared, &entries) => {
+                return Ok(Some(Pause::Limit(call)));
+            }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
                 // A review, or the beginning of a child, is written by an append: what creates a run does nothing else. It is decided once more then.
-                let appends = |entry: &Entry| asks(entry) || begins(entry);
+                let appends = |entry: &Entry| asks(entry) || begins(entry) || self.asks_for_a_signal(entry);
                 if self.create.is_some() && entries.iter().any(appends) {
                     return Ok(Some(Pause::Create));
                 }
@@ -224,20 +245,30 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                         Entry::BranchesLost { lost, .. } => Some(self.attempts.withdraw(lost)),
                         _ => None,
                     };
-                    if self.write(shared, entry)? {
-                        start.into_iter().for_each(|start| self.attempts.will_begin(start));
+                    let is_first = matches!(entry, Entry::StepIntended { .. });
+                    if self.write(shared, entry)?
+                        && let Some(start) = start
+                    {
+                        self.attempts.will_begin(start);
+                        if let Some(valued) = is_first.then(|| self.valued(start.call)).flatten() {
+                            self.write(shared, valued)?;
+                        }
                     }
                     if let Some(not_sent) = not_sent {
                         self.record_not_sent(shared, not_sent, "another branch was first")?;
                     }
                 }
             }
+            Next::Poll if self.needs_its_turn(shared) => return Ok(Some(Pause::Alone)),
             Next::Poll => self.poll(shared),
             Next::Answer(call, answer) => {
                 self.body.answer(call, answer);
                 self.poll(shared);
             }
-            Next::Rest { until } => return Ok(Some(Pause::Until(until))),
+            Next::Rest { until } => {
+                self.tickets.retain(|(call, _)| self.attempts.is_due(*call));
+                return Ok(Some(Pause::Until(until)));
+            }
             Next::Diverged(why) => {
                 let way_out = if self.run.past_pivot() { "" } else { ", or cancel the run, which undoes what it did" };
                 let why = format!("{why}: run the code that fits the journal{way_out}");
@@ -278,7 +309,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     fn poll(&mut self, shared: &Shared<P>) {
         let (registered, run) = (&self.registered, &self.run);
-        self.body.poll(|| registered.body(run.id, &run.inputs), &shared.seal);
+        self.body.poll(|| registered.body(run), &shared.seal);
     }
 
     /// Folds an entry and keeps it for the next commit; `false` if it cannot be journaled and the body is stuck instead.
@@ -288,6 +319,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             self.body.is_stuck(problem);
             return Ok(false);
         }
+        let asking = self.asking();
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.seal).map_err(broken)?;
         let effects = child_effects(&self.run, &entry).into_iter();
@@ -295,8 +327,12 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             |effect| super::children::relative(self.registered.definition, &self.run.tenant, effect, &shared.seal);
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.tell(&entry);
-        if matches!(entry, Entry::ReviewSettled { .. }) {
-            // Whatever it was stuck on may be over.
+        if !self.registered.asked.is_empty() || matches!(entry, Entry::EffectReported { .. }) {
+            let changes = self.side_reviews(&entry, &asking);
+            self.journal.side_reviews.extend(changes);
+        }
+        if matches!(entry, Entry::ReviewSettled { .. } | Entry::WentBack { .. }) {
+            // Whatever it was stuck on may be over, or it has to begin again.
             self.body = BodyDriver::default();
         }
         if let Some(number) = codec::taken(&entry) {

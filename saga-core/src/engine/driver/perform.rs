@@ -126,6 +126,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 performing.await
             }),
         };
+        let performing = self.with_ticket(call, performing);
         let began = Began { call, phase, contract, asked, failures };
         self.attempts.began(UnderWay { began, cancelled, performing });
         Ok(())
@@ -213,7 +214,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Whether the run will not go forward after what is under way: a cancel has come, or its deadline, and no pivot stands in the way.
-    fn is_to_stop(&self, shared: &Shared<P>) -> bool {
+    pub(super) fn is_to_stop(&self, shared: &Shared<P>) -> bool {
         let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_a_cancel();
         let is_late = || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now());
         !self.run.past_pivot() && (is_cancelled() || is_late())

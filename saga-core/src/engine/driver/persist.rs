@@ -13,7 +13,7 @@ use std::time::Duration;
 impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Makes everything written so far durable. `guarded`: refused if something arrived that was not seen.
     pub(super) async fn persist(&mut self, shared: &Shared<P>, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
-        if self.journal.is_empty() && then == LeaseAction::Keep {
+        if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.held_up.is_none() {
             return Ok(());
         }
         // By themselves: what a commit needs is given back when it is over, and a run whose step takes its time is that much smaller.
@@ -61,7 +61,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
         };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
-        let is_signal = |item: &Item| matches!(item.command, Command::Signal { .. });
+        let is_signal = |item: &Item| matches!(item.command, Command::Signal { .. }) && !item.is_directive();
         Ok(!waits && self.inbox.items[known..].iter().all(is_signal))
     }
 
@@ -78,7 +78,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 if !told.is_empty() || entries.iter().any(begins) {
                     shared.due.notify_one();
                 }
-                if entries.iter().any(asks) {
+                if entries.iter().any(asks) || !self.journal.side_reviews.is_empty() {
                     shared.asked.notify_one();
                 }
                 self.journal.is_stored(&mut self.run, Some(at));

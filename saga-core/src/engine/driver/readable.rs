@@ -3,11 +3,16 @@
 use super::RunDriver;
 use crate::engine::registry::Registered;
 use crate::engine::shared::Shared;
-use crate::journal::{Decision, Entry};
+use crate::exchange::unpanicked;
+use crate::journal::{Amount, Decision, Entry, side};
 use crate::payload::Payload;
 use crate::run::CallNumber;
+use crate::saga::InputReader;
 use crate::saga::table::Material;
 use std::sync::Arc;
+
+/// A longer name of a currency is cut.
+const LONGEST_CURRENCY: usize = 32;
 
 impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
@@ -44,6 +49,11 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         else {
             return entries;
         };
+        if let Some(call) = side::asked_by(*review) {
+            let Some(why) = self.misfit_of_answer(call, output) else { return entries };
+            let why = crate::exchange::cut(&why);
+            return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];
+        }
         let step = self.run.open_review().and_then(|review| review.call).and_then(|call| self.run.step(call));
         let known = step.and_then(|step| self.registered.steps.get(&step.step));
         let child = step.and_then(|step| self.child(shared, &step.step));
@@ -59,6 +69,21 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             }
             Ok(()) => entries,
         }
+    }
+
+    /// What the step that has just begun is worth, if it says so.
+    pub(super) fn valued(&self, call: CallNumber) -> Option<Entry> {
+        let step = self.run.step(call)?;
+        let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
+        let evidence = self.evidence(step.needs.iter().chain(&step.consumes));
+        let amount = unpanicked(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
+        if amount.is_none() {
+            tracing::warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
+        }
+        let Amount { units, currency } = amount?;
+        let currency = currency[..currency.floor_char_boundary(LONGEST_CURRENCY)].trim();
+        let currency = if currency.len() == 3 { currency.to_ascii_uppercase() } else { currency.to_owned() };
+        Some(Entry::Valued { call, amount: Amount { units, currency } })
     }
 
     /// The saga that a call of this name begins, if it begins one.

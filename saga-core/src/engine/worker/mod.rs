@@ -1,5 +1,6 @@
 //! A worker: its loops, and the runs that it keeps in memory while they rest.
 
+mod amounts;
 mod claim;
 mod parked;
 mod renew;
@@ -7,6 +8,7 @@ mod renew;
 pub(super) mod schedules;
 mod sweep;
 
+pub(super) use amounts::amounts_loop;
 pub(super) use claim::claim_loop;
 pub(super) use renew::renew_loop;
 pub(super) use sweep::{clean_loop, sweep_loop};

@@ -8,7 +8,7 @@ use crate::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use crate::store::limits::LONGEST_BATCH;
 use crate::store::{
     BatchRow, Change, Changed, MachineRow, MessageAction, OperatorStore, Page, QuestionFilter, QuestionRow, Refused,
-    RunFilter, StoreError, StoreFuture, UndeliveredRow,
+    ReviewChange, RunFilter, StoreError, StoreFuture, UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -87,6 +87,31 @@ impl OperatorStore for ShardedStore {
             Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, deed)),
             change => Box::pin(self.act_on_all(change, deed)),
         }
+    }
+
+    fn change_review(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(
+            async move { self.on(self.place_of(run).await?, |store| store.change_review(run, change, deed)).await },
+        )
+    }
+
+    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(async move {
+            let mut removed: Vec<RunId> = Vec::new();
+            // Each shard removes those that it has.
+            for place in self.places() {
+                match self.on(place, |store| store.remove(runs.clone(), deed.clone())).await? {
+                    Ok(Changed::Purged(runs)) => removed.extend(runs),
+                    other => return Ok(other),
+                }
+            }
+            Ok(Ok(Changed::Purged(removed)))
+        })
     }
 
     fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {

@@ -34,6 +34,7 @@ mod limits;
 mod lists;
 mod notices;
 mod operators;
+mod registers;
 mod relatives;
 pub mod requests;
 mod schedules;
@@ -160,6 +161,10 @@ pub fn suite() -> Vec<Case> {
         schedules::cases()
             .into_iter()
             .map(|case| Case { applies: |store| store.schedules().is_some(), ..case })
+            .collect(),
+        registers::cases()
+            .into_iter()
+            .map(|case| Case { asks_operators: true, applies: |store| store.registers().is_some(), ..case })
             .collect(),
         operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
     ]

@@ -64,7 +64,7 @@ super::cases! {
     "texts are kept exactly", exact => ["true", "true"];
 }
 
-fn deed(action: &str, run: Option<RunId>) -> AuditRecord {
+pub(super) fn deed(action: &str, run: Option<RunId>) -> AuditRecord {
     AuditRecord {
         actor: Actor { id: "anna".to_owned(), name: "Anna \u{1F980}".to_owned(), kind: ActorKind::Person },
         role: "operator".to_owned(),
@@ -80,7 +80,7 @@ fn deed(action: &str, run: Option<RunId>) -> AuditRecord {
     }
 }
 
-async fn act(bench: &Bench, change: Change, deed: AuditRecord) -> Result<String, StoreError> {
+pub(super) async fn act(bench: &Bench, change: Change, deed: AuditRecord) -> Result<String, StoreError> {
     Ok(match bench.desk()?.act(change, deed).await? {
         Ok(Changed::Done { .. }) => "done".to_owned(),
         Ok(Changed::Purged(runs)) => format!("{} removed", runs.len()),

@@ -5,6 +5,7 @@
 mod notices;
 mod operators;
 mod read;
+mod registers;
 mod schedules;
 pub(super) mod state;
 mod turns;
@@ -139,7 +140,15 @@ impl Store for MemoryStore {
     }
 
     fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
-        self.with(|runs, _| runs.notified(notice))
+        self.with(|runs, _| runs.notified(notice, None))
+    }
+
+    fn remind(&self, notice: &Notice, at: Timestamp) -> StoreFuture<'_, ()> {
+        self.with(|runs, _| runs.notified(notice, Some(at)))
+    }
+
+    fn registers(&self) -> Option<&dyn super::RegisterStore> {
+        Some(self)
     }
 
     fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
@@ -192,6 +201,21 @@ impl Store for MemoryStore {
 }
 
 impl OperatorStore for MemoryStore {
+    fn change_review(
+        &self,
+        run: RunId,
+        change: super::ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        let changed = self.with(|runs, now| runs.act_on_review(run, change, deed, now));
+        Box::pin(async { changed.await? })
+    }
+
+    fn remove(&self, named: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        let removed = self.with(|runs, now| runs.recorded(deed, None, now, |runs, _| Ok(runs.remove(named, u32::MAX))));
+        Box::pin(async { removed.await? })
+    }
+
     fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         let acted = self.with(|runs, now| runs.act(change, deed, now));
         Box::pin(async move { acted.await? })

@@ -26,13 +26,16 @@ impl Runs {
         taken
     }
 
-    pub(super) fn notified(&mut self, told: &Notice) {
+    pub(super) fn notified(&mut self, told: &Notice, again: Option<Timestamp>) {
         let same = |row: &mut _| {
             let row: &super::super::ReviewRow = row;
             row.owner == told.owner && row.opened == told.opened
         };
         if self.open_review(told.run, told.review).is_some_and(same) {
-            self.to_tell.remove(&(told.run, told.review));
+            match again {
+                Some(at) => self.tell(told.run, told.review, at),
+                None => drop(self.to_tell.remove(&(told.run, told.review))),
+            }
         }
     }
 }

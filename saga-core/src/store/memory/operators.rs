@@ -3,7 +3,7 @@
 use super::super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use super::super::operators::{BatchRow, Change, MachineRow, PausedRow, QuestionFilter, QuestionRow};
 use super::super::rows::{DefinitionRow, Page, Proposal, ReviewRow, RunFilter};
-use super::super::writes::Write;
+use super::super::writes::{ReviewChange, Write};
 use super::super::{Refused, StoreError, limits, rules};
 use super::read::part;
 use super::state::{Arranged, Frozen, Held, Runs};
@@ -17,8 +17,38 @@ impl Runs {
     pub(super) fn act(
         &mut self,
         change: Change,
-        mut deed: AuditRecord,
+        deed: AuditRecord,
         now: Timestamp,
+    ) -> Result<Result<Changed, Refused>, StoreError> {
+        let refusal = match &change {
+            Change::Refuse(why) => Some(why.clone()),
+            _ => None,
+        };
+        self.recorded(deed, refusal, now, |runs, deed| runs.change(change, deed, now))
+    }
+
+    pub(super) fn act_on_review(
+        &mut self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+        now: Timestamp,
+    ) -> Result<Result<Changed, Refused>, StoreError> {
+        self.recorded(deed, None, now, |runs, _| {
+            let review = change.review();
+            runs.change_side_review(run, change, now)?;
+            runs.desk.arranged.entry((run, review)).and_modify(|arranged| arranged.proposal = None);
+            Ok(Changed::Done { at: now })
+        })
+    }
+
+    /// Does `work`, and writes down what became of it. `refusal`: why it was refused before it came here.
+    pub(super) fn recorded(
+        &mut self,
+        mut deed: AuditRecord,
+        refusal: Option<String>,
+        now: Timestamp,
+        work: impl FnOnce(&mut Runs, &AuditRecord) -> Result<Changed, Refused>,
     ) -> Result<Result<Changed, Refused>, StoreError> {
         if let Err(refused) = limits::deed(&deed) {
             return Ok(Err(refused));
@@ -26,11 +56,7 @@ impl Runs {
         if let Some(first) = rules::done_once(&deed).and_then(|this| self.audit(&this, 0, 1).pop()) {
             return Ok(first.answered());
         }
-        let refusal = match &change {
-            Change::Refuse(why) => Some(why.clone()),
-            _ => None,
-        };
-        let changed = self.change(change, &deed, now);
+        let changed = work(self, &deed);
         if let Ok(Changed::Purged(runs)) = &changed {
             rules::purged(&mut deed, runs);
         }
@@ -86,7 +112,7 @@ impl Runs {
                 let frozen = frozen.ok_or_else(|| rules::no_such_batch(batch))?;
                 frozen.stopped.get_or_insert((deed.actor.id.clone(), now));
             }
-            Change::Purge { ended_for, limit } => return Ok(Changed::Purged(self.purge(ended_for, limit, now))),
+            Change::Purge { ended_for, limit } => return Ok(self.purge(ended_for, limit, now)),
         }
         Ok(done)
     }
@@ -105,12 +131,19 @@ impl Runs {
         Ok(arranged)
     }
 
-    fn purge(&mut self, ended_for: Duration, limit: u32, now: Timestamp) -> Vec<RunId> {
-        let before = now.minus(ended_for);
-        let may_go = |held: &&Held| held.row.state.is_terminal() && held.row.updated < before;
-        let oldest_first = self.created.iter().filter_map(|(_, run)| self.runs.get(run));
-        let gone: Vec<(RunId, Timestamp, String, String)> = oldest_first
-            .filter(may_go)
+    fn purge(&mut self, ended_for: Duration, limit: u32, now: Timestamp) -> Changed {
+        let is_old = |run: &RunId| self.runs.get(run).is_some_and(|held| held.row.updated < now.minus(ended_for));
+        let oldest_first = self.created.iter().map(|(_, run)| *run).filter(is_old).collect();
+        self.remove(oldest_first, limit)
+    }
+
+    /// Removes the first of these runs that nothing needs any more.
+    pub(super) fn remove(&mut self, runs: Vec<RunId>, limit: u32) -> Changed {
+        let is_asked = |run| self.reviews.range((run, 0)..=(run, u32::MAX)).any(|(_, row)| row.settled.is_none());
+        let gone: Vec<(RunId, Timestamp, String, String)> = runs
+            .iter()
+            .filter_map(|run| self.runs.get(run))
+            .filter(|held| held.row.state.is_terminal() && !is_asked(held.row.run))
             .take(rules::page(limit))
             .map(|held| (held.row.run, held.row.created, held.row.tenant.clone(), held.row.key.clone()))
             .collect();
@@ -123,7 +156,7 @@ impl Runs {
             self.desk.arranged.retain(|(of, _), _| of != run);
         }
         self.sent_once.retain(|_, run| self.runs.contains_key(run));
-        gone.into_iter().map(|(run, ..)| run).collect()
+        Changed::Purged(gone.into_iter().map(|(run, ..)| run).collect())
     }
 
     pub(super) fn audit(&self, filter: &AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry> {

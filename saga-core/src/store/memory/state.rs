@@ -32,6 +32,7 @@ pub(in crate::store) struct Runs {
     /// The earlier turn that has a signal, by tenant, key and `once`.
     pub(in crate::store) sent_once: HashMap<(String, String, String), RunId>,
     pub(in crate::store) schedules: BTreeMap<String, ScheduleRow>,
+    pub(super) registers: BTreeMap<String, String>,
 }
 
 /// One worker.

@@ -8,6 +8,7 @@ use super::super::writes::{
 use super::super::{Due, InboxItem, Refused, ReviewRow, RunRow, limits};
 use super::state::{Held, Item, Runs};
 use crate::decide::RunSummary;
+use crate::journal::side;
 use crate::run::{RunId, Timestamp};
 
 impl Runs {
@@ -155,8 +156,35 @@ impl Runs {
         Ok(told)
     }
 
+    /// See [`OperatorStore::change_review`](crate::store::OperatorStore::change_review).
+    pub(in crate::store) fn change_side_review(
+        &mut self,
+        run: RunId,
+        change: ReviewChange,
+        now: Timestamp,
+    ) -> Result<(), Refused> {
+        let saga = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?.row.definition.saga.clone();
+        match &change {
+            ReviewChange::Open(new) if side::is_discrepancy(new.review) => {
+                if self.reviews.contains_key(&(run, new.review)) {
+                    return Err(Refused::Rejected(format!("run {run} has a review {} already", new.review)));
+                }
+            }
+            ReviewChange::Settle { review, .. } | ReviewChange::Escalate { review, .. } if side::is_side(*review) => {
+                let open = self.open_review(run, *review).ok_or(Refused::ReviewNotOpen { run, review: *review })?;
+                if let Some((by, at)) = open.requested.clone() {
+                    return Err(Refused::AlreadyRequested { run, review: *review, by, at });
+                }
+            }
+            _ => return Err(Refused::Rejected("only the worker of a run can change this review".to_owned())),
+        }
+        self.change_review(run, &saga, change, rules::stamp(now, Timestamp(0)));
+        Ok(())
+    }
+
     fn change_review(&mut self, run: RunId, saga: &str, change: ReviewChange, at: Timestamp) {
         match change {
+            ReviewChange::Open(review) if self.reviews.contains_key(&(run, review.review)) => {}
             ReviewChange::Open(review) => {
                 let review = ReviewRow { run, saga: saga.to_owned(), opened: at, ..*review };
                 self.tell(run, review.review, at);
@@ -273,7 +301,7 @@ impl Runs {
                 self.hand(run, None, None);
                 let open: Vec<u32> =
                     self.reviews.range((run, 0)..=(run, u32::MAX)).map(|((_, number), _)| *number).collect();
-                for review in open {
+                for review in open.into_iter().filter(|review| !side::is_discrepancy(*review)) {
                     self.settle(run, review, action, by, at);
                 }
                 // Nobody is begun by an end.

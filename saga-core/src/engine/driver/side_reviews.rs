@@ -1,0 +1,98 @@
+//! The side reviews that a run's entries open and settle. Decides that a review asks for a signal exactly as long as the run waits for it.
+
+use super::RunDriver;
+use crate::contract::Class;
+use crate::decide::{is_for, name_of, reported};
+use crate::engine::side_reviews::{answer_wanted, discrepancy};
+use crate::exchange::FailureReport;
+use crate::journal::{CallState, Entry, Reason, RunPhase, WaitKind, side};
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use crate::saga::SignalShape;
+use crate::store::ReviewChange;
+
+impl<P> RunDriver<P> {
+    /// The signal for which a wait asks a person.
+    fn asked_signal(&self, wait: &str) -> Option<&SignalShape> {
+        self.registered.asked.iter().find(|signal| is_for(wait, signal.name))
+    }
+
+    fn wait_name(&self, call: CallNumber) -> Option<&str> {
+        match self.run.calls.get(call.0 as usize)? {
+            CallState::Wait(wait) if let WaitKind::Signal { name, .. } = &wait.kind => Some(name),
+            _ => None,
+        }
+    }
+
+    /// Whether the entry begins a wait that asks a person.
+    pub(super) fn asks_for_a_signal(&self, entry: &Entry) -> bool {
+        match entry {
+            Entry::WaitStarted { wait: WaitKind::Signal { name, .. }, .. }
+            | Entry::WaitStartedUntil { signal: Some(name), .. } => self.asked_signal(name).is_some(),
+            _ => false,
+        }
+    }
+
+    /// The waits that ask a person now.
+    pub(super) fn asking(&self) -> Vec<CallNumber> {
+        if self.registered.asked.is_empty() || self.run.phase != RunPhase::Forward {
+            return Vec::new();
+        }
+        let asks = |call: &CallNumber| self.wait_name(*call).and_then(|name| self.asked_signal(name)).is_some();
+        self.run.open_waits().map(|(call, _)| call).filter(asks).collect()
+    }
+
+    /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
+    pub(super) fn side_reviews(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
+        let (decision, by) = match entry {
+            Entry::SignalReceived { .. } => (side::ANSWERED, "a signal"),
+            Entry::WaitElapsed { .. } => ("expired", "the clock"),
+            _ => ("withdrawn", "the run"),
+        };
+        let settle = |call: &CallNumber| ReviewChange::Settle {
+            review: side::asking(*call),
+            decision: decision.to_owned(),
+            by: by.to_owned(),
+        };
+        let now = self.asking();
+        let settled = before.iter().filter(|call| !now.contains(call)).map(settle);
+        let opened = now.iter().filter(|call| !before.contains(call)).filter_map(|call| self.ask(*call));
+        settled.chain(opened).chain(self.contradicted(entry)).collect()
+    }
+
+    fn ask(&self, call: CallNumber) -> Option<ReviewChange> {
+        let wait = self.wait_name(call)?;
+        let SignalShape { name, form, .. } = self.asked_signal(wait)?;
+        let about = form.docs.first().map(|(_, doc)| *doc).filter(|doc| !doc.is_empty());
+        let words = match about {
+            Some(about) if wait == *name => about.to_owned(),
+            Some(about) => format!("{about} ({wait})"),
+            None => format!("the run waits for {wait}"),
+        };
+        Some(answer_wanted(
+            &self.run,
+            call,
+            name,
+            form.ask?,
+            FailureReport::seen(Class::Transient, Reason::AnswerWanted.name(), words),
+        ))
+    }
+
+    fn contradicted(&self, entry: &Entry) -> Option<ReviewChange> {
+        let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
+        let (definition, step) = (self.registered.definition, &self.run.step(*call)?.step);
+        let owner = definition.step(step).and_then(|step| step.owner).unwrap_or(definition.owner);
+        Some(discrepancy(&self.run, *call, *kind, owner, reported::contradiction(step, *kind, by)))
+    }
+
+    /// Why a person's answer is not what this wait is for.
+    pub(super) fn misfit_of_answer(&self, call: CallNumber, answer: &Payload) -> Option<String> {
+        let wait = self.wait_name(call)?;
+        let Some(signal) = self.asked_signal(wait) else { return Some(format!("this worker asks nobody for {wait}")) };
+        match signal.reads.0(answer) {
+            Ok(chosen) if wait == signal.name || name_of(signal.name, chosen.as_deref()) == wait => None,
+            Ok(_) => Some(format!("the run waits for {wait}, and the answer is for another one")),
+            Err(error) => Some(error.to_string()),
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! The effects of one step, as the journals have them, for a comparison with the other side's books. Decides when an effect counts as in doubt.
+
+use super::{Answer, Operator, Right};
+use crate::contract::Class;
+use crate::engine::{ClientError, codec, key_of, side_reviews};
+use crate::exchange::FailureReport;
+use crate::journal::{Amount, Discrepancy, Phase, Run, StepState, StepStatus};
+use crate::run::{CallNumber, RunId, Timestamp};
+use crate::store::audit::AuditRecord;
+use crate::store::{RunFilter, RunRow, RunWalk};
+use serde::Serialize;
+use std::ops::Range;
+
+/// What a journal says of the effect of one call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Effect {
+    /// The key under which it was sent.
+    pub key: String,
+    /// Its run.
+    pub run: RunId,
+    /// The key of its run.
+    pub run_key: String,
+    /// The tenant of its run.
+    pub tenant: String,
+    /// Its call.
+    pub call: CallNumber,
+    /// Its step.
+    pub step: String,
+    /// When it was first sent.
+    #[serde(serialize_with = "crate::run::as_text")]
+    pub at: Timestamp,
+    /// What is known of it.
+    pub state: EffectState,
+    /// What it is worth, if its step says so.
+    pub amount: Option<Amount>,
+}
+
+/// What is known of an [`Effect`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum EffectState {
+    /// It is confirmed, and not undone.
+    There,
+    /// It, or its undo, may or may not have taken place.
+    InDoubt,
+    /// It is undone.
+    Undone,
+    /// It never took place.
+    NotThere,
+}
+
+/// Walks through the effects of a step, the newest runs first, in constant memory. See [`Operator::effects`].
+#[derive(Debug)]
+pub struct Effects<'a> {
+    operator: &'a Operator,
+    step: String,
+    period: Range<Timestamp>,
+    /// One for each saga that has the step.
+    walks: Vec<RunWalk>,
+    unreadable: u64,
+}
+
+/// The run, the call and the step that an effect key names.
+pub(super) fn place_of(key: &str) -> Option<(RunId, CallNumber, &str)> {
+    let (run, rest) = key.split_once(':')?;
+    let (call, step) = rest.split_once(':')?;
+    Some((run.parse().ok()?, CallNumber(call.parse().ok()?), step))
+}
+
+fn effect(row: &RunRow, run: &Run, call: CallNumber, step: &StepState) -> Effect {
+    let state = match step.status {
+        _ if step.undone.is_some() => EffectState::Undone,
+        StepStatus::Failed { .. } => EffectState::NotThere,
+        StepStatus::Done { .. } if step.undo.started == 0 => EffectState::There,
+        StepStatus::Open if !step.may_have_an_effect() => EffectState::NotThere,
+        _ => EffectState::InDoubt,
+    };
+    Effect {
+        key: step.key.clone().unwrap_or_else(|| key_of(run.id, call, &step.step, Phase::Forward)),
+        run: run.id,
+        run_key: row.key.clone(),
+        tenant: row.tenant.clone(),
+        call,
+        step: step.step.clone(),
+        at: step.intended,
+        state,
+        amount: run.amount(call).cloned(),
+    }
+}
+
+impl Effects<'_> {
+    /// The next effects; `None` at the end.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn next(&mut self) -> Result<Option<Vec<Effect>>, ClientError> {
+        let (store, seal) = (&*self.operator.desk.store, &self.operator.desk.client.seal);
+        let Some(walk) = self.walks.last_mut() else { return Ok(None) };
+        let (mut rows, mut effects) = (walk.next(store).await?, Vec::new());
+        if rows.is_empty() {
+            self.walks.pop();
+        }
+        rows.retain(|row| row.updated >= self.period.start);
+        for rows in rows.chunks(codec::TOGETHER) {
+            for (row, run) in rows.iter().zip(codec::load_many(store, seal, rows).await?) {
+                let Some(run) = run else {
+                    self.unreadable += 1;
+                    continue;
+                };
+                let wanted =
+                    run.steps().filter(|(_, step)| step.step == self.step && self.period.contains(&step.intended));
+                effects.extend(wanted.map(|(call, step)| effect(row, &run, call, step)));
+            }
+        }
+        Ok(Some(effects))
+    }
+
+    /// How many runs were passed over so far because their journals cannot be read.
+    pub fn unreadable(&self) -> u64 {
+        self.unreadable
+    }
+}
+
+impl Operator {
+    /// Prepares a walk through the effects of a step that were first sent in a period, of one tenant or of all. Answers why there is none if no saga
+    /// has that step.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn effects(
+        &self,
+        step: &str,
+        period: Range<Timestamp>,
+        tenant: Option<&str>,
+    ) -> Result<Result<Effects<'_>, String>, ClientError> {
+        let known: Vec<_> = self.definitions().await?.into_iter().filter_map(|(_, blueprint)| blueprint).collect();
+        let mut sagas: Vec<&String> =
+            known.iter().filter(|known| known.step(step).is_some()).map(|known| &known.saga).collect();
+        sagas.dedup();
+        if sagas.is_empty() {
+            let steps: std::collections::BTreeSet<&str> =
+                known.iter().flat_map(|known| &known.steps).map(|promise| promise.step.as_str()).collect();
+            return Ok(Err(format!(
+                "no saga in the store has the step `{step}`; there are: {}",
+                Vec::from_iter(steps).join(", ")
+            )));
+        }
+        let walk = |saga: &String| {
+            let (saga, tenant) = (Some(saga.clone()), tenant.map(str::to_owned));
+            RunWalk::new(RunFilter { saga, tenant, created_before: Some(period.end), ..RunFilter::default() })
+        };
+        let walks = sagas.into_iter().map(walk).collect();
+        Ok(Ok(Effects { operator: self, step: step.to_owned(), period, walks, unreadable: 0 }))
+    }
+
+    /// Returns the effect that was sent under this key, if a run in the store made the key.
+    ///
+    /// # Errors
+    /// When the store does not answer, or the run cannot be read.
+    pub async fn effect(&self, key: &str) -> Result<Option<Effect>, ClientError> {
+        let Some((run, call, _)) = place_of(key) else { return Ok(None) };
+        let Some(row) = self.desk.store.run(run).await? else { return Ok(None) };
+        let folded = self.desk.client.inspect(run).await?;
+        Ok(folded.step(call).map(|step| effect(&row, &folded, call, step)).filter(|effect| effect.key == key))
+    }
+
+    /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say what the books have. Each
+    /// discrepancy gets one review: the answer to a second request is [`Answer::Already`].
+    ///
+    /// # Errors
+    /// When the store does not answer, or the run cannot be read; then nothing was done.
+    pub async fn dispute(
+        &self,
+        effect: &Effect,
+        kind: Discrepancy,
+        words: &str,
+        why: &str,
+    ) -> Result<Answer, ClientError> {
+        let detail = format!("{}: {}", effect.key, kind.name().replace('_', " "));
+        let deed = AuditRecord { detail, ..self.deed("dispute", Some(effect.run), why) };
+        if let Some(why) = self.hindrance(Right::Act, why) {
+            return self.refuse(deed, why).await;
+        }
+        if let Some(there) = self.desk.question(effect.run, kind.review(effect.call)).await? {
+            let (what, by, at) =
+                there.review.settled.unwrap_or(("a review".to_owned(), "somebody".to_owned(), there.review.opened));
+            return Ok(Answer::Already { by, at, what });
+        }
+        let run = self.desk.client.inspect(effect.run).await?;
+        self.open_discrepancy(&run, effect.call, kind, FailureReport::seen(Class::Unknown, kind.name(), words), deed)
+            .await
+    }
+
+    pub(super) async fn open_discrepancy(
+        &self,
+        run: &Run,
+        call: CallNumber,
+        kind: Discrepancy,
+        last: FailureReport,
+        deed: AuditRecord,
+    ) -> Result<Answer, ClientError> {
+        let blueprint = self.desk.blueprint_of(run.id).await?;
+        let promise = blueprint.as_ref().zip(run.step(call)).and_then(|(known, step)| known.step(&step.step));
+        let owner = promise.and_then(|promise| promise.owner.as_ref()).or(blueprint.as_ref().map(|known| &known.owner));
+        let change = side_reviews::discrepancy(
+            run,
+            call,
+            kind,
+            owner.map_or(crate::store::rules::OPERATORS, String::as_str),
+            last,
+        );
+        let deed = AuditRecord { review: Some(change.review()), ..deed };
+        Ok(super::act::answered(self.desk.store.change_review(run.id, change, deed).await?))
+    }
+}

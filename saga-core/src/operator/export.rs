@@ -1,0 +1,103 @@
+//! Runs leave the store whole: for a replay, or for an archive. Decides that only an admin who may read payloads gets them, because no value in them is
+//! masked, and that a run is removed only by name, after its copy is safe.
+
+use super::{Answer, Operator, Right};
+use crate::engine::{ClientError, codec};
+use crate::run::RunId;
+use crate::store::audit::AuditRecord;
+use crate::store::limits::LONGEST_BATCH;
+use crate::store::{Changed, DefinitionRow, ExportedRun, Page, QuestionFilter, RunFilter, RunRow, RunWalk};
+use std::collections::HashSet;
+
+/// Walks through runs, the newest first, in constant memory. See [`Operator::export`].
+#[derive(Debug)]
+pub struct Export<'a> {
+    operator: &'a Operator,
+    walk: RunWalk,
+    /// Listed and not read yet; the next one last.
+    rows: Vec<RunRow>,
+    described: HashSet<DefinitionRow>,
+}
+
+impl Export<'_> {
+    /// The next runs, at most `limit`; none at the end.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn next(&mut self, limit: usize) -> Result<Vec<ExportedRun>, ClientError> {
+        let desk = &self.operator.desk;
+        if self.rows.is_empty() {
+            self.rows = self.walk.next(&*desk.store).await?;
+            self.rows.reverse();
+        }
+        let rows: Vec<RunRow> = self.rows.drain(self.rows.len().saturating_sub(limit)..).rev().collect();
+        let (journals, mut runs) = (codec::journals(&*desk.store, &rows).await?, Vec::new());
+        for (row, journal) in rows.into_iter().zip(journals) {
+            let all = QuestionFilter { settled: true, run: Some(row.run), ..QuestionFilter::default() };
+            let mut reviews = Vec::new();
+            while reviews.len() % LONGEST_BATCH as usize == 0
+                && let page =
+                    desk.store.questions(all.clone(), Page { skip: reviews.len() as u64, limit: LONGEST_BATCH }).await?
+                && !page.is_empty()
+            {
+                reviews.extend(page.into_iter().map(|row| row.review));
+            }
+            let unread =
+                if row.inbox_last > 0 { desk.store.inbox(row.run, 0, LONGEST_BATCH).await? } else { Vec::new() };
+            let is_first = self.described.insert(row.definition.clone());
+            let machine = if is_first { desk.described(&row.definition).await? } else { None };
+            runs.push(ExportedRun { row, journal, reviews, unread, machine });
+        }
+        Ok(runs)
+    }
+
+    /// The next runs carry their definitions again. Call it where a new file begins.
+    pub fn describe_again(&mut self) {
+        self.described.clear();
+    }
+}
+
+impl Operator {
+    /// Prepares a walk through the runs that match the filter, each with its whole journal and with no value masked. It needs the role admin and the right to
+    /// read payloads, and writes an audit record.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn export(&self, filter: RunFilter, why: &str) -> Result<Result<Export<'_>, Answer>, ClientError> {
+        let states: Vec<&str> = filter.states.iter().map(|state| state.name()).collect();
+        let deed =
+            AuditRecord { saga: filter.saga.clone(), detail: states.join(", "), ..self.deed("export", None, why) };
+        let (role, least) = (self.who.role, Right::Purge.least());
+        if role < least || !self.who.payloads {
+            let why = format!("an export masks no value: it takes the role {least}, and the right to read payloads");
+            return self.refuse(deed, why).await.map(Err);
+        }
+        Ok(match self.act(crate::store::Change::Record, deed).await? {
+            Answer::Done { .. } => {
+                Ok(Export { operator: self, walk: RunWalk::new(filter), rows: Vec::new(), described: HashSet::new() })
+            }
+            refused => Err(refused),
+        })
+    }
+
+    /// Removes those of these runs that have ended and have no open review, with their journals and keys, and returns which. `archive` names the file that
+    /// has their copies, for the audit records.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn remove(
+        &self,
+        runs: Vec<RunId>,
+        archive: &str,
+        why: &str,
+    ) -> Result<Result<Vec<RunId>, Answer>, ClientError> {
+        let deed = AuditRecord { detail: format!("to {archive}"), ..self.deed("archive", None, why) };
+        if let Some(why) = self.hindrance(Right::Purge, why) {
+            return self.refuse(deed, why).await.map(Err);
+        }
+        Ok(match self.desk.store.remove(runs, deed).await? {
+            Ok(Changed::Purged(runs)) => Ok(runs),
+            other => Err(super::act::answered(other)),
+        })
+    }
+}

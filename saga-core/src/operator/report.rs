@@ -1,0 +1,180 @@
+//! The other side reports what became of an effect, usually by a webhook. Decides who may pass such a report on, and that one which says nothing new
+//! writes nothing: most reports are of that kind, and they come several times.
+
+use super::act::NO_CODEC;
+use super::effects::place_of;
+use super::{Answer, Operator, Right};
+use crate::decide::directive::Directive;
+use crate::decide::reported::{CONTRADICTED, EffectReport, Verdict, contradiction, judge};
+use crate::engine::ClientError;
+use crate::exchange::cut;
+use crate::journal::{Discrepancy, Run};
+use crate::payload::Payload;
+use crate::run::{RunId, Timestamp};
+use crate::saga::Step;
+use crate::store::audit::{ActorKind, AuditRecord};
+use serde::Serialize;
+
+/// What the other side says of one effect. See [`Operator::report`].
+#[derive(Debug, Clone, PartialEq)]
+#[must_use = "pass it to `Operator::report`"]
+pub struct Report {
+    step: &'static str,
+    key: String,
+    applied: Option<Result<Payload, String>>,
+    at: Option<Timestamp>,
+    evidence: String,
+}
+
+impl Report {
+    /// The effect that the step `S` sent under this key is there, and the step would have returned `output`.
+    pub fn applied<S: Step>(key: impl Into<String>, output: &S::Output) -> Report {
+        let output = Payload::proven(output).map_err(|error| error.to_string());
+        Report { applied: Some(output), ..Report::not_applied::<S>(key) }
+    }
+
+    /// The effect that the step `S` sent under this key is not there, and will not come. Report only what is final: the saga is told that the step failed.
+    pub fn not_applied<S: Step>(key: impl Into<String>) -> Report {
+        Report { step: S::CONTRACT.name, key: key.into(), applied: None, at: None, evidence: String::new() }
+    }
+
+    /// When the other side made the effect. It tells a report that comes late from an effect that came after its undo.
+    pub fn at(self, instant: impl Into<Timestamp>) -> Report {
+        Report { at: Some(instant.into()), ..self }
+    }
+
+    /// How the report can be found at the other side, such as the ID of its event. It goes into the audit records.
+    pub fn evidence(self, evidence: impl Into<String>) -> Report {
+        Report { evidence: evidence.into(), ..self }
+    }
+}
+
+/// What a [`Report`] has done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case", tag = "reported")]
+#[non_exhaustive]
+pub enum Reported {
+    /// The journal says the same. Nothing was written.
+    Agrees,
+    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it.
+    Settles {
+        /// The run.
+        run: RunId,
+    },
+    /// The journal says something else, and a review asks a person about it.
+    Contradicts {
+        /// The run.
+        run: RunId,
+        /// The number of the review.
+        review: u32,
+    },
+    /// No run in the store has sent that step under that key. The audit records have the report.
+    UnknownKey,
+    /// The report was refused, and nothing was done.
+    Refused {
+        /// The reason.
+        why: String,
+    },
+}
+
+impl Operator {
+    /// Passes on what the other side reports of an effect. The same report may come any number of times.
+    ///
+    /// A report counts like the answer of a check, so it needs no second person. For that reason only a program may pass it on, and no person.
+    ///
+    /// # Errors
+    /// When the store does not answer, or the run cannot be read. Have the other side send it again.
+    pub async fn report(&self, report: Report) -> Result<Reported, ClientError> {
+        let step = report.step;
+        let reported = self.take_report(report).await?;
+        let outcome = match reported {
+            Reported::Agrees => "agrees",
+            Reported::Settles { .. } => "settles",
+            Reported::Contradicts { .. } => "contradicts",
+            Reported::UnknownKey => "unknown_key",
+            Reported::Refused { .. } => "refused",
+        };
+        metrics::counter!("saga_effects_reported_total", "step" => step, "outcome" => outcome).increment(1);
+        Ok(reported)
+    }
+
+    async fn take_report(&self, Report { step, key, applied, at, evidence }: Report) -> Result<Reported, ClientError> {
+        let place = place_of(&key).filter(|(.., named)| *named == step);
+        let detail = cut(&format!("{key}: {}", if applied.is_some() { "applied" } else { "not applied" }));
+        let deed = AuditRecord { detail, ..self.deed("report", place.map(|(run, ..)| run), &cut(&evidence)) };
+        let refuse =
+            async |why: String| self.refuse(deed.clone(), why.clone()).await.map(|_| Reported::Refused { why });
+        let is_a_person = self.who.actor.kind == ActorKind::Person;
+        if let Some(why) = self
+            .may_not(Right::Decide)
+            .or_else(|| is_a_person.then(|| "a person decides the review, and reports nothing".to_owned()))
+        {
+            return refuse(why).await;
+        }
+        let applied = match applied.transpose() {
+            Ok(output) => output.map(|output| [output]),
+            Err(why) => return refuse(why).await,
+        };
+        // Once more if the run ends meanwhile: then it has no worker that could judge the report.
+        let mut refused = String::new();
+        for _ in 0..2 {
+            let folded = match place {
+                Some((run, ..)) if self.desk.store.run(run).await?.is_some() => {
+                    Some(self.desk.client.inspect(run).await?)
+                }
+                _ => None,
+            };
+            let known = folded.as_ref().zip(place).and_then(|(run, (_, call, _))| Some((run, call, run.step(call)?)));
+            let Some((run, call, state)) = known.filter(|(.., state)| state.step == step && state.child.is_none())
+            else {
+                tracing::warn!(step, key = cut(&key), "the other side reports an effect of no run");
+                self.refuse(deed, "no run has sent this step under this key".to_owned()).await?;
+                return Ok(Reported::UnknownKey);
+            };
+            let report = EffectReport { call, applied: applied.clone(), at, by: self.id() };
+            match judge(run, state, &report) {
+                // An undo that is under way may still come too early for the effect.
+                Verdict::Agrees if !state.is_being_neutralised() || state.undone.is_some() || run.ended().is_some() => {
+                    return Ok(Reported::Agrees);
+                }
+                Verdict::Contradicts(kind) => return self.contradicted(run, &report, kind, deed).await,
+                _ if applied.is_some() && self.desk.lacks_codec(run.id).await? => {
+                    return refuse(NO_CODEC.to_owned()).await;
+                }
+                _ => {}
+            }
+            let once = format!("report {call} {} {}", applied.is_some(), state.forward.started);
+            match self.direct(run.id, &Directive::Report(report), Some(once), deed.clone()).await? {
+                Answer::Refused { why } => refused = why,
+                _ => return Ok(Reported::Settles { run: run.id }),
+            }
+        }
+        Ok(Reported::Refused { why: refused })
+    }
+
+    async fn contradicted(
+        &self,
+        run: &Run,
+        report: &EffectReport,
+        kind: Discrepancy,
+        deed: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        let (call, review) = (report.call, kind.review(report.call));
+        if self.desk.question(run.id, review).await?.is_none() {
+            // The pause first: if this process is lost in between, the report comes again and finds no review.
+            if kind == Discrepancy::OnlyHere && run.goes_forward(call) {
+                let pause = Directive::Pause { by: self.id(), why: CONTRADICTED.to_owned() };
+                let deed = AuditRecord { action: "pause_run".to_owned(), ..deed.clone() };
+                self.direct(run.id, &pause, Some(format!("contradicted {call}")), deed).await?;
+            }
+            let step = run.step(call).map_or("", |step| &step.step);
+            let opened = self.open_discrepancy(run, call, kind, contradiction(step, kind, &report.by), deed).await?;
+            if let Answer::Refused { why } = opened
+                && self.desk.question(run.id, review).await?.is_none()
+            {
+                return Ok(Reported::Refused { why });
+            }
+        }
+        Ok(Reported::Contradicts { run: run.id, review })
+    }
+}
