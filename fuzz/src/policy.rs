@@ -197,7 +197,10 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
         Takes::Start => (" = |why| a::b(c, why)".to_owned(), None),
         Takes::Labels => ("(a: u64 = b.c, d: String = e)".to_owned(), None),
         Takes::Word(word) => (format!(" = {word}"), None),
-        Takes::Quoted(text) => (format!(" = \"{text}\""), None),
+        Takes::QuotedOrInside(text, _) => (format!(" = \"{text}\""), None),
+        Takes::Amount => (" = 100_000".to_owned(), None),
+        Takes::Expression => (" = a.b".to_owned(), None),
+        Takes::Named => ("(a = b.c)".to_owned(), None),
         Takes::Inside(place) | Takes::MaybeInside(place) => {
             let inner: Vec<&str> = table::names(place).collect();
             let name = bytes.pick(&inner);

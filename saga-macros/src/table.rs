@@ -11,6 +11,8 @@ pub(crate) enum Place {
     Verifiable,
     Idempotent,
     Retry,
+    Worth,
+    Approval,
 }
 
 impl Place {
@@ -24,6 +26,8 @@ impl Place {
             Place::Verifiable => "verifiable(..)",
             Place::Idempotent => "idempotent(..)",
             Place::Retry => "retry(..)",
+            Place::Worth => "worth(..)",
+            Place::Approval => "approval(..)",
         }
     }
 }
@@ -49,8 +53,14 @@ pub(crate) enum Takes {
     Labels,
     /// `= word`, this word only.
     Word(&'static str),
-    /// `= "text"`, this text only.
-    Quoted(&'static str),
+    /// `= "text"`, this text only; or properties of its own in parentheses.
+    QuotedOrInside(&'static str, Place),
+    /// A whole number of up to 64 bits.
+    Amount,
+    /// `= expression`.
+    Expression,
+    /// `(name)` or `(name = expression)`.
+    Named,
     /// Properties of its own in parentheses. For a retry policy also `= CONSTANT`.
     Inside(Place),
     /// Properties of its own in parentheses, or nothing.
@@ -89,7 +99,15 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "unknown", Takes::Word("review"), "unknown = review"),
     row(Place::Step, "requires", Takes::Paths, "requires(reserve_slot)"),
     row(Place::Step, "owner", Takes::Text, "owner = \"payments\""),
-    row(Place::Step, "approval", Takes::Quoted("two"), "approval = \"two\""),
+    row(
+        Place::Step,
+        "approval",
+        Takes::QuotedOrInside("two", Place::Approval),
+        "approval = \"two\"` or `approval(above = 100_000)",
+    ),
+    row(Place::Step, "worth", Takes::Inside(Place::Worth), "worth(amount = cents, currency = \"EUR\")"),
+    row(Place::Step, "limit", Takes::Path, "limit = BANK"),
+    row(Place::Step, "link", Takes::Text, "link = \"https://bank.example/payments?key={key}\""),
     row(Place::Step, "redact", Takes::Names, "redact(card, output)"),
     row(Place::Step, "transactional", Takes::Nothing, "transactional"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
@@ -107,6 +125,9 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Retry, "factor", Takes::Factor, "factor = 2.0"),
     row(Place::Retry, "cap", Takes::Duration, "cap = \"30s\""),
     row(Place::Retry, "jitter", Takes::Switch, "jitter` or `jitter = false"),
+    row(Place::Worth, "amount", Takes::Expression, "amount = order.cents"),
+    row(Place::Worth, "currency", Takes::Expression, "currency = \"EUR\""),
+    row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
     row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Saga, "version", Takes::Number, "version = 1"),
@@ -115,6 +136,8 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
+    row(Place::Saga, "alone", Takes::Named, "alone(account)` or `alone(account = order.account)"),
+    row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];

@@ -15,6 +15,8 @@
 //! | what a saga tells others | [`show_state()`], [`request()`], [`answer_request()`] |
 //! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
 //! | looking after runs | [`operator`], and the `saga` command |
+//! | limits for the other side | [`Limit`] |
+//! | a new version under open runs | [`since()`], [`replay()`] |
 //! | one trace for a run | [`trace`] |
 //! | large inputs and outputs | [`blobs`] |
 //! | messages to others | [`outbox`], [`participant`] |
@@ -41,8 +43,8 @@ pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 // What the macros write, and former names. The names below go first.
 #[doc(inline)]
 pub use saga_core::documented::{
-    Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, sleep, sleep_until,
-    start_detached, undo,
+    Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
+    sleep_until, start_detached, undo,
 };
 #[cfg(feature = "simulate")]
 #[doc(inline)]
@@ -53,13 +55,14 @@ pub use saga_core::store::MemoryStore;
 pub use saga_core::*;
 #[doc(inline)]
 pub use saga_core::{
-    Answers, AskedOf, Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError, CodecError,
-    DecodeError, Done, EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found, Handle, Journaled,
-    LARGEST_PAYLOAD, Label, Labelled, Made, Matching, Notice, Notifier, NotifyError, Ordered, OutcomeOrReview, Payload,
-    PayloadCodec, PayloadError, PlainFailure, Provides, Reply, Request, RunId, RunOutcome, RunsOn, Saga, SagaType,
-    Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status, Step, StepCx, StepError, StepErrorRecord,
-    StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all, blobs, contract, decide, definition, first,
-    inside, join, journal, operator, outbox, participant, shards, store, time, trace,
+    Amount, Answers, AskedOf, Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError,
+    CodecError, DecodeError, Done, EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found,
+    Handle, Journaled, LARGEST_PAYLOAD, Label, Labelled, Limit, Made, Matching, Notice, Notifier, NotifyError, Ordered,
+    OutcomeOrReview, Payload, PayloadCodec, PayloadError, PlainFailure, Provides, Replay, ReplayError, Reply, Request,
+    RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status,
+    Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all,
+    blobs, contract, decide, definition, first, inside, join, journal, operator, outbox, participant, replay, shards,
+    store, time, trace,
 };
 
 #[cfg(feature = "console")]

@@ -5,6 +5,7 @@ mod answered;
 mod answers;
 mod companions;
 mod dropped;
+pub(crate) mod extras;
 pub(crate) mod forbidden;
 mod key;
 mod loops;

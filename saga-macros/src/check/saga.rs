@@ -29,6 +29,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
         forbidden::check_input(&input.ty, errors);
     }
     body(saga, errors);
+    super::extras::check_since(saga, errors);
     if let Some(keeps) =
         saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
     {

@@ -19,6 +19,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     reversibility(step, errors);
     super::companions::check(step, errors);
     idempotency(step, errors);
+    super::extras::check_step(step, errors);
     let settings = &step.settings;
     policy(settings, errors);
     if let Some(retry) = settings.inside("retry")

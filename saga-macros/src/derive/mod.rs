@@ -2,6 +2,7 @@
 
 pub(crate) mod environment;
 pub(crate) mod failure;
+mod form;
 pub(crate) mod signal;
 
 use crate::errors::Errors;

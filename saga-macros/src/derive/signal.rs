@@ -28,6 +28,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let (generics, types, clause) = generics.split_for_impl();
     let mut chosen: Option<(Member, Type)> = None;
     let mut answer: Option<Type> = None;
+    let mut asking = super::form::Asking::default();
     let mut called = syn::ext::IdentExt::unraw(name).to_string();
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("signal")) {
         let parsed = attribute.parse_nested_meta(|meta| {
@@ -50,6 +51,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 Ok(())
             } else if meta.path.is_ident("crate") {
                 meta.value()?.parse::<syn::Path>().map(drop)
+            } else if asking.read(&meta)? {
+                Ok(())
             } else {
                 Err(meta.error(messages::SIGNAL_FORM))
             }
@@ -58,6 +61,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             errors.push(error);
         }
     }
+    asking.check(input, answer.is_some(), errors);
+    let form = asking.form(&krate, input, chosen.as_ref().map(|(member, _)| member));
     let mut skipped = Skipped { errors };
     skipped.visit_derive_input(input);
     let chosen_by = chosen.as_ref().map(|(member, _)| {
@@ -76,6 +81,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         #request
         impl #generics #krate::Signal for #name #types #clause {
             const NAME: &'static str = #called;
+            #form
             #chosen_by
         }
         #matching

@@ -1,24 +1,90 @@
-//! What the attribute of a saga computes from its inputs, outside of its body: the start that follows an undo, and its labels.
+//! What an attribute computes from the inputs, outside of the function: the start that follows an undo, labels, the key of `alone`, and amounts.
 
 use super::inputs;
-use crate::model::SagaModel;
+use crate::model::{Parameter, SagaModel, StepModel, krate_span};
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
+use syn::Path;
 use syn::spanned::Spanned;
 
 /// The constants of `SagaType` for that.
 pub(super) fn of(saga: &SagaModel) -> TokenStream {
-    after_undo(saga).into_iter().chain(labels(saga)).collect()
+    [after_undo(saga), labels(saga), alone(saga), continued(saga)].into_iter().flatten().collect()
+}
+
+fn alone(saga: &SagaModel) -> Option<TokenStream> {
+    let (krate, (name, value)) = (&saga.krate, saga.settings.named("alone")?);
+    let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &saga.inputs));
+    let compared = krate_span(krate, value.span());
+    let value = quote_spanned!(value.span()=> #compared::compared(&(#value)));
+    Some(quote! {
+        #[allow(unused_parens)]
+        const ALONE: ::core::option::Option<#krate::Alone> = ::core::option::Option::Some((#name, |__inputs| {
+            #inputs
+            ::core::result::Result::Ok(#value)
+        }));
+    })
+}
+
+fn continued(saga: &SagaModel) -> Option<TokenStream> {
+    let (krate, old) = (&saga.krate, saga.settings.path("continues")?);
+    Some(quote! {
+        fn continued() -> ::std::vec::Vec<&'static #krate::definition::Definition> {
+            #krate::continued::<#old>()
+        }
+    })
+}
+
+/// The assertion that the open runs of the version in `continues` can go on.
+pub(super) fn continues(saga: &SagaModel) -> Option<TokenStream> {
+    let (old, mut new) = (saga.settings.path("continues")?, saga.item.signature.ident.clone());
+    let krate = krate_span(&saga.krate, old.span());
+    new.set_span(new.span().located_at(old.span()));
+    Some(quote_spanned! {old.span()=>
+        const _: () = <#new as #krate::SagaType>::DEFINITION.continues(&<#old as #krate::SagaType>::DEFINITION);
+    })
+}
+
+/// The constant of `Step` for what it declares besides its contract.
+pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
+    let (krate, settings) = (&step.krate, &step.settings);
+    let worth = settings.inside("worth").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
+    let worth = worth.map(|(amount, currency)| {
+        let (inputs, at) = (read_inputs(krate, &step.inputs), krate_span(krate, amount.span()));
+        let amount = quote_spanned!(amount.span()=> #at::WholeNumber::units(&(#amount)));
+        let currency = quote_spanned!(currency.span()=> ::std::string::ToString::to_string(&(#currency)));
+        quote!(|__inputs| { #inputs ::core::result::Result::Ok(#krate::Amount::new(#amount, #currency)) })
+    });
+    let above =
+        settings.inside("approval").and_then(|approval| approval.amount("above")).map(ToTokens::to_token_stream);
+    let fields = [
+        worth,
+        above,
+        settings.path("limit").map(ToTokens::to_token_stream),
+        settings.text("link").map(ToTokens::to_token_stream),
+    ];
+    fields.iter().any(Option::is_some).then(|| {
+        let [worth, above, limit, link] =
+            fields.map(|field| field.map_or_else(|| quote!(::core::option::Option::None), |field| quote!(::core::option::Option::Some(#field))));
+        quote! {
+            #[allow(unused_parens)]
+            const EXTRAS: ::core::option::Option<#krate::Extras> =
+                ::core::option::Option::Some(#krate::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link });
+        }
+    })
 }
 
 fn labels(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, inputs) = (&saga.krate, saga.settings.labels("labels").map(|_| read_inputs(saga))?);
+    let (krate, inputs) =
+        (&saga.krate, saga.settings.labels("labels").map(|_| read_inputs(&saga.krate, &saga.inputs))?);
     let values = saga.settings.labels("labels")?.iter().map(|label| {
         let (name, ty, value) = (inputs::journal_name(&label.name), &label.ty, &label.value);
         let value = quote_spanned!(value.span()=> &(#value));
         quote!((#name, <#ty as #krate::Labelled>::value(#value)))
     });
+    let names = saga.settings.labels("labels")?.iter().map(|label| inputs::journal_name(&label.name));
     Some(quote! {
+        const LABEL_NAMES: &'static [&'static str] = &[#(#names),*];
         #[allow(unused_parens)]
         const LABELS: ::core::option::Option<#krate::Labels> = ::core::option::Option::Some(|__inputs| {
             #inputs
@@ -55,7 +121,7 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
         saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?,
     );
     let why = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
-    let (inputs, call) = (read_inputs(saga), &next.call);
+    let (inputs, call) = (read_inputs(krate, &saga.inputs), &next.call);
     Some(quote! {
         const AFTER_UNDO: ::core::option::Option<#krate::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
             #inputs
@@ -66,9 +132,8 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 }
 
 /// Binds each input to its name.
-fn read_inputs(saga: &SagaModel) -> TokenStream {
-    let krate = &saga.krate;
-    let read = saga.inputs.iter().map(|input| {
+fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
+    let read = parameters.iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
         quote!(#[allow(unused_variables)] let #name = #krate::Input::read(#form, __inputs)?;)
     });

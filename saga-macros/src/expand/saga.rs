@@ -78,7 +78,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     };
     let shows =
         graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
-    let imports = imports(graph);
+    let (imports, continues) = (imports(graph), hooks::continues(saga).filter(|_| sound));
     quote! {
         #(#everywhere)*
         const _: () = { #fallback {
@@ -101,6 +101,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #imports
             #reading
             #(#assertions)*
+            #continues
         } };
     }
 }

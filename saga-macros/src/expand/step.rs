@@ -1,6 +1,6 @@
 //! The expansion of `#[step]`: a marker type, its contract and its functions, and the caller.
 
-use super::{inputs, text};
+use super::{hooks, inputs, text};
 use crate::model::{Borrowed, Passed, StepModel, arguments, krate_span, path_inside};
 use crate::parse::Settings;
 use crate::source;
@@ -46,13 +46,14 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let name = &item.signature.ident;
     let environment = &step.environment;
     let everywhere = &item.attributes.everywhere;
-    let contract = contract(step);
+    let (contract, extras) = (contract(step), hooks::extras(step));
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
     quote! {
         #(#everywhere)*
         impl #krate::Step for #name {
             #contract
+            #extras
             type Env = #environment;
             type Output = #output;
             type Error = #error;
@@ -294,7 +295,7 @@ fn node(krate: &Path, path: &Path) -> TokenStream {
     }}
 }
 
-/// One assertion per required path and per named policy, apart from the contract: a contract that fails to evaluate would be reported by its users too.
+/// One assertion per required path, named policy and limit, apart from the contract: a contract that fails to evaluate would be reported by its users too.
 fn assertions(step: &StepModel) -> TokenStream {
     let everywhere = &step.item.attributes.everywhere;
     let assertion = |path: &Path| {
@@ -308,7 +309,11 @@ fn assertions(step: &StepModel) -> TokenStream {
         let krate = krate_span(&step.krate, policy.span());
         quote_spanned!(policy.span()=> #(#everywhere)* const _: () = #krate::contract::Retry::check(#policy);)
     });
-    step.requires().into_iter().map(assertion).chain(policies).collect()
+    let limit = step.settings.path("limit").map(|limit| {
+        let krate = krate_span(&step.krate, limit.span());
+        quote_spanned!(limit.span()=> #(#everywhere)* const _: () = #krate::Limit::check(#limit);)
+    });
+    step.requires().into_iter().map(assertion).chain(policies).chain(limit).collect()
 }
 
 /// Two letters that most other names have otherwise.

@@ -1,8 +1,10 @@
 //! All fixed texts of the macros: what is wrong, and what to write instead. No logic.
 
 mod bodies;
+mod people;
 
 pub(crate) use bodies::*;
+pub(crate) use people::*;
 
 use crate::table::{self, Place, Property, Takes};
 use proc_macro2::Ident;
@@ -337,7 +339,7 @@ pub(crate) const TWO_CLASSES: &str =
     "a failure proves exactly one thing: keep one of `transient`, `refused`, `unknown` and `inner`";
 pub(crate) const NO_INNER_FAILURE: &str =
     "`inner` stands for the class of the error in here: mark that field with `#[from]` or `#[source]`";
-pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, or `#[signal(matching = field)]` with a field by which waits choose";
+pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, `#[signal(ask = \"editors\", remind = \"4h\")]`, or `#[signal(matching = field)]` with a field by which waits choose";
 pub(crate) const MATCHING_NO_STRUCT: &str =
     "a wait chooses by a field of a struct: put what differs between the variants into a struct with that field";
 pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one journaled form, so it cannot be generic";

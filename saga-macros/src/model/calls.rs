@@ -6,7 +6,7 @@ use syn::{Expr, ExprAwait, ExprCall};
 
 /// Waits whose value is no `Result`. A user's step of the same name is treated with more caution than it needs, no less.
 pub(super) const WAITS: &[&str] =
-    &["signal", "sleep", "sleep_until", "now", "new_uuid", "show_state", "answer_request"];
+    &["signal", "sleep", "sleep_until", "now", "new_uuid", "since", "show_state", "answer_request"];
 
 /// The function that is called and awaited right here, if it is named by a path.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {

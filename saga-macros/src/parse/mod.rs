@@ -6,3 +6,4 @@ mod properties;
 
 pub(crate) use item::{FunctionItem, further_properties};
 pub(crate) use properties::{LONGEST_NAME, Settings, read};
+pub(crate) use properties::{Value, literal};

@@ -42,6 +42,9 @@ pub(crate) enum Value {
     Names(Vec<Ident>),
     Start(Box<StartCall>),
     Labels(Vec<Label>),
+    Amount(u64),
+    Expression(Box<Expr>),
+    Named(Box<(Ident, Expr)>),
 }
 
 /// `name: Type = value`.
@@ -140,6 +143,9 @@ impl Settings {
         names: Names -> Vec<Ident>;
         start: Start -> StartCall;
         labels: Labels -> Vec<Label>;
+        amount: Amount -> u64;
+        expression: Expression -> Expr;
+        named: Named -> (Ident, Expr);
     }
 }
 
@@ -212,6 +218,22 @@ fn value(
         Takes::Start => {
             Value::Start(Box::new(StartCall::of(after_equals(input, |input| input.parse(), wrong)?).ok_or_else(wrong)?))
         }
+        Takes::QuotedOrInside(_, place) if !input.peek(Token![=]) => {
+            Value::Inside(read(place, in_parentheses(input, wrong)?, errors))
+        }
+        Takes::Expression => Value::Expression(after_equals(input, |input| input.parse(), wrong)?),
+        Takes::Named => {
+            let parser = |input: ParseStream<'_>| {
+                let name: Ident = input.parse()?;
+                let value = if input.parse::<Option<Token![=]>>()?.is_some() {
+                    input.parse()?
+                } else {
+                    syn::parse_quote!(#name)
+                };
+                Ok(Box::new((name, value)))
+            };
+            Value::Named(parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?)
+        }
         Takes::Inside(place) | Takes::MaybeInside(place) => {
             Value::Inside(read(place, in_parentheses(input, wrong)?, errors))
         }
@@ -240,7 +262,8 @@ fn value(
         Takes::Duration
         | Takes::MaybeNoTime
         | Takes::Text
-        | Takes::Quoted(_)
+        | Takes::QuotedOrInside(..)
+        | Takes::Amount
         | Takes::Number
         | Takes::Factor
         | Takes::Switch => {
@@ -275,6 +298,13 @@ fn after_equals<T>(
 /// `saga_core::store::limits::LONGEST_NAME`; a test of `saga-tests` compares them.
 pub(crate) const LONGEST_NAME: usize = 255;
 
+/// Reads a literal as a property of the table with the same form would, for a derive.
+pub(crate) fn literal(name: &'static str, takes: Takes, example: &'static str, literal: Lit) -> syn::Result<Value> {
+    let span = literal.span();
+    literal_value(&Property { place: Place::Step, name, takes, example }, literal)
+        .map_err(|message| syn::Error::new(span, message))
+}
+
 fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
     match (property.takes, &literal) {
         (Takes::Duration | Takes::MaybeNoTime, Lit::Str(text)) => duration::micros(&text.value())
@@ -284,7 +314,7 @@ fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
             })
             .map(Value::Micros)
             .map_err(|wrong| messages::duration(&text.value(), &wrong)),
-        (Takes::Quoted(only), Lit::Str(text)) if text.value() == only => Ok(Value::Nothing),
+        (Takes::QuotedOrInside(only, _), Lit::Str(text)) if text.value() == only => Ok(Value::Nothing),
         (Takes::Text, Lit::Str(text)) if text.value().trim().is_empty() => Err(messages::empty_text(property.name)),
         (Takes::Text, Lit::Str(text))
             if text.value().len() > LONGEST_NAME || text.value().chars().any(char::is_control) =>
@@ -303,6 +333,9 @@ fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
                 _ => None,
             };
             factor.filter(|factor| (1.0..=1000.0).contains(factor)).map(Value::Factor).ok_or_else(messages::bad_factor)
+        }
+        (Takes::Amount, Lit::Int(number)) => {
+            number.base10_parse().map(Value::Amount).map_err(|_| messages::wrong_form(property))
         }
         (Takes::Switch, Lit::Bool(on)) => Ok(Value::Switch(on.value)),
         _ => Err(messages::wrong_form(property)),
