@@ -14,6 +14,8 @@ use crate::run::{RunId, Timestamp};
 use crate::saga::Step;
 use crate::store::audit::{ActorKind, AuditRecord};
 use serde::Serialize;
+use std::ops::RangeInclusive;
+use std::time::Duration;
 
 /// What the other side says of one effect. See [`Operator::report`].
 #[derive(Debug, Clone, PartialEq)]
@@ -22,7 +24,8 @@ pub struct Report {
     step: &'static str,
     key: String,
     applied: Option<Result<Payload, String>>,
-    at: Option<Timestamp>,
+    /// The earliest and the latest instant at which the effect was made.
+    at: Option<RangeInclusive<Timestamp>>,
     evidence: String,
 }
 
@@ -40,7 +43,15 @@ impl Report {
 
     /// When the other side made the effect. It tells a report that comes late from an effect that came after its undo.
     pub fn at(self, instant: impl Into<Timestamp>) -> Report {
-        Report { at: Some(instant.into()), ..self }
+        let instant = instant.into();
+        Report { at: Some(instant..=instant), ..self }
+    }
+
+    /// As [`Report::at`], for a time in whole seconds since 1970, as most providers give it. If the undo began within that second, the time proves
+    /// nothing, and the report counts as one without a time.
+    pub fn at_second(self, second: u64) -> Report {
+        let first = Timestamp(0).plus(Duration::from_secs(second));
+        Report { at: Some(first..=first.plus(Duration::from_micros(999_999))), ..self }
     }
 
     /// How the report can be found at the other side, such as the ID of its event. It goes into the audit records.
@@ -131,6 +142,8 @@ impl Operator {
                 self.refuse(deed, "no run has sent this step under this key".to_owned()).await?;
                 return Ok(Reported::UnknownKey);
             };
+            let is_decisive = |at: &RangeInclusive<_>| run.undo_began(call).is_none_or(|undo| !at.contains(&undo));
+            let at = at.clone().filter(is_decisive).map(|at| *at.start());
             let report = EffectReport { call, applied: applied.clone(), at, by: self.id() };
             match judge(run, state, &report) {
                 // An undo that is under way may still come too early for the effect.
