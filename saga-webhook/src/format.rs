@@ -2,6 +2,7 @@
 
 use crate::{WebhookError, signature};
 use saga_core::Notice;
+use saga_core::journal::{Action, Discrepancy, Reason};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::fmt;
@@ -78,7 +79,7 @@ impl FromStr for Format {
 
 /// A receiver, with what it needs to know the sender.
 #[derive(Clone)]
-pub(crate) enum Receiver {
+pub(crate) enum Recipient {
     Standard { key: Vec<u8> },
     Slack,
     Teams,
@@ -93,9 +94,9 @@ pub(crate) struct Post {
     pub(crate) headers: Vec<(&'static str, String)>,
 }
 
-impl Receiver {
+impl Recipient {
     /// Checks the secret. Returns the receiver and the address to post to.
-    pub(crate) fn new(format: Format, url: &str, secret: &str) -> Result<(Receiver, String), WebhookError> {
+    pub(crate) fn new(format: Format, url: &str, secret: &str) -> Result<(Recipient, String), WebhookError> {
         let address = url.to_owned();
         // It becomes a header: letters that end a line are no part of any key.
         let key = Some(secret.trim()).filter(|key| !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_graphic()));
@@ -111,27 +112,27 @@ impl Receiver {
                         signature::SHORTEST
                     );
                 }
-                (Receiver::Standard { key }, address)
+                (Recipient::Standard { key }, address)
             }
-            Format::Slack if is_empty => (Receiver::Slack, address),
-            Format::Teams if is_empty => (Receiver::Teams, address),
+            Format::Slack if is_empty => (Recipient::Slack, address),
+            Format::Teams if is_empty => (Recipient::Teams, address),
             Format::Slack | Format::Teams => {
                 return Err(WebhookError::Key("must be empty: the address itself is the secret"));
             }
             Format::PagerDuty => {
                 let key = key.ok_or(WebhookError::Key("must be the integration key of a PagerDuty service"))?;
-                (Receiver::PagerDuty { routing_key: key.to_owned() }, address)
+                (Recipient::PagerDuty { routing_key: key.to_owned() }, address)
             }
             Format::Jira => {
                 let key = key.ok_or(WebhookError::Key("must be the API key of an integration"))?;
-                (Receiver::Jira { authorization: format!("GenieKey {key}") }, address)
+                (Recipient::Jira { authorization: format!("GenieKey {key}") }, address)
             }
             Format::Ntfy => {
                 if key.is_none() && !is_empty {
                     return Err(WebhookError::Key("must be an access token of ntfy, or empty"));
                 }
                 let (server, topic) = topic(url)?;
-                (Receiver::Ntfy { topic, authorization: key.map(|token| format!("Bearer {token}")) }, server)
+                (Recipient::Ntfy { topic, authorization: key.map(|token| format!("Bearer {token}")) }, server)
             }
         })
     }
@@ -142,27 +143,25 @@ impl Receiver {
     /// When the notice cannot be written as JSON.
     pub(crate) fn post(&self, notice: &Notice, id: &str, at: u64) -> serde_json::Result<Post> {
         let title = title(notice);
+        // A run that waits for an answer works as it should: it wakes nobody.
+        let (severity, priority, tag) =
+            if notice.reason == Reason::AnswerWanted { ("info", 3, "question") } else { ("error", 4, "warning") };
         let (body, headers) = match self {
-            Receiver::Standard { key } => {
+            Recipient::Standard { key } => {
                 let message =
                     Message { kind: "review.opened", timestamp: notice.opened.to_string(), data: data(notice) };
                 let body = serde_json::to_string(&message)?;
-                let signature = signature::sign(key, id, at, body.as_bytes());
-                let headers = vec![
-                    ("webhook-id", id.to_owned()),
-                    ("webhook-timestamp", at.to_string()),
-                    ("webhook-signature", signature),
-                ];
+                let headers = signature::headers([key], id, at, body.as_bytes());
                 return Ok(Post { body, headers });
             }
             // Escaped, and without its markup, a text is a text there.
-            Receiver::Slack => {
+            Recipient::Slack => {
                 let text = format!("{title}\n{}", lines(notice).join("\n"));
                 let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
                 (json!({ "text": text, "mrkdwn": false }), vec![])
             }
             // A run of text knows no Markdown, unlike all other texts of a card.
-            Receiver::Teams => {
+            Recipient::Teams => {
                 let line = |text: &str, weight: &str| json!({ "type": "RichTextBlock", "inlines": [{ "type": "TextRun", "text": text, "weight": weight }] });
                 let mut body = vec![line(&title, "Bolder")];
                 body.extend(lines(notice).iter().map(|text| line(text, "Default")));
@@ -170,23 +169,23 @@ impl Receiver {
                 let card = json!({ "contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": null, "content": card });
                 (json!({ "type": "message", "attachments": [card] }), vec![])
             }
-            Receiver::PagerDuty { routing_key } => {
+            Recipient::PagerDuty { routing_key } => {
                 let payload = json!({
-                    "summary": cut(&title, 1_024), "source": notice.saga, "severity": "error", "timestamp": notice.opened.to_string(),
+                    "summary": cut(&title, 1_024), "source": notice.saga, "severity": severity, "timestamp": notice.opened.to_string(),
                     "class": notice.reason.name(), "custom_details": texts(notice),
                 });
                 let body = json!({ "routing_key": routing_key, "event_action": "trigger", "dedup_key": id, "client": "typed-sagas", "payload": payload });
                 (body, vec![])
             }
-            Receiver::Jira { authorization } => {
+            Recipient::Jira { authorization } => {
                 let body = json!({
                     "message": cut(&title, 130), "alias": id, "description": format!("{title}\n{}", lines(notice).join("\n")),
                     "entity": notice.run.to_string(), "source": "typed-sagas", "tags": [notice.reason.name()], "details": texts(notice),
                 });
                 (body, vec![("authorization", authorization.clone())])
             }
-            Receiver::Ntfy { topic, authorization } => {
-                let body = json!({ "topic": topic, "title": title, "message": lines(notice).join("\n"), "priority": 4, "tags": ["warning"] });
+            Recipient::Ntfy { topic, authorization } => {
+                let body = json!({ "topic": topic, "title": title, "message": lines(notice).join("\n"), "priority": priority, "tags": [tag] });
                 (body, authorization.iter().map(|token| ("authorization", token.clone())).collect())
             }
         };
@@ -212,23 +211,57 @@ fn topic(url: &str) -> Result<(String, String), WebhookError> {
 
 /// What is asked of whom, in a line.
 fn title(notice: &Notice) -> String {
-    let step = notice.step.as_ref().map_or_else(String::new, |step| format!(" at its step {step}"));
-    format!("{}: {} needs a decision{step}: {}", notice.owner, notice.saga, notice.reason.name().replace('_', " "))
+    let Notice { owner, saga, .. } = notice;
+    let step = |before: &str| notice.step.as_ref().map_or_else(String::new, |step| format!("{before}{step}"));
+    let asked = match notice.reason {
+        Reason::AnswerWanted => format!("waits for your answer{}", step(": ")),
+        Reason::Discrepancy => format!("differs from the other side's books{}", step(" at its step ")),
+        reason => format!("needs a decision{}: {}", step(" at its step "), reason.name().replace('_', " ")),
+    };
+    match notice.reminder {
+        0 => format!("{owner}: {saga} {asked}"),
+        number => format!("Reminder {number} for {owner}: {saga} {asked}"),
+    }
 }
 
 /// What somebody needs who decides.
 fn lines(notice: &Notice) -> Vec<String> {
-    let actions: Vec<String> = notice.actions.iter().map(|action| action.name().replace('_', " ")).collect();
     let mut lines = vec![format!("Run {}, review {}", notice.run, notice.review)];
-    lines.extend(notice.code.as_ref().map(|code| format!("The last answer: {}", cut(code, 300))));
+    if notice.reason == Reason::AnswerWanted {
+        lines.push(format!("Asked at {}", notice.opened));
+        lines.push(format!("To answer: saga run answer {}", notice.run));
+        return lines;
+    }
+    let is_discrepancy = notice.reason == Reason::Discrepancy;
+    lines.extend(
+        notice
+            .code
+            .as_ref()
+            .map(|code| if is_discrepancy { difference(code) } else { format!("The last answer: {}", cut(code, 300)) }),
+    );
     lines.extend(
         notice.reference.as_ref().map(|reference| format!("Reference of the other side: {}", cut(reference, 300))),
     );
+    let words = |action: &Action| match action {
+        Action::MarkUndone if is_discrepancy => "mark as put right".to_owned(),
+        action => action.name().replace('_', " "),
+    };
+    let actions: Vec<String> = notice.actions.iter().map(words).collect();
     if !actions.is_empty() {
         lines.push(format!("Possible decisions: {}", actions.join(", ")));
     }
     lines.push(format!("To see it: saga review show {}", notice.run));
     lines
+}
+
+/// The code of a discrepancy, in words.
+fn difference(code: &str) -> String {
+    let known = [
+        (Discrepancy::OnlyThere, "The other side has an effect that is undone here, or never took place"),
+        (Discrepancy::OnlyHere, "The other side does not have an effect that is confirmed here"),
+        (Discrepancy::AmountDiffers, "The other side has another amount, or has the effect more than once"),
+    ];
+    known.iter().find(|(kind, _)| kind.name() == code).map_or_else(|| cut(code, 300), |(_, words)| (*words).to_owned())
 }
 
 /// The body of the standard format.
@@ -251,6 +284,8 @@ struct Data<'a> {
     code: Option<&'a str>,
     reference: Option<&'a str>,
     actions: Vec<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reminder: Option<u32>,
 }
 
 fn data(notice: &Notice) -> Data<'_> {
@@ -264,14 +299,16 @@ fn data(notice: &Notice) -> Data<'_> {
         code: notice.code.as_deref(),
         reference: notice.reference.as_deref(),
         actions: notice.actions.iter().map(|action| action.name()).collect(),
+        reminder: Some(notice.reminder).filter(|number| *number > 0),
     }
 }
 
 /// The same for a receiver that takes only texts.
 fn texts(notice: &Notice) -> Value {
-    let Data { run, saga, review, step, reason, owner, code, reference, actions } = data(notice);
+    let Data { run, saga, review, step, reason, owner, code, reference, actions, reminder } = data(notice);
+    let reminder = reminder.map(|number| number.to_string());
     let mut texts = json!({ "run": run, "saga": saga, "review": review.to_string(), "reason": reason, "owner": owner, "actions": actions.join(", ") });
-    for (name, text) in [("step", step), ("code", code), ("reference", reference)] {
+    for (name, text) in [("step", step), ("code", code), ("reference", reference), ("reminder", reminder.as_deref())] {
         if let Some(text) = text {
             texts[name] = text.into();
         }

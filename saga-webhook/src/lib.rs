@@ -1,6 +1,8 @@
-//! Notifies the owner of a review by a webhook, signed as the [Standard Webhooks] specification says.
+//! Signed webhooks, in both directions: a [`Webhook`] notifies the owner of a review, and a [`Receiver`] takes what a provider reports of effects.
 //!
-//! If the receiver does not answer with success, the engine sends the message again.
+//! # Notifying people
+//!
+//! A [`Webhook`] signs as the [Standard Webhooks] specification says. If the receiver does not answer with success, the engine sends the message again.
 //!
 //! ```
 //! use saga_webhook::Webhook;
@@ -21,7 +23,8 @@
 //!          "code":"timed_out","reference":"ch_1","actions":["retry","escalate"]}}
 //! ```
 //!
-//! The same message can arrive twice, with the same `webhook-id`. The receiver checks a message with [`verify`].
+//! The same message can arrive twice, with the same `webhook-id`. The receiver checks a message with [`verify`]. A reminder has an ID of its own, and
+//! its number in `data.reminder`.
 //!
 //! Chats and pagers have formats of their own: see [`Format`].
 //!
@@ -35,16 +38,27 @@
 //! # }
 //! ```
 //!
+//! # Receiving reports
+//!
+//! A [`Receiver`] checks the [`Signatures`] of a request, has a function of yours make a [`Report`](saga_core::operator::Report) of the body, and passes
+//! it on to the run that sent the effect. Call [`Receiver::receive`] from any web framework; with the feature `axum`, mount `Receiver::route`.
+//!
 //! [Standard Webhooks]: https://www.standardwebhooks.com
 
 mod format;
 mod patience;
+mod receiver;
+#[cfg(feature = "axum")]
+mod route;
+mod scheme;
 mod signature;
 
 pub use format::Format;
+pub use receiver::{LARGEST_BODY, Receipt, Receiver};
+pub use scheme::{SignatureError, Signatures};
 pub use signature::{TOLERANCE, verify};
 
-use format::{Post, Receiver};
+use format::{Post, Recipient};
 use patience::Patience;
 use saga_core::{Notice, Notifier, NotifyError};
 use std::fmt;
@@ -93,7 +107,7 @@ pub enum WebhookError {
 #[derive(Clone)]
 pub struct Webhook {
     url: Arc<str>,
-    receiver: Arc<Receiver>,
+    receiver: Arc<Recipient>,
     patience: Arc<Patience>,
     agent: Agent,
 }
@@ -127,7 +141,7 @@ impl Webhook {
             Some("http") if is_local => {}
             _ => return Err(WebhookError::Address),
         }
-        let (receiver, url) = Receiver::new(format, url, secret)?;
+        let (receiver, url) = Recipient::new(format, url, secret)?;
         #[allow(
             deprecated,
             reason = "a notice holds nothing that must stay secret for decades, and `ring` is built already"
@@ -150,7 +164,11 @@ impl Notifier for Webhook {
             return Err(why.into());
         }
         // The same for every attempt to tell this owner of this question, and for no other.
-        let id = format!("{}.{}.{}.{:x}", notice.run, notice.review, notice.opened.0, digest(&notice.owner));
+        let mut id = format!("{}.{}.{}.{:x}", notice.run, notice.review, notice.opened.0, digest(&notice.owner));
+        // Receivers drop what has an ID that they know.
+        if notice.reminder > 0 {
+            id = format!("{id}.{}", notice.reminder);
+        }
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let Post { body, headers } = self.receiver.post(notice, &id, at)?;
         let (url, agent) = (self.url.clone(), self.agent.clone());

@@ -25,13 +25,7 @@ pub fn verify(
     now: SystemTime,
 ) -> Result<(), WebhookError> {
     let at = timestamp.parse::<u64>().map_err(|_| WebhookError::Signature)?;
-    let key = key(secret)?;
-    let is_ours = |signature: &str| {
-        let given = signature.strip_prefix("v1,").and_then(|given| BASE64.decode(given).ok());
-        given.is_some_and(|given| signed(&key, id, at, body).verify_slice(&given).is_ok())
-    };
-    // Several, while a secret is replaced.
-    if !signature.split(' ').any(is_ours) {
+    if !is_among(&signed(&key(secret)?, id, at, body), &listed(signature)) {
         return Err(WebhookError::Signature);
     }
     let now = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
@@ -43,14 +37,43 @@ pub(crate) fn key(secret: &str) -> Result<Vec<u8>, WebhookError> {
     key.filter(|key| (16..=64).contains(&key.len())).ok_or(WebhookError::Secret)
 }
 
-pub(crate) fn sign(key: &[u8], id: &str, at: u64, body: &[u8]) -> String {
+/// The symmetric signatures in a header `webhook-signature`: several, while a secret is replaced.
+pub(crate) fn listed(header: &str) -> Vec<Vec<u8>> {
+    header.split(' ').filter_map(|signature| BASE64.decode(signature.strip_prefix("v1,")?).ok()).collect()
+}
+
+/// Compares in constant time. The body is hashed once, however many signatures a request has.
+pub(crate) fn is_among(expected: &Hmac<Sha256>, given: &[Vec<u8>]) -> bool {
+    given.iter().any(|given| expected.clone().verify_slice(given).is_ok())
+}
+
+/// The headers of a message that is signed with each of these keys.
+pub(crate) fn headers<'a>(
+    keys: impl IntoIterator<Item = &'a Vec<u8>>,
+    id: &str,
+    at: u64,
+    body: &[u8],
+) -> Vec<(&'static str, String)> {
+    let signatures: Vec<String> = keys.into_iter().map(|key| sign(key, id, at, body)).collect();
+    vec![
+        ("webhook-id", id.to_owned()),
+        ("webhook-timestamp", at.to_string()),
+        ("webhook-signature", signatures.join(" ")),
+    ]
+}
+
+fn sign(key: &[u8], id: &str, at: u64, body: &[u8]) -> String {
     format!("v1,{}", BASE64.encode(signed(key, id, at, body).finalize().into_bytes()))
 }
 
-#[allow(clippy::expect_used, reason = "HMAC takes a key of any length")]
 fn signed(key: &[u8], id: &str, at: u64, body: &[u8]) -> Hmac<Sha256> {
+    mac(key, &format!("{id}.{at}."), body)
+}
+
+#[allow(clippy::expect_used, reason = "HMAC takes a key of any length")]
+pub(crate) fn mac(key: &[u8], before: &str, body: &[u8]) -> Hmac<Sha256> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("a key of any length");
-    mac.update(format!("{id}.{at}.").as_bytes());
+    mac.update(before.as_bytes());
     mac.update(body);
     mac
 }

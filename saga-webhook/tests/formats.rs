@@ -188,6 +188,43 @@ async fn the_standard_format_stays_as_it_is() {
     assert_eq!(body, json!({ "type": "review.opened", "timestamp": "2026-03-12T03:11:13.000000Z", "data": data }));
 }
 
+#[tokio::test]
+async fn a_reminder_has_an_id_of_its_own_and_a_first_notice_keeps_its_id() {
+    let mut notice = notice("order");
+    let first = format!("{}.1.1773285073000000.e17ac5686623db26", notice.run);
+    for (reminder, id) in [(0, first.clone()), (1, format!("{first}.1")), (2, format!("{first}.2"))] {
+        notice.reminder = reminder;
+        let (head, body) = posted(Format::Standard, "/", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &notice).await;
+        assert!(head.lines().any(|line| line == format!("webhook-id: {id}")), "{id} in {head}");
+        assert_eq!(body["data"]["reminder"].as_u64().unwrap_or(0), u64::from(reminder));
+        assert_eq!(posted(Format::PagerDuty, "/", "key", &notice).await.1["dedup_key"], id);
+    }
+}
+
+#[tokio::test]
+async fn an_answer_a_reminder_and_a_discrepancy_have_their_own_words() {
+    let said =
+        async |notice: &Notice| posted(Format::Slack, "/", "", notice).await.1["text"].as_str().unwrap().to_owned();
+    let mut asking = notice("approval");
+    (asking.reason, asking.step) = (Reason::AnswerWanted, Some("Decision".to_owned()));
+    let text = said(&asking).await;
+    assert!(text.starts_with("payments: approval waits for your answer: Decision\n"), "{text}");
+    assert!(text.ends_with(&format!("saga run answer {}", asking.run)) && !text.contains("mark applied"), "{text}");
+    assert_eq!(posted(Format::PagerDuty, "/", "key", &asking).await.1["payload"]["severity"], "info");
+    asking.reminder = 2;
+    assert!(said(&asking).await.starts_with("Reminder 2 for payments: approval waits for your answer"));
+
+    let mut differing = notice("order");
+    (differing.reason, differing.code) = (Reason::Discrepancy, Some("only_there".to_owned()));
+    differing.actions = vec![Action::MarkUndone, Action::Escalate];
+    let text = said(&differing).await;
+    assert!(text.starts_with("payments: order differs from the other side's books at its step pay\n"), "{text}");
+    assert!(
+        text.contains("has an effect that is undone here") && text.contains("mark as put right, escalate"),
+        "{text}"
+    );
+}
+
 /// What was written to the log of the program.
 #[derive(Clone, Default)]
 struct Lines(Arc<Mutex<Vec<u8>>>);

@@ -1,0 +1,34 @@
+//! A [`Receiver`] as a route of axum. Decides that no more of a body is read than the receiver takes.
+
+use crate::{Receipt, Receiver};
+use axum::body::Bytes;
+use axum::extract::DefaultBodyLimit;
+use axum::extract::rejection::BytesRejection;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{MethodRouter, post};
+
+impl Receiver {
+    /// Returns the route that takes the provider's `POST` requests: `Router::new().route("/webhooks/stripe", receiver.route())`. Put no login before
+    /// it. It needs the feature `axum`.
+    pub fn route<S: Clone + Send + Sync + 'static>(self) -> MethodRouter<S> {
+        let limit = DefaultBodyLimit::max(self.largest_body);
+        post(move |headers: HeaderMap, body: Result<Bytes, BytesRejection>| async move {
+            match body {
+                Ok(body) => self.receive(|name| headers.get(name)?.to_str().ok(), &body).await.into_response(),
+                Err(broken) if broken.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+                    self.logged(Receipt::TooLarge(self.largest_body)).into_response()
+                }
+                Err(broken) => broken.into_response(),
+            }
+        })
+        .layer(limit)
+    }
+}
+
+impl IntoResponse for Receipt {
+    fn into_response(self) -> Response {
+        let status = StatusCode::from_u16(self.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        (status, self.to_string()).into_response()
+    }
+}

@@ -1,0 +1,221 @@
+//! The signatures of providers: Stripe's scheme, and Standard Webhooks. Decides whether a request comes from somebody who has a secret, and is recent.
+
+use crate::WebhookError;
+use crate::signature::{self, TOLERANCE, is_among, mac};
+use hmac::Mac;
+use std::fmt;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+const STRIPE: &str = "stripe-signature";
+
+#[derive(Debug, Clone, Copy)]
+enum Scheme {
+    Stripe,
+    Standard,
+}
+
+/// How a provider signs its webhooks, and with which secrets.
+///
+/// Name several secrets while one replaces another: a request is accepted if one of its signatures matches one of them. Signatures are compared in
+/// constant time.
+#[derive(Clone)]
+pub struct Signatures {
+    scheme: Scheme,
+    keys: Vec<Vec<u8>>,
+    tolerance: Duration,
+}
+
+impl fmt::Debug for Signatures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Signatures").field("scheme", &self.scheme).finish_non_exhaustive()
+    }
+}
+
+/// Why [`Signatures::check`] refuses a request. The words quote nothing of it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum SignatureError {
+    /// A header is missing, or has not the form of the scheme.
+    #[error("the header `{name}` is missing or malformed: expected {expected}")]
+    Header {
+        /// Its name.
+        name: &'static str,
+        /// Its form.
+        expected: &'static str,
+    },
+    /// No signature matches.
+    #[error("no signature matches: check the secret, and that nothing changes the body on its way")]
+    Mismatch,
+    /// The signature is right, and its time is too far from now.
+    #[error("the request was signed more than {} seconds before or after now: send it again, and check both clocks", .0.as_secs())]
+    Time(Duration),
+}
+
+impl Signatures {
+    /// Stripe's scheme: the header `Stripe-Signature`, with `t=` and any number of `v1=`. Each secret is the signing secret of an endpoint, `whsec_..`.
+    ///
+    /// # Errors
+    /// When there is no secret, or one has another form.
+    pub fn stripe(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
+        Signatures::new(Scheme::Stripe, secrets, |secret| match secret.strip_prefix("whsec_") {
+            // Unlike in Standard Webhooks, the whole text is the key.
+            Some(rest) if rest.len() >= 16 && rest.bytes().all(|byte| byte.is_ascii_graphic()) => Ok(secret.into()),
+            _ => Err(WebhookError::Key(
+                "must be the signing secret of a Stripe endpoint, not an API key: `whsec_` and 16 or more characters",
+            )),
+        })
+    }
+
+    /// The symmetric scheme of [Standard Webhooks](https://www.standardwebhooks.com): the headers `webhook-id`, `webhook-timestamp` and
+    /// `webhook-signature`. Each secret is `whsec_`, followed by Base64.
+    ///
+    /// # Errors
+    /// When there is no secret, or one has another form.
+    pub fn standard(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
+        Signatures::new(Scheme::Standard, secrets, signature::key)
+    }
+
+    fn new(
+        scheme: Scheme,
+        secrets: impl IntoIterator<Item = impl AsRef<str>>,
+        key: impl Fn(&str) -> Result<Vec<u8>, WebhookError>,
+    ) -> Result<Signatures, WebhookError> {
+        // A secret from a file ends with a line break.
+        let keys = secrets.into_iter().map(|secret| key(secret.as_ref().trim())).collect::<Result<Vec<_>, _>>()?;
+        if keys.is_empty() {
+            return Err(WebhookError::Key("is missing: name at least one"));
+        }
+        Ok(Signatures { scheme, keys, tolerance: TOLERANCE })
+    }
+
+    /// Sets how far the time of a signature may be in the past or in the future. The default is [`TOLERANCE`].
+    #[must_use]
+    pub fn tolerance(self, tolerance: Duration) -> Signatures {
+        Signatures { tolerance, ..self }
+    }
+
+    /// Checks a request. `header` returns the value of a header, whose name it gets in lower case. `body` must be the bytes as they arrived.
+    ///
+    /// # Errors
+    /// Why the request must not be believed.
+    pub fn check<'a>(
+        &self,
+        header: impl Fn(&str) -> Option<&'a str>,
+        body: &[u8],
+        now: SystemTime,
+    ) -> Result<(), SignatureError> {
+        let (before, at, given) = match self.scheme {
+            Scheme::Stripe => {
+                let parts = header(STRIPE).unwrap_or_default().split(',').map(str::trim);
+                let malformed = SignatureError::Header { name: STRIPE, expected: "t=<seconds>,v1=<hex>" };
+                let at = parts.clone().find_map(|part| part.strip_prefix("t=")?.parse().ok()).ok_or(malformed)?;
+                // Other versions do not count, so that nobody can choose a weaker one.
+                let given = parts.filter_map(|part| hex::decode(part.strip_prefix("v1=")?).ok());
+                (format!("{at}."), at, given.collect())
+            }
+            Scheme::Standard => {
+                let needed = |name, expected| header(name).ok_or(SignatureError::Header { name, expected });
+                let id = needed("webhook-id", "the ID of the message")?;
+                let malformed = SignatureError::Header { name: "webhook-timestamp", expected: "seconds since 1970" };
+                let at: u64 = header("webhook-timestamp").and_then(|at| at.parse().ok()).ok_or(malformed)?;
+                (format!("{id}.{at}."), at, signature::listed(needed("webhook-signature", "v1,<Base64>")?))
+            }
+        };
+        if !self.keys.iter().any(|key| is_among(&mac(key, &before, body), &given)) {
+            return Err(SignatureError::Mismatch);
+        }
+        if seconds(now).abs_diff(at) > self.tolerance.as_secs() {
+            return Err(SignatureError::Time(self.tolerance));
+        }
+        Ok(())
+    }
+
+    /// Returns the headers with which the provider would send this body, with a signature for each secret. Use it to play the provider in a test.
+    /// Only Standard Webhooks has the `id` in a header.
+    pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
+        let (at, keys) = (seconds(now), self.keys.iter());
+        match self.scheme {
+            Scheme::Stripe => {
+                let signed = keys.map(|key| hex::encode(mac(key, &format!("{at}."), body).finalize().into_bytes()));
+                vec![(STRIPE, format!("t={at},v1={}", signed.collect::<Vec<String>>().join(",v1=")))]
+            }
+            Scheme::Standard => signature::headers(keys, id, at, body),
+        }
+    }
+}
+
+fn seconds(time: SystemTime) -> u64 {
+    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    const SECRET: &str = "whsec_plJ3nmyCDGBKInavdOK15jsl";
+    const OTHER: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+    const AT: u64 = 1_731_705_121;
+    const BODY: &[u8] = br#"{"id":"evt_1","object":"event"}"#;
+    /// Computed by Stripe's library for Python, version 17.2.0.
+    const SIGNED: &str = "7ecf4116779eec8b81b5217cb950431c01fbb61dfe4e0ffde3a4457dcc57af7d";
+
+    fn at(seconds: u64) -> SystemTime {
+        UNIX_EPOCH + Duration::from_secs(seconds)
+    }
+
+    #[test]
+    fn it_reads_what_stripe_signs() {
+        let stripe = Signatures::stripe([OTHER, &format!("{SECRET}\n")]).unwrap();
+        let checked = |header: &str, now| stripe.check(|name| (name == STRIPE).then_some(header), BODY, at(now));
+        let plain = format!("t={AT},v1={SIGNED}");
+        assert_eq!(Signatures::stripe([SECRET]).unwrap().sign("", BODY, at(AT)), [(STRIPE, plain.clone())]);
+        assert_eq!(checked(&format!("v0=00,t={AT},v1=zz,v1={},v1={SIGNED}", "0".repeat(64)), AT), Ok(()));
+        for now in [AT - 300, AT + 300] {
+            assert_eq!(checked(&plain, now), Ok(()));
+        }
+        for now in [AT - 301, AT + 301] {
+            assert_eq!(checked(&plain, now), Err(SignatureError::Time(TOLERANCE)));
+        }
+        for header in [
+            format!("t={AT},v0={SIGNED}"),
+            format!("t={AT},v1={}", &SIGNED[..32]),
+            format!("t={AT},v1="),
+            format!("t={},v1={SIGNED}", AT + 1),
+            // A second time does not make an old signature new.
+            format!("t={},{plain}", AT + 1),
+        ] {
+            assert_eq!(checked(&header, AT), Err(SignatureError::Mismatch), "{header}");
+        }
+        for header in ["", "t=", "t=-1", "t=99999999999999999999999", "\u{1f980}"] {
+            assert!(matches!(checked(header, AT), Err(SignatureError::Header { name: STRIPE, .. })), "{header}");
+        }
+    }
+
+    #[test]
+    fn it_reads_what_standard_webhooks_signs() {
+        let body = br#"{"event_type":"ping","data":{"success":true}}"#;
+        let header = |name: &str| match name {
+            "webhook-id" => Some("msg_loFOjxBNrRLzqYUf"),
+            "webhook-timestamp" => Some("1731705121"),
+            _ => Some("v1a,AAAA v1,AAAA v1,rAvfW3dJ/X/qxhsaXPOyyCGmRKsaKWcsNccKXlIktD0="),
+        };
+        let standard = Signatures::standard([OTHER, SECRET]).unwrap();
+        assert_eq!(standard.check(header, body, at(AT)), Ok(()));
+        assert_eq!(standard.check(header, b"{}", at(AT)), Err(SignatureError::Mismatch));
+        for missing in ["webhook-id", "webhook-timestamp", "webhook-signature"] {
+            let checked = standard.check(|name| header(name).filter(|_| name != missing), body, at(AT));
+            assert!(checked.unwrap_err().to_string().contains(missing));
+        }
+        let minute = Duration::from_secs(60);
+        assert_eq!(standard.tolerance(minute).check(header, body, at(AT + 61)), Err(SignatureError::Time(minute)));
+    }
+
+    #[test]
+    fn a_secret_that_is_none_is_refused_and_a_good_one_is_not_shown() {
+        for secrets in [&[][..], &[""], &["whsec_"], &["an API key, by mistake"], &[SECRET, ""]] {
+            assert!(Signatures::stripe(secrets).is_err() && Signatures::standard(secrets).is_err(), "{secrets:?}");
+        }
+        assert_eq!(format!("{:?}", Signatures::stripe([SECRET]).unwrap()), "Signatures { scheme: Stripe, .. }");
+    }
+}
