@@ -123,6 +123,12 @@ impl Desk {
 }
 
 fn review(row: &typed_sagas::store::ReviewRow) -> String {
+    if row.reason == journal::Reason::AnswerWanted {
+        return format!(
+            "review {} of run {}: {} are asked: {}\n    to answer: `approve` or `reject`, `saga run answer`, or the console",
+            row.review, row.run, row.owner, row.last.message
+        );
+    }
     let step = row.step.as_deref().unwrap_or("the run");
     let first = row.first.as_ref().map(|first| format!("\n    it began with: {}", first.message)).unwrap_or_default();
     let actions: Vec<String> = row.actions.iter().map(|action| format!("{action:?}")).collect();

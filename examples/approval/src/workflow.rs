@@ -7,14 +7,15 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
-/// What an editor decides.
+/// Shall this submission be published?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
+#[signal(ask = "editors", remind = "1d")]
 pub enum Decision {
-    /// Publish it.
+    /// Publish it as it is.
     Approve,
-    /// Do not.
+    /// Do not publish it, and give its slot back.
     Reject {
-        /// Why not.
+        /// Why not. The author reads this.
         reason: String,
     },
 }

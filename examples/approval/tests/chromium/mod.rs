@@ -1,0 +1,133 @@
+//! The console of a store, in a real browser, for the tests of the examples. With `SAGA_CONSOLE_PICTURES` set to a folder, pictures are taken into it.
+
+use saga_console::{People, Person, Served, fresh_token};
+use saga_faults::wait_until;
+use serde_json::{Value, json};
+use std::collections::HashMap;
+use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
+use std::process::Stdio;
+use thirtyfour::{By, ChromiumLikeCapabilities, DesiredCapabilities, WebDriver, WebElement};
+use tokio::io::{AsyncBufReadExt, BufReader};
+use tokio::net::TcpListener;
+use tokio::process::{Child, Command};
+use typed_sagas::operator::{OperatorClient, Role};
+
+pub(crate) struct Browser {
+    driver: WebDriver,
+    /// Ends with the test, also if it fails.
+    _chromedriver: Child,
+    _profile: tempfile::TempDir,
+    console: String,
+    tokens: HashMap<String, String>,
+}
+
+fn program(name: &str) -> PathBuf {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let found = std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.exists());
+    found.unwrap_or_else(|| panic!("{name} is missing (Debian: `apt-get install chromium chromium-driver`)"))
+}
+
+impl Browser {
+    /// Serves the console to these people, and starts a browser.
+    pub(crate) async fn start(client: OperatorClient, people: &[(&str, Role)]) -> Browser {
+        let mut tokens = HashMap::new();
+        let person = |&(id, role): &(&str, Role)| {
+            let (token, digest) = fresh_token();
+            tokens.insert(id.to_owned(), token);
+            Person { token: digest, id: id.to_owned(), name: id.to_owned(), role, payloads: true }
+        };
+        let people = People::new(people.iter().map(person).collect()).unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let console = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(Served::new(client, people).serve(listener, std::future::pending()));
+
+        let mut command = Command::new(program("chromedriver"));
+        command.arg("--port=0").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
+        let mut chromedriver = command.spawn().unwrap();
+        let mut lines = BufReader::new(chromedriver.stdout.take().unwrap()).lines();
+        let port = loop {
+            let line = lines.next_line().await.unwrap().expect("chromedriver ended before it was ready");
+            if let Some((_, port)) = line.split_once("started successfully on port ") {
+                break port.trim_end_matches('.').to_owned();
+            }
+        };
+        // What it says later must not fill the pipe.
+        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+        let (profile, mut wanted) = (tempfile::tempdir().unwrap(), DesiredCapabilities::chrome());
+        wanted.set_binary(program("chromium").to_str().unwrap()).unwrap();
+        let quiet = "--headless --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync";
+        let own = format!("--user-data-dir={}", profile.path().display());
+        // For root, chromium has no sandbox.
+        let as_root = std::fs::metadata("/proc/self").is_ok_and(|of| of.uid() == 0).then_some("--no-sandbox");
+        for argument in quiet.split(' ').chain([own.as_str()]).chain(as_root) {
+            wanted.add_arg(argument).unwrap();
+        }
+        let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), wanted).await.unwrap();
+        Browser { driver, _chromedriver: chromedriver, _profile: profile, console, tokens }
+    }
+
+    pub(crate) async fn log_in(&self, id: &str) {
+        self.open("/login").await;
+        self.driver.delete_all_cookies().await.unwrap();
+        self.open("/").await;
+        self.write("[name=token]", &format!("{}\n", self.tokens[id])).await;
+        self.sees("Decisions that wait for a person").await;
+    }
+
+    pub(crate) async fn open(&self, path: &str) {
+        self.driver.goto(format!("{}{path}", self.console)).await.unwrap();
+    }
+
+    /// Nothing while one page replaces another.
+    async fn run(&self, script: &str) -> Value {
+        self.driver.execute(script, Vec::new()).await.map(|value| value.json().clone()).unwrap_or_default()
+    }
+
+    async fn text(&self) -> String {
+        self.run("return document.body.innerText").await.as_str().unwrap_or_default().to_owned()
+    }
+
+    pub(crate) async fn has(&self, selector: &str) -> bool {
+        self.driver.find(By::Css(selector)).await.is_ok()
+    }
+
+    async fn element(&self, selector: &str) -> WebElement {
+        wait_until!(self.has(selector).await, seconds = 30, "no {selector} in: {}", self.text().await);
+        self.driver.find(By::Css(selector)).await.unwrap()
+    }
+
+    pub(crate) async fn click(&self, selector: &str) {
+        self.element(selector).await.click().await.unwrap();
+    }
+
+    /// Replaces what a field has.
+    pub(crate) async fn write(&self, selector: &str, text: &str) {
+        let field = self.element(selector).await;
+        field.clear().await.unwrap();
+        field.send_keys(text).await.unwrap();
+    }
+
+    /// Waits until the page has these words.
+    pub(crate) async fn sees(&self, words: &str) {
+        wait_until!(self.text().await.contains(words), seconds = 30, "no {words:?} in: {}", self.text().await);
+    }
+
+    /// Checks that the page fits a narrow and a wide window, and takes its pictures.
+    pub(crate) async fn fits(&self, name: &str) {
+        for width in [390, 1280] {
+            let size = json!({ "width": width, "height": 1300, "deviceScaleFactor": 1, "mobile": false });
+            self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", size).await.unwrap();
+            let over = "return document.documentElement.scrollWidth - document.documentElement.clientWidth";
+            assert_eq!(self.run(over).await, 0, "{name} is wider than a window of {width}");
+            if let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") {
+                std::fs::create_dir_all(&folder).unwrap();
+                self.driver.screenshot(&PathBuf::from(folder).join(format!("{name}-{width}.png"))).await.unwrap();
+            }
+        }
+    }
+
+    pub(crate) async fn quit(self) {
+        self.driver.quit().await.unwrap();
+    }
+}
