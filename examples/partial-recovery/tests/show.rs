@@ -9,4 +9,12 @@ fn the_morning_after_the_import_ends_with_books_that_agree() {
     let printed = String::from_utf8_lossy(&show.stdout);
     assert!(show.status.success(), "{printed}\n{}", String::from_utf8_lossy(&show.stderr));
     assert!(printed.ends_with("Everything agrees.\n") && !printed.contains("DIFFERS"), "{printed}");
+    for words in [
+        "the receiver answers 200: settles an open step",
+        "the receiver answers 200: agrees with the journal",
+        "the receiver answers 200: contradicts the journal",
+        "Collected: 3168.11 EUR",
+    ] {
+        assert!(printed.contains(words), "no {words:?} in {printed}");
+    }
 }

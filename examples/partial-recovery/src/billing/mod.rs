@@ -1,0 +1,91 @@
+//! The invoices of the night: a worker that collects them, and a server for the provider's webhooks. Decides what each event of the show does.
+
+pub mod invoice;
+pub mod provider;
+pub mod webhook;
+
+use invoice::{Invoice, collect};
+use provider::{Provider, SECRET};
+use std::error::Error;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::TcpListener;
+use typed_sagas::operator::OperatorClient;
+use typed_sagas::{Engine, Settings, SqliteStore};
+
+/// The numbers of the invoices, and their cents. The customer of i02 has complained.
+pub const INVOICES: [(&str, u64); 8] = [
+    ("i01", 4_990),
+    ("i02", 18_000),
+    ("i03", 31_075),
+    ("i04", 4_500),
+    ("i05", 240_000),
+    ("i06", 7_999),
+    ("i07", 12_345),
+    ("i08", 8_901),
+];
+
+/// What can go wrong in the show, in words.
+pub type ShowResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
+
+/// The billing service, and its provider.
+#[derive(Debug)]
+pub struct Billing {
+    /// Its worker.
+    pub engine: Engine<Provider>,
+    /// The provider.
+    pub provider: Provider,
+    /// Where the provider posts its events.
+    url: String,
+    statement: PathBuf,
+}
+
+impl Billing {
+    /// Starts the worker, the server and a run for each invoice. Statements are saved in `folder`.
+    ///
+    /// # Errors
+    /// When the store does not answer, or no port is free.
+    pub async fn start(store: Arc<SqliteStore>, folder: &Path) -> ShowResult<Billing> {
+        let (provider, mut settings) = (Provider::default(), Settings::default());
+        settings.poll = Duration::from_millis(50);
+        let engine = Engine::builder(store.clone(), provider.clone()).saga::<collect>().settings(settings);
+        let engine = engine.start().await?;
+        let listener = TcpListener::bind("127.0.0.1:0").await?;
+        let url = format!("http://{}/webhooks/payments", listener.local_addr()?);
+        tokio::spawn(axum::serve(listener, webhook::routes(&OperatorClient::new(store), SECRET)?).into_future());
+        for (number, cents) in INVOICES {
+            engine
+                .start(collect(Invoice { number: number.to_owned(), cents, disputed: number == "i02" }))
+                .key(number)
+                .await?;
+        }
+        Ok(Billing { engine, provider, url, statement: folder.join("statement.csv") })
+    }
+
+    /// Lets something happen outside. Returns what the receiver answered, if it was a webhook.
+    ///
+    /// # Errors
+    /// When nothing of that kind can happen, or the receiver answers with another status than it should.
+    pub async fn happens(&self, event: &str) -> ShowResult<Option<String>> {
+        let (what, invoice) = event.rsplit_once(' ').unwrap_or_default();
+        match what {
+            "the provider reports the charge of" => return self.report(invoice, SECRET, 200).await.map(Some),
+            "somebody without the secret reports the charge of" => {
+                return self.report(invoice, "whsec_AGuessThatIsWrong0", 400).await.map(Some);
+            }
+            "the provider books, late, the charge of" => self.provider.book_late(invoice),
+            "anna refunds one charge of" => self.provider.refund_by_hand(invoice),
+            "the provider sends its" => std::fs::write(&self.statement, self.provider.statement())?,
+            _ => return Err(format!("nothing of that kind can happen: {event}").into()),
+        }
+        Ok(None)
+    }
+
+    async fn report(&self, invoice: &str, secret: &'static str, expected: u16) -> ShowResult<String> {
+        let (provider, invoice, url) = (self.provider.clone(), invoice.to_owned(), self.url.clone());
+        let (status, text) = tokio::task::spawn_blocking(move || provider.report(&invoice, &url, secret)).await??;
+        let answer = format!("the receiver answers {status}: {text}");
+        if status == expected { Ok(answer) } else { Err(answer.into()) }
+    }
+}
