@@ -1,6 +1,6 @@
 //! What the effects of runs are worth, and where people find them at the other side. Reads journals only for sagas that declare an amount.
 
-use super::{Amounts, Operator, StepPage};
+use super::{Amounts, Operator, Question, StepPage};
 use crate::decide::State;
 use crate::definition::Values;
 use crate::engine::{ClientError, Status, amounts, codec};
@@ -28,7 +28,11 @@ impl Operator {
         Ok(machines.filter_map(|row| Some((row.definition.saga, Values::read(&row.machine)?))).collect())
     }
 
-    async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
+    /// Returns the names of the sagas that have a step with an amount.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
         let has_amounts = |(_, values): &(String, Values)| values.step_notes.values().any(|notes| notes.has_worth);
         Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
     }
@@ -68,6 +72,24 @@ impl Operator {
             }
         }
         found.retain(|_, amounts| !amounts.is_empty());
+        Ok(found)
+    }
+
+    /// Returns what the effects are worth that these reviews are about, by the run and the number of the review.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn amounts_in_review(&self, reviews: &[Question]) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
+        let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
+        for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
+            let Some(call) = review.call else { continue };
+            match self.desk.client.inspect(review.run).await {
+                Ok(run) => found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone()))),
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                // A journal that cannot be read must not hide the review about it.
+                Err(_) => {}
+            }
+        }
         Ok(found)
     }
 

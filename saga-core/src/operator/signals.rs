@@ -62,7 +62,8 @@ impl Operator {
     pub async fn answer(&self, run: RunId, review: u32, value: &str, why: &str) -> Result<Answer, ClientError> {
         if side::asked_by(review).is_none() {
             let deed = AuditRecord { review: Some(review), ..self.deed("answer", Some(run), why) };
-            return self.refuse(deed, format!("review {review} asks for a decision, and not for a signal")).await;
+            let other = || format!("review {review} asks for a decision, and not for a signal");
+            return self.refuse(deed, self.may_not(Right::Decide).unwrap_or_else(other)).await;
         }
         let output = Payload::from_bytes(value.trim().as_bytes());
         self.decide(run, review, Decision::MarkApplied { output }, why, None).await

@@ -202,10 +202,11 @@ impl Field {
     fn read(&self, text: &str) -> Option<Value> {
         match &self.kind {
             FieldKind::Text(_) => Some(text.into()),
-            FieldKind::Integer(least, most) => match text.parse::<i128>().ok()? {
-                number if number < 0 => i64::try_from(number).ok().filter(|number| number >= least).map(Value::from),
-                number => u64::try_from(number).ok().filter(|number| number <= most).map(Value::from),
-            },
+            FieldKind::Integer(least, most) => {
+                let range = i128::from(*least)..=i128::from(*most);
+                serde_json::Number::from_i128(text.parse().ok().filter(|number| range.contains(number))?)
+                    .map(Value::Number)
+            }
             FieldKind::Number => serde_json::Number::from_f64(text.parse().ok()?).map(Value::Number),
             FieldKind::YesOrNo => match text.to_ascii_lowercase().as_str() {
                 "yes" | "y" | "true" => Some(true.into()),
