@@ -142,6 +142,11 @@ pub(crate) fn why(label: &str, required: bool, typed: Option<&str>) -> Markup {
     }
 }
 
+/// An action that is not offered, and why.
+pub(crate) fn off(name: &str, why: &str) -> Markup {
+    html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } }
+}
+
 /// What must be typed before something that cannot be taken back.
 pub(crate) fn confirm(word: &str) -> Markup {
     html! {

@@ -37,6 +37,7 @@ mod routes;
 mod sent_forms;
 mod serve;
 mod state;
+mod value_form;
 mod words;
 
 pub use routes::Console;

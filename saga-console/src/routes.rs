@@ -3,7 +3,7 @@
 use crate::once::once;
 use crate::pages::{
     again, batches, decide, health, messages, record, review, reviews, rights, run, run_acts, runs, sagas, schedules,
-    search,
+    search, signal, start,
 };
 use crate::prepared::{InHand, Prepared};
 use crate::sent_forms::SentForms;
@@ -60,7 +60,9 @@ impl Console {
             .route("/runs/{run}/cancel", post(run_acts::cancel))
             .route("/runs/{run}/note", post(run_acts::note))
             .route("/runs/{run}/again", get(again::form).post(again::again))
+            .route("/runs/{run}/signal", get(signal::form).post(signal::send))
             .route("/runs/{run}/questions/{review}", get(review::show))
+            .route("/runs/{run}/questions/{review}/answer", post(decide::answer))
             .route("/runs/{run}/questions/{review}/decide", post(decide::decide))
             .route("/runs/{run}/questions/{review}/approve", post(decide::approve))
             .route("/runs/{run}/questions/{review}/withdraw", post(decide::withdraw))
@@ -75,6 +77,7 @@ impl Console {
             .route("/sagas/pause", post(sagas::pause))
             .route("/sagas/resume", post(sagas::resume))
             .route("/sagas/{saga}/{version}", get(sagas::show))
+            .route("/sagas/{saga}/{version}/start", get(start::form).post(start::start))
             .route("/messages", get(messages::list).post(messages::settle))
             .route("/schedules", get(schedules::list))
             .route("/schedules/one", get(schedules::show).post(schedules::change))

@@ -87,6 +87,8 @@ pub(crate) fn reason(reason: Reason) -> &'static str {
         Reason::CrashLoop => "crash loop",
         Reason::JournalBroken => "journal broken",
         Reason::DefinitionMissing => "definition missing",
+        Reason::AnswerWanted => "answer wanted",
+        Reason::Discrepancy => "discrepancy",
         // One that is newer than this console has its name at least.
         newer => newer.name(),
     }
@@ -102,16 +104,25 @@ pub(crate) enum About {
     Undo,
     /// The run as a whole.
     Run,
+    /// A signal for which the run asks a person.
+    Answer,
+    /// An effect about which the other side's books differ from the journal.
+    Discrepancy,
 }
 
 /// The name of a decision, and what it does.
 pub(crate) fn action(action: Action, about: About) -> (&'static str, &'static str) {
     match (action, about) {
-        (Action::Retry, About::Step | About::Cancelled) => {
-            ("Send the step again", "Under the same key: if the effect is there already, nothing is done twice.")
-        }
+        (Action::MarkApplied, About::Answer) => ("Answer", "The run goes on with the answer."),
+        (Action::MarkUndone, About::Discrepancy) => (
+            "It is put right",
+            "You have corrected it, or know why it is in order. Closes the review, and changes nothing in the run.",
+        ),
         (Action::Retry, About::Undo) => ("Try to undo it again", "Sends the undo again, under the same key as before."),
         (Action::Retry, About::Run) => ("Try the run again", "A worker goes on with the run where it stopped."),
+        (Action::Retry, _) => {
+            ("Send the step again", "Under the same key: if the effect is there already, nothing is done twice.")
+        }
         (Action::Verify, _) => ("Look it up", "Asks the other side whether the effect is there. Changes nothing."),
         (Action::Compensate, About::Run) => ("Undo the whole run", "Undoes all effects of the run, and ends it."),
         (Action::Compensate, _) => ("Undo it", "Undoes the effect if it is there. The saga sees the step as failed."),

@@ -25,10 +25,10 @@ async fn a_viewer_is_refused_by_every_action_and_each_try_is_in_the_record() {
         let form = vec![("action", action.name()), ("seen", &seen), ("why", "x"), ("output", "1"), ("owner", "x")];
         tried.push((path(&question, "/decide"), form));
     }
-    for below in ["/approve", "/withdraw", "/assign", "/note"] {
+    for below in ["/answer", "/approve", "/withdraw", "/assign", "/note"] {
         tried.push((path(&question, below), vec![("why", "x"), ("to", "eve")]));
     }
-    for below in ["/cancel", "/note", "/again"] {
+    for below in ["/cancel", "/note", "/again", "/signal"] {
         tried.push((format!("{run}{below}"), vec![("why", "x"), ("inputs", "{}")]));
     }
     for saga in ["/sagas/pause", "/sagas/resume"] {
@@ -38,7 +38,7 @@ async fn a_viewer_is_refused_by_every_action_and_each_try_is_in_the_record() {
         let message = "019b4264-0000-7000-8000-000000000000";
         tried.push(("/messages".to_owned(), vec![("message", message), ("action", action), ("why", "x")]));
     }
-    for path in ["/batches", "/purge"] {
+    for path in ["/batches", "/purge", "/sagas/dinner/1/start"] {
         tried.push((path.to_owned(), vec![("why", "x")]));
     }
     for (path, form) in &tried {

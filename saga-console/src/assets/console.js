@@ -20,7 +20,12 @@ function isInUse(part) {
   if (selected && !selected.isCollapsed && part.contains(selected.anchorNode)) return true;
   return [...part.querySelectorAll("details[open] > form, form")].some((form) =>
     (form.parentElement.matches("details[open]")) ||
-    [...form.elements].some((field) => field.type !== "hidden" && "defaultValue" in field && field.value !== field.defaultValue));
+    [...form.elements].some(isChanged));
+}
+
+function isChanged(field) {
+  if (field.type === "checkbox" || field.type === "radio") return field.checked !== field.defaultChecked;
+  return field.type !== "hidden" && "defaultValue" in field && field.value !== field.defaultValue;
 }
 
 /** Whether both are the same but for the keys of their forms, which are new on each page. */

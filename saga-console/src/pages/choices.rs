@@ -1,14 +1,14 @@
 //! The decisions of a review: what each would do, and what waits for a second person. Decides what people type to confirm a decision that cannot be
 //! taken back. The operator API says which decisions there are.
 
-use crate::components;
 use crate::context::RequestContext;
 use crate::fields::Fields;
 use crate::words::{self, About};
+use crate::{components, value_form};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::journal::Action;
-use saga_core::operator::{Consequences, Expected, Offer, Proposed, Question, Right, StepPage};
+use saga_core::journal::{Action, Reason};
+use saga_core::operator::{Consequences, Expected, Form, Offer, Proposed, Question, Right, StepPage};
 
 /// A review, and what stands around it.
 pub(crate) struct Case<'a> {
@@ -21,6 +21,8 @@ pub(crate) struct Case<'a> {
     pub(crate) cancelled: bool,
     /// What the step can have returned, if that is known.
     pub(crate) output: Option<&'a Expected>,
+    /// The fields of the answer, if the review asks for a signal.
+    pub(crate) form: Option<&'a Form>,
     /// What somebody had typed whose form was refused.
     pub(crate) typed: &'a Fields,
 }
@@ -33,11 +35,13 @@ impl Case<'_> {
     /// What it is about: the same decision does something else to a step, to its undo and to a whole run.
     fn about(&self) -> About {
         let is_undo = self.question.offers.iter().any(|offer| offer.action == Action::MarkUndone);
-        match self.question.call {
-            None => About::Run,
-            Some(_) if is_undo => About::Undo,
-            Some(_) if self.cancelled => About::Cancelled,
-            Some(_) => About::Step,
+        match (self.question.reason, self.question.call) {
+            (Reason::AnswerWanted, _) => About::Answer,
+            (Reason::Discrepancy, _) => About::Discrepancy,
+            (_, None) => About::Run,
+            _ if is_undo => About::Undo,
+            _ if self.cancelled => About::Cancelled,
+            _ => About::Step,
         }
     }
 
@@ -60,7 +64,7 @@ impl Case<'_> {
 pub(crate) fn choices(case: &Case<'_>) -> Markup {
     let question = case.question;
     html! {
-        h2 { "Decisions" }
+        h2 { @if case.about() == About::Answer { "Your answer" } @else { "Decisions" } }
         @if question.offers.is_empty() { p { "This review is settled." } }
         @if let Some(proposed) = &question.proposed { (proposal(case, proposed)) }
         @for offer in &question.offers { (choice(case, offer)) }
@@ -82,7 +86,7 @@ fn proposal(case: &Case<'_>, proposed: &Proposed) -> Markup {
         div.proposal {
             p { b { (proposed.by) } " proposes: " b { (name) } ". " small { (what) } }
             (components::said(&proposed.why))
-            @if let Some(output) = &proposed.output { p { "The step returned " (components::value(output)) } }
+            @if let Some(output) = &proposed.output { p { @if case.about() == About::Answer { "The answer is " } @else { "The step returned " } (components::value(output)) } }
             (case.consequences(proposed.action))
             @match cannot_agree(context, proposed) {
                 Some(why) => p.hint { "A second person has to agree. " (why) }
@@ -124,6 +128,9 @@ fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
     if let Some(why) = &offer.refused {
         return html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } };
     }
+    if let Some(form) = case.form.filter(|_| offer.action == Action::MarkApplied) {
+        return answer(case, offer, form);
+    }
     let is_typed = case.typed.get("action") == Some(offer.action.name());
     let text = |field: &str| case.typed.get(field).filter(|_| is_typed);
     html! {
@@ -149,7 +156,7 @@ fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
                 @if offer.sensitive {
                     @let is_mark = offer.action.name().starts_with("mark");
                     (components::why(if is_mark { "How you know this: it is kept as evidence" } else { "Reason" }, true, text("why")))
-                    (components::confirm(word(offer.action)))
+                    (components::confirm(word(offer.action, case.question.reason)))
                 }
                 button.grave[offer.sensitive] type="submit" { @if offer.two_people { "Propose: " } (name) }
             }
@@ -157,9 +164,32 @@ fn choice(case: &Case<'_>, offer: &Offer) -> Markup {
     }
 }
 
+/// The form for a signal. It stands open, unless another answer waits for a second person.
+fn answer(case: &Case<'_>, offer: &Offer, form: &Form) -> Markup {
+    let typed = Some(case.typed).filter(|typed| typed.get("action") == Some("answer"));
+    let is_second = case.question.proposed.is_some();
+    let sheet = html! {
+        form #answer .sheet[!is_second] method="post" action=(case.to("answer")) {
+            (components::once())
+            input type="hidden" name="action" value="answer";
+            input type="hidden" name="seen" value=(case.question.length);
+            (value_form::controls(form, typed))
+            (components::why("Why you answer so: it is kept with your name", true, typed.and_then(|typed| typed.get("why"))))
+            @if offer.two_people { p.hint { "A second person has to agree." } }
+            button type="submit" { @if offer.two_people { "Propose this answer" } @else { "Send the answer" } }
+        }
+    };
+    if is_second {
+        html! { details.offer name="offer" open[typed.is_some()] { summary { b { "Propose another answer" } } (sheet) } }
+    } else {
+        sheet
+    }
+}
+
 /// The word that people type to confirm a decision that cannot be taken back.
-pub(crate) fn word(action: Action) -> &'static str {
+pub(crate) fn word(action: Action, reason: Reason) -> &'static str {
     match action {
+        Action::MarkUndone if reason == Reason::Discrepancy => "put right",
         Action::Compensate => "undo",
         Action::MarkApplied => "applied",
         Action::MarkNotApplied => "not applied",

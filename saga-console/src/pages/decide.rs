@@ -7,10 +7,11 @@ use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfReview;
 use crate::fields::Fields;
+use crate::value_form;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{Answer, Question, is_sensitive};
+use saga_core::operator::{Answer, Question, Right, is_sensitive};
 use saga_core::{Payload, RunId, Timestamp};
 
 pub(crate) async fn decide(
@@ -25,14 +26,31 @@ pub(crate) async fn decide(
     };
     let action = decision.action();
     // Whoever may not do it at all is told so, and it is written down: not asked to type first.
-    let may = context.operator.may_not(saga_core::operator::Right::of(action)).is_none();
-    if may && is_sensitive(action) && !is_confirmed(&form, word(action)) {
-        let form_error = FormError::unconfirmed(word(action), form);
-        return page(&context, run, review, Some(form_error)).await;
+    let may = context.operator.may_not(Right::of(action)).is_none();
+    if may
+        && is_sensitive(action)
+        && let Some(word) = review_now(&context, run, review).await?.map(|question| word(action, question.reason))
+        && !is_confirmed(&form, word)
+    {
+        return page(&context, run, review, Some(FormError::unconfirmed(word, form))).await;
     }
     let seen = seen(&form)?;
     let answer = context.operator.decide(run, review, decision, &form.written("why"), seen).await?;
     after(&context, run, review, answer, form, seen).await
+}
+
+pub(crate) async fn answer(
+    Extension(context): Extension<RequestContext>,
+    OfReview(run, review): OfReview,
+    typed: Fields,
+) -> Result<Response, PageError> {
+    let (form, seen) = (context.operator.answer_form(run, review).await?, seen(&typed)?);
+    let value = match value_form::read(&context.operator, Right::Decide, form.as_ref(), &typed) {
+        Ok(value) => value,
+        Err(form_error) => return page(&context, run, review, Some(form_error)).await,
+    };
+    let answer = context.operator.answer(run, review, &value, &typed.written("why")).await?;
+    after(&context, run, review, answer, typed, seen).await
 }
 
 pub(crate) async fn approve(
@@ -40,7 +58,7 @@ pub(crate) async fn approve(
     OfReview(run, review): OfReview,
     form: Fields,
 ) -> Result<Response, PageError> {
-    let may = context.operator.may_not(saga_core::operator::Right::Approve).is_none();
+    let may = context.operator.may_not(Right::Approve).is_none();
     if may && !is_confirmed(&form, "agree") {
         let form_error = FormError::unconfirmed("agree", form);
         return page(&context, run, review, Some(form_error)).await;

@@ -23,7 +23,7 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     });
     let every = states.contains(&None);
     let states: Vec<State> = states.into_iter().flatten().collect();
-    let reasons = Reason::ALL.map(Reason::name).join(", ");
+    let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     let before = |text: &str| span(text).map(|span| now.minus(span));
     const SPAN: &str = "a number and s, m, h or d, such as 2h";
     let labels = query.values("label", "a condition such as customer=C-17 or cents>=1000", |text| text.parse().ok());
@@ -77,7 +77,7 @@ pub(crate) fn form(query: &Fields) -> Markup {
             @for condition in query.all("label").chain([""]) {
                 label { span { "Label" } input name="label" value=(condition) placeholder="name=value" autocomplete="off"; }
             }
-            (choice(query, "reason", "Review reason", "any", Reason::ALL.map(|reason| (reason.name(), words::reason(reason)))))
+            (choice(query, "reason", "Review reason", "any", Reason::every().map(|reason| (reason.name(), words::reason(reason)))))
             button type="submit" { "Show" }
             details.more open[is_open] {
                 summary { "More" }

@@ -19,5 +19,7 @@ pub(crate) mod runs;
 pub(crate) mod sagas;
 pub(crate) mod schedules;
 pub(crate) mod search;
+pub(crate) mod signal;
+pub(crate) mod start;
 mod steps;
 mod timeline;

@@ -1,7 +1,7 @@
 //! The page of one review. Decides which evidence stands beside the decisions, and what somebody has to know before they decide.
 
 use super::choices::{Case, choices, undos};
-use super::reviews::stands;
+use super::reviews::{stands, title};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -13,7 +13,7 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::journal::Action;
+use saga_core::journal::{Action, Reason};
 use saga_core::operator::{CarriedOut, Question, RunPage, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
@@ -43,15 +43,25 @@ pub(crate) async fn page(
         Some(seen) => Some(context.operator.carried_out(run, review, seen).await?),
         None => None,
     };
-    let title = format!("{}: {}", question.step.as_deref().unwrap_or("the run"), words::reason(question.reason));
+    let title = title(question);
     let step = question.call.and_then(|call| all.steps.iter().find(|step| step.view.call == call));
     let cancelled = all.status.cancel_requested && !all.status.state.is_terminal();
     let typed = form_error.as_ref().map(|form_error| form_error.typed.clone()).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
-    let case = Case { context, question, step, plan: &plan, cancelled, output: output.as_ref(), typed: &typed };
+    let form = context.operator.answer_form(run, review).await?;
+    let case = Case {
+        context,
+        question,
+        step,
+        plan: &plan,
+        cancelled,
+        output: output.as_ref(),
+        form: form.as_ref(),
+        typed: &typed,
+    };
     // What an open form is about: whoever writes in one is told when it changes.
     let proposed = question.proposed.as_ref().map_or(0, |proposed| proposed.at.0);
-    let version = format!("{}-{proposed}-{cancelled}", question.length);
+    let version = format!("{}-{proposed}-{cancelled}-{}", question.length, question.decided.is_some());
     let run_page = context.to(format_args!("/runs/{run}"));
     let page = layout::page(
         context,
@@ -63,7 +73,7 @@ pub(crate) async fn page(
                 div #stands data-live { (stands(question)) }
             }
             (components::form_error(form_error.as_ref()))
-            div #handed data-live { @if let Some(handed_in) = &handed_in { (became(context, run, handed_in)) } }
+            div #handed data-live { @if let Some(handed_in) = &handed_in { (became(context, question, handed_in)) } }
             div #outcome data-live { (outcome(step, handed_in.as_ref())) }
             div #news data-live { (news(context, &all, question, &plan, now)) }
             div.two {
@@ -96,7 +106,7 @@ fn news(context: &RequestContext, all: &RunPage, question: &Question, plan: &[Pl
         all.deeds.iter().filter(about).find(ended).filter(|recorded| recorded.deed.actor.id != *me)
     });
     html! {
-        @if is_open && all.status.cancel_requested {
+        @if is_open && all.status.cancel_requested && !matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy) {
             div.notice.warn {
                 @match cancel {
                     Some(cancel) => { b { (cancel.deed.actor.name) } " cancelled this run " (words::age(cancel.at, now)) " ago: " (components::said(&cancel.deed.why)) }
@@ -114,14 +124,22 @@ fn news(context: &RequestContext, all: &RunPage, question: &Question, plan: &[Pl
 }
 
 /// What a worker did with the decision that this page sent.
-fn became(context: &RequestContext, run: RunId, carried_out: &CarriedOut) -> Markup {
+fn became(context: &RequestContext, question: &Question, carried_out: &CarriedOut) -> Markup {
+    let run = question.run;
     html! {
         @match carried_out {
             CarriedOut::Yes { action } => p.notice.good role="status" {
-                "Carried out: " (words::plain(action.name())) ". " a href=(context.to("/questions")) { "Back to the reviews" }
+                @match (action, question.reason) {
+                    (Action::MarkApplied, Reason::AnswerWanted) => "The run has the answer. ",
+                    (Action::MarkUndone, Reason::Discrepancy) => "Recorded: it is put right. ",
+                    _ => { "Carried out: " (words::plain(action.name())) ". " }
+                }
+                a href=(context.to("/questions")) { "Back to the reviews" }
                 " or " a href=(context.to(format_args!("/runs/{run}"))) { "see what the run did next" }
             }
-            CarriedOut::No { why } => p.notice.bad role="status" { "A worker could not carry this out, and the review is still open: " (why) }
+            CarriedOut::No { why } => p.notice.bad role="status" {
+                "A worker could not carry this out" @if !question.offers.is_empty() { ", and the review is still open" } ": " (why)
+            }
             CarriedOut::NotYet => p.notice role="status" data-soon { "Accepted. A worker that has the saga's code will carry it out." }
         }
     }
@@ -143,7 +161,17 @@ fn evidence(all: &RunPage, question: &Question, step: Option<&StepPage>, now: Ti
     html! {
         h2 { "What is known" }
         dl.facts {
-            dt { "Last answer" } dd { (failure(&question.last)) }
+            @match question.reason {
+                Reason::AnswerWanted => {
+                    dt { "Asked" } dd.value { (question.last.message) }
+                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (words::instant(until)) } }
+                    @if let Some(inputs) = &all.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
+                    @if let Some(state) = all.shown_state() { dt { "The run shows" } dd { (components::value(state)) } }
+                }
+                Reason::Discrepancy => { dt { "What differs" } dd { (failure(&question.last)) } dt { "The run" } dd { (words::state_of(&all.status)) } }
+                _ => { dt { "Last answer" } dd { (failure(&question.last)) } }
+            }
+            @for label in all.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(first) = &question.first { dt { "First error" } dd { (failure(first)) } }
             dt { "Owner" } dd {
                 (question.owner)

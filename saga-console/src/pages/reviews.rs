@@ -57,7 +57,7 @@ fn form(context: &RequestContext) -> Markup {
     let is_settled = query.get("settled").is_some_and(|settled| yes_or_no(settled) == Some(true));
     html! {
         form.filter data-filter {
-            (components::choice(query, "reason", "Reason", "any", Reason::ALL.map(|reason| (reason.name(), words::reason(reason)))))
+            (components::choice(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), words::reason(reason)))))
             (components::field(query, "saga", "Saga"))
             (components::field(query, "owner", "Owner"))
             (components::field(query, "assignee", "Assigned to"))
@@ -73,7 +73,7 @@ fn form(context: &RequestContext) -> Markup {
 pub(crate) fn table(context: &RequestContext, questions: &[Question], now: Timestamp) -> Markup {
     html! {
         table.lines {
-            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "Last answer" } th { "Owner" } th { "State" } } }
+            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "What is known" } th { "Owner" } th { "State" } } }
             tbody { @for question in questions { (line(context, question, now)) } }
         }
     }
@@ -85,7 +85,7 @@ fn line(context: &RequestContext, question: &Question, now: Timestamp) -> Markup
         tr data-row {
             td.age data-label="Open for" { (words::age(question.opened, now)) }
             td.what {
-                a href=(link(context, question)) { (question.step.as_deref().unwrap_or("the run")) ": " (words::reason(question.reason)) }
+                a href=(link(context, question)) { (title(question)) }
             }
             td.run { (question.saga) " " span.key title=(question.key) { (question.key) } }
             td.long title=(last.message) {
@@ -100,6 +100,11 @@ fn line(context: &RequestContext, question: &Question, now: Timestamp) -> Markup
             td { (stands(question)) }
         }
     }
+}
+
+/// What a review is about, and why it was opened.
+pub(crate) fn title(question: &Question) -> String {
+    format!("{}: {}", question.step.as_deref().unwrap_or("the run"), words::reason(question.reason))
 }
 
 /// The state of a review, by colour and by word.
@@ -125,7 +130,7 @@ pub(crate) fn link(context: &RequestContext, question: &Question) -> String {
 }
 
 fn filter(query: &mut Query<'_>) -> QuestionFilter {
-    let reasons = Reason::ALL.map(Reason::name).join(", ");
+    let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     QuestionFilter {
         settled: query.value("settled", "yes or no", yes_or_no).unwrap_or_default(),
         run: None,

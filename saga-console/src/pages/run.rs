@@ -3,7 +3,7 @@
 use super::choices::undos;
 use super::reviews;
 use super::{drawing, steps, timeline};
-use crate::components::{self, FormError};
+use crate::components::{self, FormError, off};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::extractors::OfRun;
@@ -41,6 +41,7 @@ pub(crate) async fn page(
     let now = context.operator.desk().now().await?;
     let status = &page.status;
     let plan = if status.cancellable { context.operator.preview(run).await.unwrap_or_default() } else { Vec::new() };
+    let has_signals = !status.state.is_terminal() && !context.operator.signal_forms(run).await?.is_empty();
     let title = format!("{} {}", status.saga, status.key);
     // What has ended does not change: nobody needs to look again.
     let is_alive = !status.state.is_terminal();
@@ -66,7 +67,7 @@ pub(crate) async fn page(
         div.two.wide {
             div {
                 section #time data-live[is_alive] { h2 { "Timeline" } (timeline::draw(&page, now)) }
-                section #doings data-live[is_alive] { (doings(context, &page, &plan, form_error.as_ref())) }
+                section #doings data-live[is_alive] { (doings(context, &page, &plan, has_signals, form_error.as_ref())) }
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_alive] {
                         h2 { "Notes and actions" }
@@ -131,10 +132,15 @@ fn is_cut(page: &RunPage) -> bool {
 }
 
 /// What may be done to the run as a whole.
-fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error: Option<&FormError>) -> Markup {
+fn doings(
+    context: &RequestContext,
+    page: &RunPage,
+    plan: &[Planned],
+    has_signals: bool,
+    form_error: Option<&FormError>,
+) -> Markup {
     let status = &page.status;
     let to = |what: &str| context.to(format_args!("/runs/{}/{what}", status.run));
-    let off = |name: &str, why: &str| html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } };
     let may_not_cancel = context.operator.may_not(Right::Act).or_else(|| {
         let why = match () {
             () if status.state.is_terminal() => "it has ended",
@@ -152,6 +158,10 @@ fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error
     html! {
         h2 { "Actions" }
         div.offers {
+            @if has_signals { @match context.operator.may_not(Right::Decide) {
+                Some(why) => (off("Send a signal", &why)),
+                None => a.offer href=(to("signal")) { b { "Send a signal" } small { "Any that the saga can wait for" } }
+            } }
             @match may_not_cancel {
                 Some(why) => (off("Cancel the run", &why)),
                 None => details.offer name="doing" id="cancel" open[cancel.is_some()] {

@@ -21,7 +21,7 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
         &context,
         "Sagas",
         &html! {
-            div.title { h1 { "Sagas" } p { "Every version that a worker has registered." } }
+            div.title { h1 { "Sagas" } p { "Every version that a worker has registered. Open one to start a run of it." } }
             section #sagas data-live {
                 @if known.is_empty() { p.empty { "No worker has registered a saga yet." } }
                 @else {
@@ -65,7 +65,7 @@ fn paused<'a>(paused: &'a [PausedRow], saga: &str, version: u32) -> Option<&'a P
     paused.iter().find(|paused| paused.saga == saga && paused.version == version)
 }
 
-fn link(context: &RequestContext, saga: &str, version: u32) -> String {
+pub(crate) fn link(context: &RequestContext, saga: &str, version: u32) -> String {
     context.to(format_args!("/sagas/{}/{version}", part(saga)))
 }
 
@@ -94,6 +94,10 @@ async fn page(
         p.crumbs { a href=(context.to("/sagas")) { "Sagas" } }
         div.title { h1 { (title) } p { a href=(runs::of_saga(context, saga, version)) { "Its open runs" } } }
         (components::form_error(form_error.as_ref()))
+        @match context.operator.may_not(Right::Act) {
+            Some(why) => (components::off("Start a run", &why)),
+            None => a.offer href={ (link(context, saga, version)) "/start" } { b { "Start a run" } small { "With an input that you enter" } }
+        }
         section #pausing data-live {
             @if let Some(paused) = paused {
                 p.notice.warn { "Paused by " (paused.by) " " (words::age(paused.at, now)) " ago: " (paused.why) ". Workers take up none of its runs." }
