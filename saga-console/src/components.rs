@@ -74,7 +74,7 @@ pub(crate) fn turn<T>(context: &RequestContext, lines: &mut Vec<T>, key: impl Fn
 
 /// A filter that the script folds away on a telephone, unless something is filled in.
 pub(crate) fn folded(query: &Fields, filter: &Markup) -> Markup {
-    let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before"));
+    let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before" | "zone" | "by"));
     html! { details.filters open data-used[is_used] { summary { "Filter" } (filter) } }
 }
 

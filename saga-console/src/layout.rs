@@ -24,11 +24,22 @@ const WAYS: [(&str, &str); 8] = [
     ("/record", "Audit"),
 ];
 
+const KEYS: [(&str, &str); 7] = [
+    ("/", "Find runs"),
+    ("j", "Next line"),
+    ("k", "Previous line"),
+    ("Enter", "Open the line"),
+    ("x", "Tick the line"),
+    ("?", "Show this list"),
+    ("Esc", "Close this list, or leave the search field"),
+];
+
 /// A page with everything around it.
 pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> Markup {
     let who = context.operator.who();
     let is_here = |way: &str| match way {
         "/questions" => &*context.path == "/" || context.path.contains("/questions"),
+        "/runs" if matches!(&*context.path, "/amounts" | "/failures") => true,
         "/runs" => context.path.starts_with("/runs") && !context.path.contains("/questions/"),
         way => context.path.starts_with(way),
     };
@@ -47,7 +58,7 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
                 }
                 form.search role="search" action=(context.to("/search")) {
                     input #search type="search" name="text" value=[text] placeholder="Find runs"
-                        aria-label="Find runs by ID, key, reference or error" title="Press / to search";
+                        aria-label="Find runs by label, ID, key, reference or error" title="Press / to search, and ? for all keys";
                 }
                 div.who {
                     a href=(context.to("/rights")) title="What you may do" { (who.actor.name) " " small { (who.role) } }
@@ -58,6 +69,10 @@ pub(crate) fn page(context: &RequestContext, title: &str, content: &Markup) -> M
             }
             p #stale .notice.warn role="status" hidden {
                 span { } " " a href="" { "Reload the page" }
+            }
+            aside #keys popover aria-label="Keys" {
+                h2 { "Keys" }
+                dl { @for (key, does) in KEYS { dt { kbd { (key) } } dd { (does) } } }
             }
             main #main tabindex="-1" { (content) }
         },

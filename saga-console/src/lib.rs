@@ -22,6 +22,7 @@
 //!
 //! If you have no login, use [`Served`]: people log in with a token.
 
+mod calendar;
 mod components;
 mod context;
 mod error;

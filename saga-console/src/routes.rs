@@ -2,8 +2,8 @@
 
 use crate::once::once;
 use crate::pages::{
-    again, batches, decide, health, messages, record, review, reviews, rights, run, run_acts, runs, sagas, schedules,
-    search, signal, start,
+    again, amounts, batches, decide, download, failures, health, messages, record, review, reviews, rights, run,
+    run_acts, runs, sagas, schedules, search, signal, start, way_back,
 };
 use crate::prepared::{InHand, Prepared};
 use crate::sent_forms::SentForms;
@@ -55,9 +55,16 @@ impl Console {
             .route("/", get(reviews::list))
             .route("/questions", get(reviews::list))
             .route("/runs", get(runs::list))
+            .route("/runs.csv", get(download::runs))
+            .route("/questions.csv", get(download::reviews))
+            .route("/amounts", get(amounts::show))
+            .route("/failures", get(failures::show))
             .route("/search", get(search::show))
             .route("/runs/{run}", get(run::show))
             .route("/runs/{run}/cancel", post(run_acts::cancel))
+            .route("/runs/{run}/pause", post(run_acts::pause))
+            .route("/runs/{run}/resume", post(run_acts::resume))
+            .route("/runs/{run}/back", get(way_back::form).post(way_back::go_back))
             .route("/runs/{run}/note", post(run_acts::note))
             .route("/runs/{run}/again", get(again::form).post(again::again))
             .route("/runs/{run}/signal", get(signal::form).post(signal::send))

@@ -14,6 +14,11 @@ pub(crate) fn instant(at: Timestamp) -> String {
     exact.get(..19).map_or_else(|| exact.clone(), |text| format!("{} UTC", text.replace('T', " ")))
 }
 
+/// An instant to the second. The script of the page turns it into local time.
+pub(crate) fn time(at: Timestamp) -> Markup {
+    html! { time datetime=(at) title=(at) data-local="whole" { (instant(at)) } }
+}
+
 /// A span in one unit, or two where one would be too rough.
 pub(crate) fn span(span: Duration) -> String {
     let seconds = span.as_secs();

@@ -3,6 +3,7 @@
 
 mod answers;
 mod checks;
+mod daily;
 mod events;
 mod filters;
 mod known;
@@ -12,3 +13,4 @@ mod once;
 mod schedules;
 mod search;
 mod shop;
+mod steering;

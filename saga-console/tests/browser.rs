@@ -2,6 +2,7 @@
 //! when the run moves on. With `SAGA_CONSOLE_PICTURES` set to a folder, the pictures of the book are taken into it.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "test code")]
 
+mod events;
 mod scene;
 mod shop;
 
@@ -10,7 +11,9 @@ use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
 use saga_faults::wait_until;
+use scene::Scene;
 use serde_json::{Value, json};
+use shop::path;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
@@ -101,6 +104,10 @@ impl Browser {
         wait_until!(self.run(&script).await == true, seconds = 20, "no {words:?} in: {}", self.run(text).await);
     }
 
+    async fn shows(&self, selector: &str) -> bool {
+        self.run(&format!("return document.querySelector({}).checkVisibility()", json!(selector))).await == true
+    }
+
     /// How large the window is, and whether it is dark around.
     async fn looks(&self, width: u32, height: u32, dark: bool) {
         let size = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500});
@@ -181,6 +188,18 @@ async fn somebody_logs_in_settles_a_question_and_sees_what_became_of_it() {
         ("record", "/record".to_owned()),
         ("rights", "/rights".to_owned()),
         ("again", format!("/runs/{}/again", scene.undone)),
+        ("answer", path(&scene.parties.asking, "")),
+        ("discount", path(&scene.parties.discount, "")),
+        ("discrepancy", path(&scene.parties.differing, "")),
+        ("party", format!("/runs/{}", scene.parties.going_back.run)),
+        ("signal", format!("/runs/{}/signal", scene.parties.asking.run)),
+        ("back", format!("/runs/{}/back?to=0", scene.parties.going_back.run)),
+        ("start", "/sagas/party/1/start".to_owned()),
+        ("agreement", "/questions?agreement=yes".to_owned()),
+        ("amounts", "/amounts".to_owned()),
+        ("failures", "/failures?by=day".to_owned()),
+        ("dates", "/runs?saga=party&from=2020-01-01T08:00&until=2999-01-01".to_owned()),
+        ("search", "/search?text=Lind".to_owned()),
     ];
     // What is dark has the same size: it is looked at where pictures are taken.
     let colours: &[bool] = if std::env::var_os("SAGA_CONSOLE_PICTURES").is_some() { &[false, true] } else { &[false] };
@@ -188,8 +207,11 @@ async fn somebody_logs_in_settles_a_question_and_sees_what_became_of_it() {
         browser.looks(width, HEIGHT, dark).await;
         for (name, path) in &pages {
             browser.open(path).await;
-            if *name == "question" {
-                browser.click("#compensate > summary").await;
+            match *name {
+                "question" => browser.click("#compensate > summary").await,
+                "answer" => browser.click("[value=Accepted]").await,
+                "failures" => browser.click("#numbers > summary").await,
+                _ => {}
             }
             browser.is_usable(path).await;
             browser.picture(name, width, dark).await;
@@ -260,7 +282,103 @@ async fn somebody_logs_in_settles_a_question_and_sees_what_became_of_it() {
     browser.click(".sheet button").await;
     browser.sees("finished").await;
     browser.picture("progress", 1280, false).await;
+
+    fills_in_forms(&browser, &scene).await;
+    does_the_work_of_a_day(&browser, &scene).await;
     browser.driver.quit().await.unwrap();
+}
+
+/// Starts a party, pauses and resumes it, and answers for the kitchen; declines another one without the script; agrees to a way back.
+async fn fills_in_forms(browser: &Browser, scene: &Scene) {
+    browser.open("/sagas/party/1").await;
+    browser.click("a.offer").await;
+    browser.sees("Start a run of party").await;
+    for (name, text) in
+        [("value.customer", "Haddad"), ("value.cents", "9900"), ("key", "party-haddad"), ("why", "By telephone")]
+    {
+        browser.write(&format!("#start [name='{name}']"), text).await;
+    }
+    browser.click("#start button").await;
+    browser.sees("Verdict: answer wanted").await;
+    browser.click("#pause > summary").await;
+    browser.write("#pause [name=why]", "They call back").await;
+    browser.click("#pause button").await;
+    browser.sees("is paused by anna").await;
+    browser.click("#resume > summary").await;
+    browser.click("#resume button").await;
+    browser.sees("waits for the signal Verdict").await;
+
+    browser.click("#questions .what a").await;
+    browser.sees("Your answer").await;
+    assert!(!browser.shows("[name='value.Accepted.cooks']").await, "the fields of an option wait until it is chosen");
+    browser.click("[value=Accepted]").await;
+    browser.write("[name='value.Accepted.cooks']", "three").await;
+    browser.click("[name='value.Accepted.rents_ovens'][value=yes]").await;
+    browser.write("#answer [name=why]", "The chef says so").await;
+    browser.click("#answer button").await;
+    browser.sees("This has to be a whole number").await;
+    browser.picture("mistake", 1280, false).await;
+    browser.run("document.querySelector('[aria-invalid]').value = ''").await;
+    browser.write("[aria-invalid]", "3\n").await;
+    browser.sees("The run has the answer.").await;
+    browser.open("/runs/party-haddad").await;
+    browser.sees(r#"{"Accepted":{"cooks":3,"remark":null,"rents_ovens":true}}"#).await;
+
+    let scripts = async |off: bool| {
+        browser.driver.cdp().send_raw("Emulation.setScriptExecutionDisabled", json!({"value": off})).await.unwrap()
+    };
+    scripts(true).await;
+    browser.open(&format!("/runs/{}/signal", scene.parties.asking.run)).await;
+    browser.click("[value=Declined]").await;
+    browser.write("[name='value.Declined']", "closed in June").await;
+    browser.write("[name=why]", "By mail").await;
+    browser.click("#signal-Verdict button").await;
+    browser.sees("send Verdict").await;
+    scripts(false).await;
+    browser.open("/runs/party-lind").await;
+    browser.sees(r#"{"Declined":"closed in June"}"#).await;
+
+    browser.open("/questions").await;
+    browser.click("[name=agreement]").await;
+    browser.sees("proposes to take").await;
+    browser.click("#questions .notice a").await;
+    browser.sees("2600.00 EUR").await;
+    browser.write("#back [name=why]", "I have their mail").await;
+    browser.write("#back [name=confirm]", "go back\n").await;
+    browser.sees("undo 1: undone").await;
+}
+
+/// Local time, ticked runs, the list of keys, and paper.
+async fn does_the_work_of_a_day(browser: &Browser, scene: &Scene) {
+    browser.driver.cdp().send_raw("Emulation.setTimezoneOverride", json!({"timezoneId": "Asia/Tokyo"})).await.unwrap();
+    let run = format!("/runs/{}", scene.undone);
+    browser.open(&run).await;
+    let started = scene.operator("eve", Role::Viewer).run(scene.undone, false).await.unwrap().status.created;
+    browser.sees(&started.plus(Duration::from_secs(9 * 3_600)).to_string()[..19].replace('T', " ")).await;
+
+    browser.open("/runs?saga=dinner").await;
+    assert_eq!(browser.run("return document.querySelector('[name=zone]').value").await, "Asia/Tokyo");
+    browser.write("body", "?").await;
+    browser.sees("Tick the line").await;
+    browser.picture("keys", 1280, false).await;
+    browser.driver.action_chain().send_keys("?jxjx").perform().await.unwrap();
+    // The list does not refresh under the ticks.
+    browser.run("document.activeElement.blur(); return look()").await;
+    browser.click(".bulk button").await;
+    browser.sees("For the runs that you ticked: 2").await;
+
+    browser.open(&run).await;
+    assert!(browser.shows(".top").await && !browser.shows(".journal").await);
+    browser.driver.cdp().send_raw("Emulation.setEmulatedMedia", json!({"media": "print"})).await.unwrap();
+    assert!(!browser.shows(".top").await && !browser.shows("#doings").await && browser.shows(".journal").await);
+    if let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") {
+        let paper = json!({"width": 760, "height": 2_200, "deviceScaleFactor": 1, "mobile": false});
+        browser.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", paper).await.unwrap();
+        for (name, path) in [("run", &*run), ("runs", "/runs")] {
+            browser.open(path).await;
+            browser.driver.screenshot(&PathBuf::from(&folder).join(format!("{name}-print.png"))).await.unwrap();
+        }
+    }
 }
 
 fn question(run: RunId) -> String {

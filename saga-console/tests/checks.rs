@@ -28,8 +28,8 @@ async fn a_viewer_is_refused_by_every_action_and_each_try_is_in_the_record() {
     for below in ["/answer", "/approve", "/withdraw", "/assign", "/note"] {
         tried.push((path(&question, below), vec![("why", "x"), ("to", "eve")]));
     }
-    for below in ["/cancel", "/note", "/again", "/signal"] {
-        tried.push((format!("{run}{below}"), vec![("why", "x"), ("inputs", "{}")]));
+    for below in ["/cancel", "/note", "/again", "/signal", "/pause", "/resume", "/back"] {
+        tried.push((format!("{run}{below}"), vec![("why", "x"), ("inputs", "{}"), ("to", "0"), ("seen", "2")]));
     }
     for saga in ["/sagas/pause", "/sagas/resume"] {
         tried.push((saga.to_owned(), vec![("saga", "dinner"), ("version", "1"), ("why", "x")]));

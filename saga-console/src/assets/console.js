@@ -12,6 +12,29 @@ function say(words) {
   stale.hidden = !words;
 }
 
+const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
+const ZONE_NAME = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
+
+/** Turns the times of a page, which come in UTC, into those of this browser. An age has its time as its title. */
+function localize(page) {
+  for (const time of page.querySelectorAll("time[datetime]")) {
+    const at = new Date(time.dateTime);
+    if (isNaN(at)) continue;
+    const shifted = new Date(at - at.getTimezoneOffset() * 60000).toISOString();
+    const zone = ZONE_NAME.formatToParts(at).find((part) => part.type === "timeZoneName").value;
+    const local = { day: shifted.slice(0, 10), clock: shifted.slice(11, 23), whole: `${shifted.slice(0, 10)} ${shifted.slice(11, 19)} ${zone}` };
+    if (time.dataset.local) time.textContent = local[time.dataset.local];
+    else time.title = local.whole;
+  }
+}
+localize(document);
+
+// Days and hours are meant in the zone of this browser, unless the address has a zone, or days without one.
+if (ZONE && ZONE !== "Etc/Unknown" && !["zone", "from", "until"].some((name) => new URLSearchParams(location.search).get(name))) {
+  for (const field of document.querySelectorAll("[data-filter] [name=zone]")) field.defaultValue = ZONE;
+  for (const link of document.querySelectorAll("a[data-zone]")) link.search += `${link.search ? "&" : ""}zone=${encodeURIComponent(ZONE)}`;
+}
+
 /** Whether somebody is at work in this part: a field has the focus or was changed, or a form is open. */
 function isInUse(part) {
   const active = document.activeElement;
@@ -59,6 +82,7 @@ async function look() {
   if (answer.status === 401) return say("You are logged out.");
   if (!answer.ok && answer.status !== 409) return say("The console has an error. This page may be out of date.");
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  localize(page);
   let moved = false;
   for (const old of parts) {
     const fresh = page.getElementById(old.id);
@@ -108,14 +132,16 @@ addEventListener("change", (event) => {
 addEventListener("keydown", (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape" && event.target.matches("#search")) return event.target.blur();
-  if (event.target.matches("input, textarea, select")) return;
+  if (event.target.matches("input:not([type=checkbox]), textarea, select")) return;
   if (event.key === "/") {
     event.preventDefault();
     document.getElementById("search")?.focus();
   }
+  if (event.key === "?") document.getElementById("keys")?.togglePopover();
+  if (event.key === "x") event.target.closest("[data-row]")?.querySelector(".box input")?.click();
   if (event.key === "j" || event.key === "k") {
     const lines = [...document.querySelectorAll("[data-row] .what a")];
-    const at = lines.indexOf(document.activeElement);
+    const at = lines.findIndex((line) => line.closest("[data-row]").contains(document.activeElement));
     const next = event.key === "j" ? at + 1 : Math.max(at - 1, 0);
     lines[Math.min(next, lines.length - 1)]?.focus();
   }

@@ -17,7 +17,7 @@ use saga_core::decide::State;
 use saga_core::operator::BatchAction;
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{BatchRow, Page, RunFilter};
-use saga_core::{Status, Timestamp};
+use saga_core::{RunId, Status, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -37,7 +37,7 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
         &html! {
             div.title {
                 h1 { "Batches" }
-                p { "A batch does the same to many runs. To start one, filter the " a href=(context.to("/runs")) { "list of runs" } "." }
+                p { "A batch does the same to many runs. To start one, filter the " a href=(context.to("/runs")) { "list of runs" } ", or tick some in it." }
             }
             section #batches data-live {
                 @if batches.is_empty() { p.empty { "There are no batches." } }
@@ -104,11 +104,29 @@ const CHOICES: [(&str, &str); 6] = [
     ("abandon", "Abandon: end them, and leave their effects"),
 ];
 
+/// The runs that a batch is for.
+enum Wanted {
+    Matching(Box<RunFilter>),
+    Ticked(Vec<RunId>),
+}
+
+fn is_ticked(fields: &Fields) -> bool {
+    fields.has("chosen") || fields.has("run")
+}
+
 /// What is asked for, and for which runs. Nothing is asked for before somebody has chosen an action.
-fn asked(fields: &Fields, now: Timestamp) -> Result<(RunFilter, Option<BatchAction>), Misread> {
+fn asked(fields: &Fields, now: Timestamp) -> Result<(Wanted, Option<BatchAction>), Misread> {
     let fields = fields.first_page();
     let mut query = Query::of(&fields);
-    let filter = filter::runs(&mut query, now);
+    let filter = if is_ticked(&fields) {
+        query = query.beside(&["chosen"]);
+        if fields.get("run").is_none() {
+            return Err(Misread("No run is ticked: tick at least one in the list of runs.".to_owned()));
+        }
+        Wanted::Ticked(query.values("run", "the whole ID of a run", |run| run.parse().ok()))
+    } else {
+        Wanted::Matching(Box::new(filter::runs(&mut query, now)))
+    };
     let owner = query.text("to");
     let chosen = query.value("do", &format!("one of {}", CHOICES.map(|(name, _)| name).join(", ")), |name| {
         Some(match name {
@@ -146,7 +164,8 @@ fn chooser(query: &Fields) -> Markup {
 async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -> Result<Response, PageError> {
     let query = &context.query.first_page();
     let now = context.operator.desk().now().await?;
-    let filtered = context.to(format_args!("/runs{}", query.with("do", None).with("to", None).link()));
+    let filter = ["do", "to", "chosen", "run"].iter().fold(query.clone(), |filter, name| filter.with(name, None));
+    let filtered = context.to(format_args!("/runs{}", filter.link()));
     let (wanted, chosen) = match asked(query, now) {
         Ok(read) => read,
         Err(misread) => {
@@ -154,8 +173,7 @@ async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -
             return Ok(misread.page(context, "New batch", &again));
         }
     };
-    let narrowed = query.filled().filter(|(name, _)| !matches!(*name, "do" | "to"));
-    let narrowed: Vec<String> = narrowed.map(|(name, text)| format!("{name} {text}")).collect();
+    let narrowed: Vec<String> = filter.filled().map(|(name, text)| format!("{name} {text}")).collect();
     let dry_run = match chosen {
         Some(action) => Some(dry_run(context, wanted, action, now, form_error.as_ref()).await?),
         None => None,
@@ -164,7 +182,11 @@ async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -
         p.crumbs { a href=(filtered) { "Runs" } " / New batch" }
         div.title {
             h1 { "New batch" }
-            p { @if narrowed.is_empty() { "For " b { "all open runs" } "." } @else { "For open runs with: " b { (narrowed.join(", ")) } } }
+            p {
+                @if is_ticked(query) { "For the runs that you ticked: " b { (query.all("run").count()) } }
+                @else if narrowed.is_empty() { "For " b { "all open runs" } "." }
+                @else { "For open runs with: " b { (narrowed.join(", ")) } }
+            }
         }
         (components::form_error(form_error.as_ref()))
         (chooser(query))
@@ -176,7 +198,7 @@ async fn prepare_page(context: &RequestContext, form_error: Option<FormError>) -
 
 async fn dry_run(
     context: &RequestContext,
-    wanted: RunFilter,
+    wanted: Wanted,
     action: BatchAction,
     now: Timestamp,
     form_error: Option<&FormError>,
@@ -189,7 +211,10 @@ async fn dry_run(
     let list = match sent.filter(|list| list.action == action) {
         Some(list) => list,
         None => {
-            let items = context.operator.matching(wanted, &action).await?;
+            let items = match wanted {
+                Wanted::Matching(filter) => context.operator.matching(*filter, &action).await?,
+                Wanted::Ticked(runs) => context.operator.chosen(&runs, &action).await?,
+            };
             let list = List { id: Uuid::new_v4(), by: me.clone(), action, items };
             if !list.items.is_empty() && may_not.is_none() {
                 context.state.prepared.keep(list.clone());
@@ -208,9 +233,9 @@ async fn dry_run(
     Ok(html! {
         section #dry {
             h2 { "Preview: " (name) " is possible for " (count) " run" @if count != 1 { "s" } }
-            @if !first.is_empty() { (super::runs::table(context, first, now)) }
+            @if !first.is_empty() { (super::runs::table(context, first, now).await?) }
             @if !others.is_empty() {
-                details.offer { summary { b { "Show " (others.len()) " more" } } (super::runs::table(context, others, now)) }
+                details.offer { summary { b { "Show " (others.len()) " more" } } (super::runs::table(context, others, now).await?) }
             }
             @if count > shown.len() { p.hint { "Another " (count - shown.len()) " runs are in the list and not shown here." } }
             @if let Some(why) = &may_not { div.offer.off aria-disabled="true" { b { "Start the batch" } small { (why) } } }

@@ -53,7 +53,7 @@ impl Case<'_> {
                 Consequences::Leaves(plan) => (left(&plan)),
                 Consequences::MayUndo(plan) if !plan.is_empty() => {
                     p.hint { @if self.cancelled { "The run then undoes, in this order:" } @else { "The saga may then undo, in this order:" } }
-                    ol.plan { @for planned in &plan { (effect(planned)) } }
+                    ol.plan { @for planned in &plan { li { (effect(planned)) } } }
                 },
                 _ => {}
             }
@@ -199,8 +199,9 @@ pub(crate) fn word(action: Action, reason: Reason) -> &'static str {
     }
 }
 
-fn effect(planned: &Planned) -> Markup {
-    html! { li { b { (planned.step) } " " (words::plan(planned.plan)) } }
+/// What an undo does about one effect.
+pub(crate) fn effect(planned: &Planned) -> Markup {
+    html! { b { (planned.step) } " " (words::plan(planned.plan)) }
 }
 
 /// What would be undone, in its order, and what would not.
@@ -209,7 +210,7 @@ pub(crate) fn undos(plan: &[Planned]) -> Markup {
         @if plan.is_empty() { p.hint { "There is nothing to undo." } }
         @else {
             p.hint { "An undo of the whole run goes in this order:" }
-            ol.plan { @for planned in plan { (effect(planned)) } }
+            ol.plan { @for planned in plan { li { (effect(planned)) } } }
         }
     }
 }

@@ -3,7 +3,8 @@
 use crate::components::{choice, field};
 use crate::fields::Fields;
 use crate::query::{Query, version};
-use crate::words;
+use crate::{calendar, words};
+use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use saga_core::Timestamp;
 use saga_core::decide::State;
@@ -27,6 +28,11 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
     let before = |text: &str| span(text).map(|span| now.minus(span));
     const SPAN: &str = "a number and s, m, h or d, such as 2h";
     let labels = query.values("label", "a condition such as customer=C-17 or cents>=1000", |text| text.parse().ok());
+    const DAY: &str = "a day such as 2026-03-01, or a time such as 2026-03-01T14:00";
+    let zone = query.value("zone", "a time zone such as Europe/Berlin", calendar::zone).unwrap_or(TimeZone::UTC);
+    let from = query.value("from", DAY, |text| calendar::start(text, &zone));
+    let not_before = |text: &str| calendar::end(text, &zone).filter(|until| from.is_none_or(|from| from < *until));
+    let until = query.value("until", &format!("{DAY}, and not before \u{201c}from\u{201d}"), not_before);
     let filter = RunFilter {
         states: if every || !states.is_empty() { states } else { open_states() },
         saga: query.text("saga"),
@@ -37,8 +43,8 @@ pub(crate) fn runs(query: &mut Query<'_>, now: Timestamp) -> RunFilter {
         text: query.text("text"),
         reason: query.value("reason", &format!("one of {reasons}"), Reason::named),
         reference: query.text("reference"),
-        created_from: query.value("within", SPAN, before),
-        created_before: query.value("older", SPAN, before),
+        created_from: query.value("within", SPAN, before).max(from),
+        created_before: query.value("older", SPAN, before).into_iter().chain(until).min(),
         still_since: query.value("still", SPAN, before),
     };
     labels.into_iter().fold(filter, RunFilter::label)
@@ -63,12 +69,17 @@ const AGES: [(&str, &str); 6] =
 
 /// The form. What is seldom asked for is folded away, unless it is filled in.
 pub(crate) fn form(query: &Fields) -> Markup {
-    let seldom = ["version", "tenant", "reference", "older", "within", "still"];
+    let seldom = ["version", "tenant", "reference", "older", "within", "still", "from", "until"];
     let is_open = seldom.iter().any(|name| query.get(name).is_some());
+    let day = |name: &str, label: &str| {
+        let kind = if query.get(name).is_some_and(|text| text.contains('T')) { "datetime-local" } else { "date" };
+        html! { label { span { (label) } input type=(kind) name=(name) value=[query.get(name)]; } }
+    };
     html! {
         form.filter data-filter {
             // One that is not understood could not be put right here.
             @for state in query.all("state").filter(|state| *state == EVERY || State::named(state).is_some()) { input type="hidden" name="state" value=(state); }
+            @if let Some(by) = query.get("by") { input type="hidden" name="by" value=(by); }
             (field(query, "text", "Text"))
             (field(query, "saga", "Saga"))
             (field(query, "key", "Key"))
@@ -88,6 +99,9 @@ pub(crate) fn form(query: &Fields) -> Markup {
                     (choice(query, "older", "Older than", "any age", AGES))
                     (choice(query, "within", "Started within", "any time", AGES))
                     (choice(query, "still", "Not updated for", "any time", AGES))
+                    (day("from", "Started from"))
+                    (day("until", "Started until"))
+                    label { span { "Time zone" } input name="zone" value=[query.get("zone")] placeholder="UTC" autocomplete="off"; }
                 }
             }
         }

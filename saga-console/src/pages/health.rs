@@ -12,6 +12,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::SET_ASIDE;
 use saga_core::operator::Right;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The most runs that one press removes: the operator API's own limit.
@@ -31,6 +32,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
     let turn = components::turn(context, &mut aside, |run| run.run.clone());
     let known = context.operator.definitions().await?;
     let warnings = context.operator.warnings().await?;
+    let has_amounts = !context.operator.sagas_with_amounts().await?.is_empty();
     let (health, now) = (&overview.health, overview.now);
     let missing = known.iter().map(|(row, _)| row).filter(|row| {
         row.open > 0 && !overview.workers.iter().any(|worker| worker.definitions.contains(&row.definition))
@@ -45,7 +47,14 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
         context,
         "Health",
         &html! {
-            div.title { h1 { "Health" } p { "The store's clock says " (words::instant(now)) "." } }
+            div.title {
+                h1 { "Health" }
+                p { "The store's clock says " (words::time(now)) "." }
+                nav.aside aria-label="More figures" {
+                    a href=(context.to("/failures")) data-zone { "Failures over time" }
+                    @if has_amounts { a href=(context.to("/amounts")) { "Amounts" } }
+                }
+            }
             (components::form_error(form_error.as_ref()))
             @if let Some(removed) = context.query.number("removed") {
                 p.notice.good role="status" {
@@ -67,7 +76,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                 } }
             }
             @if let Some(oldest) = &overview.oldest {
-                section #oldest data-live { h2 { "The oldest review" } (reviews::table(context, std::slice::from_ref(oldest), now)) }
+                section #oldest data-live { h2 { "The oldest review" } (reviews::table(context, std::slice::from_ref(oldest), &BTreeMap::new(), now)) }
             }
             section #missing data-live { @if !missing.is_empty() {
                 h2 { "Runs without a worker" }

@@ -1,10 +1,13 @@
 //! The pages, and what several of them show alike.
 
 pub(crate) mod again;
+pub(crate) mod amounts;
 pub(crate) mod batches;
 mod choices;
 pub(crate) mod decide;
+pub(crate) mod download;
 mod drawing;
+pub(crate) mod failures;
 mod filter;
 mod graph;
 pub(crate) mod health;
@@ -23,3 +26,4 @@ pub(crate) mod signal;
 pub(crate) mod start;
 mod steps;
 mod timeline;
+pub(crate) mod way_back;

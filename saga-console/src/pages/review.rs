@@ -14,7 +14,7 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{CarriedOut, Question, RunPage, StepPage};
+use saga_core::operator::{Amounts, CarriedOut, Question, RunPage, StepFacts, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{FailureReport, RunId, Timestamp};
 
@@ -45,6 +45,9 @@ pub(crate) async fn page(
     };
     let title = title(question);
     let step = question.call.and_then(|call| all.steps.iter().find(|step| step.view.call == call));
+    let facts = context.operator.step_facts(run, step.map(std::slice::from_ref).unwrap_or_default()).await?;
+    let facts = facts.into_values().next().unwrap_or_default();
+    let worth = context.operator.amounts_of(std::slice::from_ref(&all.status)).await?.remove(&run);
     let cancelled = all.status.cancel_requested && !all.status.state.is_terminal();
     let typed = form_error.as_ref().map(|form_error| form_error.typed.clone()).unwrap_or_default();
     let output = context.operator.expected_output(run, review).await?;
@@ -78,7 +81,7 @@ pub(crate) async fn page(
             div #news data-live { (news(context, &all, question, &plan, now)) }
             div.two {
                 div {
-                    section #evidence data-live aria-label="What is known" { (evidence(&all, question, step, now)) }
+                    section #evidence data-live aria-label="What is known" { (evidence(&all, question, step, &facts, worth.as_ref(), now)) }
                     section #notes data-live { (notes(&all.deeds, review, now)) }
                 }
                 section #choices data-live data-length=(version) aria-label="Decisions" { (choices(&case)) }
@@ -157,14 +160,21 @@ fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup 
     }
 }
 
-fn evidence(all: &RunPage, question: &Question, step: Option<&StepPage>, now: Timestamp) -> Markup {
+fn evidence(
+    all: &RunPage,
+    question: &Question,
+    step: Option<&StepPage>,
+    facts: &StepFacts,
+    worth: Option<&Amounts>,
+    now: Timestamp,
+) -> Markup {
     html! {
         h2 { "What is known" }
         dl.facts {
             @match question.reason {
                 Reason::AnswerWanted => {
                     dt { "Asked" } dd.value { (question.last.message) }
-                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (words::instant(until)) } }
+                    @if let Some(until) = all.status.until.filter(|_| question.decided.is_none()) { dt { "The run waits until" } dd { (words::time(until)) } }
                     @if let Some(inputs) = &all.inputs { dt { "Input of the run" } dd { (components::value(inputs)) } }
                     @if let Some(state) = all.shown_state() { dt { "The run shows" } dd { (components::value(state)) } }
                 }
@@ -173,6 +183,8 @@ fn evidence(all: &RunPage, question: &Question, step: Option<&StepPage>, now: Ti
             }
             @for label in all.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(first) = &question.first { dt { "First error" } dd { (failure(first)) } }
+            @if let Some(amount) = &facts.amount { dt { "Amount" } dd { b.amount { (amount) } } }
+            @if let Some(worth) = worth { dt { "Whole run" } dd { (super::amounts::brief(worth)) } }
             dt { "Owner" } dd {
                 (question.owner)
                 @if question.level > 0 { small { " escalated " (words::times(question.level)) } }
@@ -183,7 +195,7 @@ fn evidence(all: &RunPage, question: &Question, step: Option<&StepPage>, now: Ti
             @if let Some(step) = step {
                 @if let Some(promise) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (words::class(promise)) } }
                 dt { "Effect" } dd { (step.view.state) }
-                dt { "Key" } dd { code.break { (step.key) } }
+                dt { "Key" } dd { code.break { (step.key) } @if let Some(link) = &facts.link { div { (super::steps::other_side(link)) } } }
                 @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(text)) } }
                 dt { "Attempts" } dd {
                     @for attempt in &step.tries {

@@ -1,6 +1,7 @@
 //! The list of reviews, oldest first: the first page that people see. Decides what stands on the line of each.
 
-use crate::components;
+use super::way_back;
+use crate::components::{self, LINES};
 use crate::context::RequestContext;
 use crate::error::PageError;
 use crate::fields::Fields;
@@ -10,25 +11,31 @@ use crate::words;
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use saga_core::journal::Reason;
-use saga_core::operator::Question;
+use saga_core::journal::{Amount, Reason};
+use saga_core::operator::{Question, Right};
 use saga_core::store::QuestionFilter;
 use saga_core::{RunId, Timestamp};
+use std::collections::BTreeMap;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     let query = &context.query;
     let form = form(&context);
     let mut read = Query::of(query);
     let (wanted, part) = (filter(&mut read), read.part(place));
+    let agreement = read.value("agreement", "yes or no", yes_or_no).unwrap_or_default();
     let (wanted, part) = match read.done((wanted, part)) {
         Ok(read) => read,
         Err(misread) => return Ok(misread.page(&context, "Reviews", &form)),
     };
+    if agreement {
+        return agreements(&context, wanted, &form).await;
+    }
     let (operator, all) = (&context.operator, || wanted.clone());
     let behind = |(run, review), limit| operator.questions_after(all(), run, review, limit);
     let mut questions = part.read(behind, |page| operator.questions(all(), page)).await?;
     let turn = components::turn(&context, &mut questions, |question| format!("{}/{}", question.run, question.review));
     let now = context.operator.desk().now().await?;
+    let worth = operator.amounts_in_review(&questions).await?;
     let is_narrow = query.first_page().filled().next().is_some();
     Ok(layout::page(
         &context,
@@ -37,13 +44,14 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
             div.title {
                 h1 { "Reviews" }
                 p { "Decisions that wait for a person, oldest first." }
+                nav.aside aria-label="More about these reviews" { a href={ (context.to("/questions.csv")) (query.first_page().link()) } { "Download as CSV" } }
             }
             (components::folded(query, &form))
             section #questions data-live {
                 @if questions.is_empty() {
                     p.empty { @if is_narrow { "No reviews match this filter." } @else { "No reviews are open." } }
                 } @else {
-                    (table(&context, &questions, now))
+                    (table(&context, &questions, &worth, now))
                 }
                 (turn)
             }
@@ -52,16 +60,51 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     .into_response())
 }
 
+/// What others have proposed: decisions, answers, and ways back.
+async fn agreements(context: &RequestContext, wanted: QuestionFilter, form: &Markup) -> Result<Response, PageError> {
+    let operator = &context.operator;
+    let mut ways = Vec::new();
+    // A way back has no owner, no reason and no assignee.
+    if wanted.owner.is_none() && wanted.reason.is_none() && wanted.assignee.is_none() {
+        for way in operator.ways_back_awaiting_agreement().await? {
+            let row = operator.desk().store().run(way.run).await?;
+            let row = row.filter(|row| wanted.saga.as_ref().is_none_or(|saga| *saga == row.definition.saga));
+            ways.extend(
+                row.map(|row| way_back::notice(context, &way, &format!("{} {}", row.definition.saga, row.key))),
+            );
+        }
+    }
+    let mut questions = operator.awaiting_agreement(wanted, LINES + 1).await?;
+    let has_more = questions.len() > LINES as usize;
+    questions.truncate(LINES as usize);
+    let (worth, now) = (operator.amounts_in_review(&questions).await?, operator.desk().now().await?);
+    let content = html! {
+        div.title { h1 { "Reviews" } p { "What others have proposed, and a second person has to agree to." } }
+        (components::folded(&context.query, form))
+        @if let Some(why) = operator.may_not(Right::Approve) { p.hint { "You can only look at these: " (why) "." } }
+        section #questions data-live {
+            @for way in &ways { (way) }
+            @if !questions.is_empty() { (table(context, &questions, &worth, now)) }
+            @else if ways.is_empty() { p.empty { "Nothing waits for your agreement." } }
+            @if has_more { p.turn { "These are the oldest " (LINES) ". More follow as these are settled." } }
+        }
+    };
+    Ok(layout::page(context, "Reviews", &content).into_response())
+}
+
 fn form(context: &RequestContext) -> Markup {
     let (query, me) = (&context.query, &context.operator.who().actor.id);
-    let is_settled = query.get("settled").is_some_and(|settled| yes_or_no(settled) == Some(true));
+    let is_set = |name: &str| query.get(name).and_then(yes_or_no) == Some(true);
     html! {
         form.filter data-filter {
             (components::choice(query, "reason", "Reason", "any", Reason::every().map(|reason| (reason.name(), words::reason(reason)))))
             (components::field(query, "saga", "Saga"))
             (components::field(query, "owner", "Owner"))
             (components::field(query, "assignee", "Assigned to"))
-            label.tick { input type="checkbox" name="settled" value="yes" checked[is_settled]; span { "Settled reviews too" } }
+            label.tick { input type="checkbox" name="settled" value="yes" checked[is_set("settled")]; span { "Settled reviews too" } }
+            @if is_set("agreement") || context.operator.may_not(Right::Approve).is_none() {
+                label.tick { input type="checkbox" name="agreement" value="yes" checked[is_set("agreement")]; span { "Waits for my agreement" } }
+            }
             button type="submit" { "Show" }
             @if query.get("assignee") == Some(me) { a href=(context.to("/questions")) { "All reviews" } }
             @else { a href={ (context.to("/questions")) (Fields::default().with("assignee", Some(me)).link()) } { "Assigned to me" } }
@@ -70,35 +113,41 @@ fn form(context: &RequestContext) -> Markup {
 }
 
 /// Reviews as a table, one line each.
-pub(crate) fn table(context: &RequestContext, questions: &[Question], now: Timestamp) -> Markup {
+pub(crate) fn table(
+    context: &RequestContext,
+    questions: &[Question],
+    worth: &BTreeMap<(RunId, u32), Amount>,
+    now: Timestamp,
+) -> Markup {
     html! {
         table.lines {
-            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "What is known" } th { "Owner" } th { "State" } } }
-            tbody { @for question in questions { (line(context, question, now)) } }
+            thead { tr { th { "Open for" } th { "Review" } th { "Run" } th { "What is known" } th { "Owner" } th { "State" } @if !worth.is_empty() { th.sum { "Amount" } } } }
+            tbody { @for question in questions { tr data-row {
+                (cells(context, question, now))
+                @if !worth.is_empty() { td.sum { @if let Some(amount) = worth.get(&(question.run, question.review)) { span.amount { (amount) } } } }
+            } } }
         }
     }
 }
 
-fn line(context: &RequestContext, question: &Question, now: Timestamp) -> Markup {
+fn cells(context: &RequestContext, question: &Question, now: Timestamp) -> Markup {
     let last = &question.last;
     html! {
-        tr data-row {
-            td.age data-label="Open for" { (words::age(question.opened, now)) }
-            td.what {
-                a href=(link(context, question)) { (title(question)) }
-            }
-            td.run { (question.saga) " " span.key title=(question.key) { (question.key) } }
-            td.long title=(last.message) {
-                @if let Some(reference) = &last.reference { code title="The other side's reference" { (reference) } " " }
-                (last.message)
-            }
-            td data-label="Owner" {
-                (question.owner)
-                @if question.level > 0 { " " small { "escalated " (words::times(question.level)) } }
-                @if let Some(assignee) = &question.assignee { " \u{2192} " b { (assignee) } }
-            }
-            td { (stands(question)) }
+        td.age data-label="Open for" { (words::age(question.opened, now)) }
+        td.what {
+            a href=(link(context, question)) { (title(question)) }
         }
+        td.run { (question.saga) " " span.key title=(question.key) { (question.key) } }
+        td.long title=(last.message) {
+            @if let Some(reference) = &last.reference { code title="The other side's reference" { (reference) } " " }
+            (last.message)
+        }
+        td data-label="Owner" {
+            (question.owner)
+            @if question.level > 0 { " " small { "escalated " (words::times(question.level)) } }
+            @if let Some(assignee) = &question.assignee { " \u{2192} " b { (assignee) } }
+        }
+        td { (stands(question)) }
     }
 }
 
@@ -129,7 +178,8 @@ pub(crate) fn link(context: &RequestContext, question: &Question) -> String {
     context.to(format_args!("/runs/{}/questions/{}", question.run, question.review))
 }
 
-fn filter(query: &mut Query<'_>) -> QuestionFilter {
+/// The reviews that a link asks for.
+pub(crate) fn filter(query: &mut Query<'_>) -> QuestionFilter {
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
     QuestionFilter {
         settled: query.value("settled", "yes or no", yes_or_no).unwrap_or_default(),

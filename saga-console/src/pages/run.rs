@@ -2,7 +2,7 @@
 
 use super::choices::undos;
 use super::reviews;
-use super::{drawing, steps, timeline};
+use super::{amounts, drawing, steps, timeline, way_back};
 use crate::components::{self, FormError, off};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -14,8 +14,9 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
-use saga_core::operator::{HistoryEntry, Right, RunPage};
+use saga_core::operator::{Amounts, HistoryEntry, Right, RunPage};
 use saga_core::{RunId, Timestamp};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A silence that is worth a line of its own.
@@ -41,10 +42,17 @@ pub(crate) async fn page(
     let now = context.operator.desk().now().await?;
     let status = &page.status;
     let plan = if status.cancellable { context.operator.preview(run).await.unwrap_or_default() } else { Vec::new() };
-    let has_signals = !status.state.is_terminal() && !context.operator.signal_forms(run).await?.is_empty();
     let title = format!("{} {}", status.saga, status.key);
     // What has ended does not change: nobody needs to look again.
     let is_alive = !status.state.is_terminal();
+    let operator = &context.operator;
+    let has_signals = is_alive && !operator.signal_forms(run).await?.is_empty();
+    // A journal that cannot be read does not say; the page says why.
+    let is_paused = is_alive && operator.is_paused(run).await.unwrap_or_default();
+    let worth = operator.amounts_of(std::slice::from_ref(status)).await?.remove(&run);
+    let facts = operator.step_facts(run, &page.steps).await?;
+    let has_proposals = is_alive && page.deeds.iter().any(|recorded| recorded.deed.action == "propose_going_back");
+    let ways = if has_proposals { operator.ways_back_awaiting_agreement().await? } else { Vec::new() };
     let content = html! {
         p.crumbs {
             a href=(context.to("/runs")) { "Runs" } " / "
@@ -52,14 +60,17 @@ pub(crate) async fn page(
         }
         div.title {
             h1 { (status.key) }
-            div #state data-live[is_alive] { (words::state_of(status)) }
+            div #state data-live[is_alive] { (words::state_of(status)) @if is_paused { " " span.state.unwinding { "paused" } } }
         }
         (components::form_error(form_error.as_ref()))
-        div #stands data-live[is_alive] { (stands(context, &page, now)) }
+        div #stands data-live[is_alive] {
+            @for way in ways.iter().filter(|way| way.run == run) { (way_back::notice(context, way, "this run")) }
+            (stands(context, &page, worth.as_ref(), now))
+        }
         section #questions data-live[is_alive] { (asked(context, &page, now)) }
         section #steps data-live[is_alive] {
             h2 { "Steps" }
-            (steps::table(context, &page, now))
+            (steps::table(context, &page, &facts, now))
             @if !whole && is_cut(&page) {
                 p { a href={ (context.to(format_args!("/runs/{run}"))) "?whole=yes" } { "Show long values in full" } }
             }
@@ -67,7 +78,11 @@ pub(crate) async fn page(
         div.two.wide {
             div {
                 section #time data-live[is_alive] { h2 { "Timeline" } (timeline::draw(&page, now)) }
-                section #doings data-live[is_alive] { (doings(context, &page, &plan, has_signals, form_error.as_ref())) }
+                section #doings data-live[is_alive] {
+                    h2 { "Actions" }
+                    @if is_alive { (steering(context, &page, has_signals, is_paused, form_error.as_ref())) }
+                    (doings(context, &page, &plan, form_error.as_ref()))
+                }
                 @if !page.deeds.is_empty() {
                     section #deeds data-live[is_alive] {
                         h2 { "Notes and actions" }
@@ -89,19 +104,20 @@ pub(crate) async fn page(
     Ok((status, layout::page(context, &title, &content)).into_response())
 }
 
-fn stands(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
+fn stands(context: &RequestContext, page: &RunPage, worth: Option<&Amounts>, now: Timestamp) -> Markup {
     let status = &page.status;
     html! {
         @if let Some(why) = words::why(status) {
-            p.why { b { "Why it is not moving: " } (why) @if let Some(until) = status.until { small { " until " (words::instant(until)) } } }
+            p.why { b { "Why it is not moving: " } (why) @if let Some(until) = status.until { small { " until " (words::time(until)) } } }
         }
         @if let Some(broken) = &page.broken { p.notice.bad { "The journal is damaged, or does not fit the code. This page shows what can be read. " (broken) } }
         dl.facts.across {
-            div { dt { "Started" } dd { (words::instant(status.created)) ", " (words::age(status.created, now)) " ago" } }
+            div { dt { "Started" } dd { (words::time(status.created)) ", " (words::age(status.created, now)) " ago" } }
             div { dt { "Updated" } dd { (words::age(status.updated, now)) " ago" } }
+            @if let Some(worth) = worth { div { dt { "Amounts" } dd { (amounts::brief(worth)) } } }
             @if let Some(step) = &status.step { div { dt { "At step" } dd { (step) } } }
             @if let Some(error) = &status.error { div { dt { "Last error" } dd.value { (error) } } }
-            @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (words::instant(deadline)) } } }
+            @if let Some(deadline) = page.deadline.filter(|_| !status.state.is_terminal()) { div { dt { "Deadline" } dd { (words::time(deadline)) } } }
             @if !status.tenant.is_empty() { div { dt { "Tenant" } dd { (status.tenant) } } }
             div { dt { "Owner" } dd { (page.owner) } }
             @if let Some(parent) = page.parent { div { dt { "Child of" } dd { a href=(context.to(format_args!("/runs/{parent}"))) { (parent) } } } }
@@ -120,7 +136,7 @@ fn stands(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
 }
 
 fn asked(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
-    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, now)) } }
+    html! { @if !page.questions.is_empty() { h2 { "Reviews" } (reviews::table(context, &page.questions, &BTreeMap::new(), now)) } }
 }
 
 /// Whether a value was cut: such a text ends with its size.
@@ -131,14 +147,46 @@ fn is_cut(page: &RunPage) -> bool {
     of_steps.chain(&page.inputs).chain(&page.result).any(is_cut)
 }
 
-/// What may be done to the run as a whole.
-fn doings(
+/// How an open run may be steered.
+fn steering(
     context: &RequestContext,
     page: &RunPage,
-    plan: &[Planned],
     has_signals: bool,
+    is_paused: bool,
     form_error: Option<&FormError>,
 ) -> Markup {
+    let to = |what: &str| context.to(format_args!("/runs/{}/{what}", page.status.run));
+    let leads = |what: &str, name: &str, does: &str| match context.operator.may_not(Right::Decide) {
+        Some(why) => off(name, &why),
+        None => html! { a.offer href=(to(what)) { b { (name) } small { (does) } } },
+    };
+    let (what, name, does) = if is_paused {
+        ("resume", "Resume the run", "It goes on where it stopped")
+    } else {
+        ("pause", "Pause the run", "Attempts under way end, and no other begins")
+    };
+    let typed = form_error.map(|form_error| &form_error.typed).filter(|typed| typed.get("what") == Some(what));
+    html! {
+        @if has_signals { (leads("signal", "Send a signal", "Any that the saga can wait for")) }
+        @match context.operator.may_not(Right::Act) {
+            Some(why) => (off(name, &why)),
+            None => details.offer name="doing" id=(what) open[typed.is_some()] {
+                summary { b { (name) } small { (does) } }
+                form method="post" action=(to(what)) {
+                    (components::once())
+                    input type="hidden" name="what" value=(what);
+                    @if !is_paused { p.hint { "A cancel, or the deadline of the run, ends the pause." } }
+                    (components::why("Reason", !is_paused, typed.and_then(|typed| typed.get("why"))))
+                    button type="submit" { (name) }
+                }
+            }
+        }
+        @if !page.steps.is_empty() { (leads("back", way_back::TITLE, "Undo from there on, and do it again")) }
+    }
+}
+
+/// What may be done to the run as a whole.
+fn doings(context: &RequestContext, page: &RunPage, plan: &[Planned], form_error: Option<&FormError>) -> Markup {
     let status = &page.status;
     let to = |what: &str| context.to(format_args!("/runs/{}/{what}", status.run));
     let may_not_cancel = context.operator.may_not(Right::Act).or_else(|| {
@@ -156,12 +204,7 @@ fn doings(
         |what: &str| form_error.map(|form_error| &form_error.typed).filter(|typed| typed.get("what") == Some(what));
     let (cancel, note) = (typed("cancel"), typed("note").and_then(|typed| typed.get("why")).unwrap_or_default());
     html! {
-        h2 { "Actions" }
         div.offers {
-            @if has_signals { @match context.operator.may_not(Right::Decide) {
-                Some(why) => (off("Send a signal", &why)),
-                None => a.offer href=(to("signal")) { b { "Send a signal" } small { "Any that the saga can wait for" } }
-            } }
             @match may_not_cancel {
                 Some(why) => (off("Cancel the run", &why)),
                 None => details.offer name="doing" id="cancel" open[cancel.is_some()] {
@@ -208,7 +251,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
             ol.journal {
                 @for (index, entry) in shown.iter().enumerate() {
                     @if let Some(silence) = before(index).map(|before| entry.at.since(before)).filter(|silence| *silence >= SILENCE) {
-                        li.silence { (words::span(silence)) " later, " (entry.at.to_string().get(..10).unwrap_or_default()) }
+                        li.silence { (words::span(silence)) " later, " time datetime=(entry.at) data-local="day" { (entry.at.to_string().get(..10).unwrap_or_default()) } }
                     }
                     (journal_line(entry))
                 }
@@ -220,7 +263,7 @@ fn journal(context: &RequestContext, page: &RunPage, run: RunId) -> Markup {
 fn journal_line(entry: &HistoryEntry) -> Markup {
     html! {
         li {
-            time datetime=(entry.at) title=(entry.at) { (entry.at.to_string().get(11..23).unwrap_or_default()) }
+            time datetime=(entry.at) title=(entry.at) data-local="clock" { (entry.at.to_string().get(11..23).unwrap_or_default()) }
             div {
                 @if let Some(step) = &entry.step { b { (step) } " " }
                 (entry.words)

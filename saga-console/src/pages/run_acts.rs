@@ -1,4 +1,4 @@
-//! Actions on a whole run: cancel it, add a note. Decides what the forms ask for; the operator API decides whether it happens.
+//! Actions on a whole run: cancel it, pause and resume it, add a note. Decides what the forms ask for; the operator API decides whether it happens.
 
 use super::run::{back, page};
 use crate::components::{FormError, is_confirmed};
@@ -20,6 +20,24 @@ pub(crate) async fn cancel(
         return page(&context, run, Some(FormError::unconfirmed("cancel", form))).await;
     }
     let answer = context.operator.cancel(run, &form.written("why")).await?;
+    after(&context, run, &answer, form).await
+}
+
+pub(crate) async fn pause(
+    Extension(context): Extension<RequestContext>,
+    OfRun(run): OfRun,
+    form: Fields,
+) -> Result<Response, PageError> {
+    let answer = context.operator.pause_run(run, &form.written("why")).await?;
+    after(&context, run, &answer, form).await
+}
+
+pub(crate) async fn resume(
+    Extension(context): Extension<RequestContext>,
+    OfRun(run): OfRun,
+    form: Fields,
+) -> Result<Response, PageError> {
+    let answer = context.operator.resume_run(run, &form.written("why")).await?;
     after(&context, run, &answer, form).await
 }
 

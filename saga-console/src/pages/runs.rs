@@ -1,5 +1,6 @@
 //! The list of runs: their number by state, and a line for each. Decides what stands on the line.
 
+use super::amounts;
 use super::filter::{self, EVERY};
 use crate::components;
 use crate::context::RequestContext;
@@ -12,8 +13,10 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::State;
+use saga_core::operator::{Amounts, Right};
 use saga_core::store::RunFilter;
-use saga_core::{Status, Timestamp};
+use saga_core::{RunId, Status, Timestamp};
+use std::collections::BTreeMap;
 
 pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Result<Response, PageError> {
     let query = &context.query;
@@ -31,24 +34,43 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
     let turn = components::turn(&context, &mut runs, |run| run.run.to_string());
     let open: u64 = counts.iter().filter(|(state, _)| !state.is_terminal()).map(|(_, count)| count).sum();
     let others: u64 = counts.iter().map(|(_, count)| count).sum();
+    let (worth, totals) = (operator.amounts_of(&runs).await?, amounts::totals(&context, &wanted, &counts).await?);
+    let ticks = operator.may_not(Right::Act).is_none() && runs.iter().any(|run| !run.state.is_terminal());
+    let beside = |page: &str, query: Fields| context.to(format_args!("{page}{}", query.first_page().link()));
     Ok(layout::page(
         &context,
         "Runs",
         &html! {
-            div.title { h1 { "Runs" } p { "Newest first. To share this list, copy the address of the page: it has the filter." } }
+            div.title {
+                h1 { "Runs" }
+                p { "Newest first. To share this list, copy the address of the page: it has the filter." }
+                nav.aside aria-label="More about these runs" {
+                    a href=(beside("/failures", query.with("state", None))) data-zone { "Failures over time" }
+                    a href=(beside("/runs.csv", query.first_page())) { "Download as CSV" }
+                }
+            }
             (components::folded(query, &filter::form(query)))
-            div #counts data-live { (states(&context, &counts, &wanted)) }
+            div #counts data-live { (states(&context, &counts, &wanted)) (totals) }
             section #runs data-live {
                 @if runs.is_empty() {
                     p.empty {
                         "No runs match this filter."
                         @if others > 0 { " In other states there are " a href=(in_state(&context, Some(EVERY))) { (others) } "." }
                     }
-                } @else { (table(&context, &runs, now)) }
+                } @else {
+                    form #chosen action=(context.to("/batches/new")) {
+                        // Without it, no tick would mean no filter, and so all runs.
+                        input type="hidden" name="chosen" value="yes";
+                        (lines(&context, &runs, &worth, ticks, now))
+                    }
+                }
                 (turn)
             }
             @if open > 0 {
-                p.bulk { a.button href={ (context.to("/batches/new")) (query.first_page().link()) } { "Do the same to all of these\u{2026}" } }
+                p.bulk {
+                    a.button href=(beside("/batches/new", query.first_page())) { "Do the same to all of these\u{2026}" }
+                    @if ticks { button type="submit" form="chosen" { "Do the same to the ticked ones\u{2026}" } }
+                }
             }
         },
     )
@@ -82,30 +104,47 @@ fn states(context: &RequestContext, counts: &[(State, u64)], wanted: &RunFilter)
 }
 
 /// Runs as a table, one line each.
-pub(crate) fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> Markup {
+pub(crate) async fn table(context: &RequestContext, runs: &[Status], now: Timestamp) -> Result<Markup, PageError> {
+    Ok(lines(context, runs, &context.operator.amounts_of(runs).await?, false, now))
+}
+
+/// There is a column of amounts only if a run has any. With `ticks`, each open run has a box.
+fn lines(
+    context: &RequestContext,
+    runs: &[Status],
+    worth: &BTreeMap<RunId, Amounts>,
+    ticks: bool,
+    now: Timestamp,
+) -> Markup {
     html! {
         table.lines {
-            thead { tr { th { "Started" } th { "Key" } th { "Saga" } th { "State" } th { "At step" } th { "Why it waits or failed" } th { "Updated" } } }
-            tbody { @for run in runs { (line(context, run, now)) } }
+            thead { tr {
+                @if ticks { th.box aria-label="Chosen" {} }
+                th { "Started" } th { "Key" } th { "Saga" } th { "State" } th { "At step" } th { "Why it waits or failed" } th { "Updated" }
+                @if !worth.is_empty() { th.sum { "Amounts" } }
+            } }
+            tbody { @for run in runs { tr data-row {
+                @if ticks { td.box { @if !run.state.is_terminal() { input type="checkbox" name="run" value=(run.run) aria-label={ "Choose " (run.key) }; } } }
+                (cells(context, run, now))
+                @if !worth.is_empty() { td.sum { @if let Some(worth) = worth.get(&run.run) { (amounts::brief(worth)) } } }
+            } } }
         }
     }
 }
 
-fn line(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
+fn cells(context: &RequestContext, run: &Status, now: Timestamp) -> Markup {
     let why = words::why(run).or_else(|| run.error.clone());
     html! {
-        tr data-row {
-            td.age data-label="Started" { (words::age(run.created, now)) }
-            td.what { a href=(context.to(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }
-            td {
-                (run.saga) small { " v" (run.version) }
-                @if !run.tenant.is_empty() { small { " for " (run.tenant) } }
-            }
-            td { (words::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
-            td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
-            td.long title=[&why] { (why.as_deref().unwrap_or_default()) }
-            td.age data-label="Updated" { (words::age(run.updated, now)) }
+        td.age data-label="Started" { (words::age(run.created, now)) }
+        td.what { a href=(context.to(format_args!("/runs/{}", run.run))) title=(run.key) { (run.key) } }
+        td {
+            (run.saga) small { " v" (run.version) }
+            @if !run.tenant.is_empty() { small { " for " (run.tenant) } }
         }
+        td { (words::state_of(run)) @if run.cancel_requested && !run.state.is_terminal() { small { " cancelling" } } }
+        td data-label="At step" { (run.step.as_deref().unwrap_or_default()) }
+        td.long title=[&why] { (why.as_deref().unwrap_or_default()) }
+        td.age data-label="Updated" { (words::age(run.updated, now)) }
     }
 }
 

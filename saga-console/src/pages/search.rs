@@ -23,15 +23,15 @@ pub(crate) async fn show(Extension(context): Extension<RequestContext>) -> Resul
         &context,
         "Search",
         &html! {
-            div.title { h1 { "Search" } p { "By the ID or the key of a run, the key of a step, the other side's reference, or a text in the key or the last error." } }
+            div.title { h1 { "Search" } p { "By a label such as the customer, the ID or the key of a run, the key of a step, the other side's reference, or a text in the key or the last error." } }
             section #found {
-                @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}." } }
-                @else { (runs::table(&context, &found.runs, now)) }
+                @if found.runs.is_empty() { p.empty { "Nothing found for \u{201c}" bdi { (text) } "\u{201d}. A label has to match exactly, and only sagas that declare it have it." } }
+                @else { (runs::table(&context, &found.runs, now).await?) }
             }
             @if let Some(since) = found.since {
                 p.hint {
                     @if found.many_open { "Runs" } @else { "Ended runs" }
-                    " that started before " (words::instant(since)) " were searched by their ID and their keys alone. Search all of them by "
+                    " that started before " (words::time(since)) " were searched by their ID and their keys alone. Search all of them by "
                     a href=(all("text")) { "text" } " or by " a href=(all("reference")) { "reference" } ": this takes longer."
                 }
             }

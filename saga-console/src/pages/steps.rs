@@ -5,16 +5,22 @@ use crate::components;
 use crate::context::RequestContext;
 use crate::words;
 use maud::{Markup, html};
-use saga_core::Timestamp;
-use saga_core::operator::{AttemptView, RunPage, StepPage};
+use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
+use saga_core::{CallNumber, Timestamp};
+use std::collections::BTreeMap;
 
-pub(crate) fn table(context: &RequestContext, page: &RunPage, now: Timestamp) -> Markup {
+pub(crate) fn table(
+    context: &RequestContext,
+    page: &RunPage,
+    facts: &BTreeMap<CallNumber, StepFacts>,
+    now: Timestamp,
+) -> Markup {
     html! {
         @if page.steps.is_empty() { p.empty { "The run has called no step yet." } }
         @else {
             table.lines.steps {
                 thead { tr { th { "Step" } th { "Effect" } th { "Attempts" } th { "Values" } } }
-                tbody { @for step in &page.steps { (line(context, step, now)) } }
+                tbody { @for step in &page.steps { (line(context, step, facts.get(&step.view.call), now)) } }
             }
         }
     }
@@ -31,7 +37,12 @@ pub(crate) fn colour(state: &str) -> &'static str {
     }
 }
 
-fn line(context: &RequestContext, step: &StepPage, now: Timestamp) -> Markup {
+/// The link to an effect in the other side's system. The operator API gives only addresses with `http` and `https`.
+pub(crate) fn other_side(link: &str) -> Markup {
+    html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open at the other side \u{2197}" } }
+}
+
+fn line(context: &RequestContext, step: &StepPage, facts: Option<&StepFacts>, now: Timestamp) -> Markup {
     let view = &step.view;
     html! {
         tr {
@@ -40,8 +51,12 @@ fn line(context: &RequestContext, step: &StepPage, now: Timestamp) -> Markup {
                 @if let Some(promise) = &step.promise { small { (words::class(promise)) } }
                 @if let Some(child) = view.child { a href=(context.to(format_args!("/runs/{child}"))) { "its child run"
     } }
+                @if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) { (other_side(link)) }
             }
-            td { span class={ "state " (colour(view.state)) } { (view.state) } }
+            td {
+                span class={ "state " (colour(view.state)) } { (view.state) }
+                @if let Some(amount) = facts.and_then(|facts| facts.amount.as_ref()) { " " span.amount { (amount) } }
+            }
             td.attempts {
                 @if step.tries.len() > 3 {
                     details { summary { (step.tries.len()) " attempts" } @for attempt in &step.tries { (tried(attempt, now)) } }
@@ -59,7 +74,7 @@ fn line(context: &RequestContext, step: &StepPage, now: Timestamp) -> Markup {
 fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
     html! {
         div {
-            time datetime=(attempt.began) title=(attempt.began) { (words::instant(attempt.began).get(5..19).unwrap_or_default()) }
+            (words::time(attempt.began))
             " " (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
             small { " after " (words::span(attempt.ended.unwrap_or(now).since(attempt.began))) }
             @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }

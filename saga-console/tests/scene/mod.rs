@@ -2,12 +2,13 @@
 //! the store is set, so that ages are those of days.
 #![allow(unreachable_pub, missing_docs, reason = "it is one of several files of a test")]
 
+use super::events::{self, Verdict, haggle, party};
 use super::shop::{self, Act, FakeRemote, Guests, dinner, payout, reminder};
-use saga_core::journal::{Decision, Reason};
+use saga_core::journal::{Decision, Discrepancy, Reason};
 use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
 use saga_core::store::audit::{Actor, ActorKind};
 use saga_core::store::{Clock, Page, QuestionFilter, SystemClock};
-use saga_core::{Engine, RunId, Timestamp};
+use saga_core::{CallNumber, Engine, RunId, Timestamp};
 use saga_faults::{wait_for, wait_until};
 use saga_sqlite::{SqliteOptions, SqliteStore};
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use tempfile::TempDir;
 
 pub struct Scene {
     _folder: TempDir,
-    _engine: Engine<FakeRemote>,
+    _engines: [Engine<FakeRemote>; 2],
     pub desk: OperatorClient,
     /// A dinner whose payment nobody is sure about.
     pub asked: RunId,
@@ -25,6 +26,19 @@ pub struct Scene {
     pub proposed: RunId,
     /// A dinner that was undone after its guests had cancelled.
     pub undone: RunId,
+    pub parties: Parties,
+}
+
+/// Reviews about the events of the restaurant.
+pub struct Parties {
+    /// The kitchen is asked.
+    pub asking: Question,
+    /// The same, and somebody has proposed to go back to the deposit.
+    pub going_back: Question,
+    /// Somebody has proposed a discount.
+    pub discount: Question,
+    /// A deposit is not on the bank's statement.
+    pub differing: Question,
 }
 
 /// The clock of the machine, so many minutes ago.
@@ -131,6 +145,8 @@ pub async fn play() -> Scene {
     let evidence = "It is on the bank's list of yesterday, third page.";
     bert.decide(owed.run, owed.review, sent, evidence, Some(owed.length)).await.unwrap();
 
+    let parties = play.parties().await;
+
     // A moment ago: reminders, and a guest who was told by telephone.
     let engine = play.at(12, Some(engine)).await;
     for guest in ["Lind", "Okafor", "Petrov", "Sato", "Moreau", "Haddad"] {
@@ -141,10 +157,60 @@ pub async fn play() -> Scene {
     play.question(late, Reason::UnknownOutcome).await;
     carla.pause("reminder", 3, "The texts have the wrong opening hours").await.unwrap();
     let engine = play.at(0, Some(engine)).await;
-    Scene { _folder: folder, _engine: engine, desk: play.desk.clone(), asked, proposed: owed.run, undone: undone.run() }
+    let _engines = [engine, events::engine(play.store.clone(), &remote).await];
+    Scene {
+        _folder: folder,
+        _engines,
+        parties,
+        desk: play.desk.clone(),
+        asked,
+        proposed: owed.run,
+        undone: undone.run(),
+    }
 }
 
 impl Play {
+    async fn parties(&self) -> Parties {
+        let (engine, bert) =
+            (events::engine(self.store.clone(), &self.remote).await, self.operator("bert", Role::Approver));
+        let start = async |name: &str, cents, reason| {
+            let run = engine.start(party(name.to_owned(), cents)).key(format!("party-{}", name.to_lowercase())).await;
+            self.question(run.unwrap().run(), reason).await
+        };
+        let asking = start("Lind", 85_000, Reason::AnswerWanted).await;
+        let going_back = start("Sato", 260_000, Reason::AnswerWanted).await;
+        let way = bert.way_back(going_back.run, CallNumber(0)).await.unwrap();
+        assert!(
+            bert.go_back(&way, "They want the garden room, and pay with another card.").await.unwrap().is_accepted()
+        );
+
+        let discount = engine.start(haggle()).key("discount-sato").await.unwrap().run();
+        let discount = self.question(discount, Reason::AnswerWanted).await;
+        assert!(
+            bert.answer(discount.run, discount.review, r#"{"percent":10}"#, "Their third party this year.")
+                .await
+                .unwrap()
+                .is_accepted()
+        );
+
+        self.remote.script("take_deposit", &[Act::LoseReply, Act::LoseReply]);
+        start("Okafor", 48_000, Reason::UnknownOutcome).await;
+        let left = start("Petrov", 12_000, Reason::UnknownOutcome).await;
+        bert.decide(left.run, left.review, Decision::Abandon, "Settled in cash.", None).await.unwrap();
+        let _ = engine.run::<party>(left.run).await.unwrap().outcome().await.unwrap();
+
+        let over = engine.run::<party>(start("Moreau", 64_000, Reason::AnswerWanted).await.run).await.unwrap();
+        over.send(Verdict::Accepted { cooks: 2, rents_ovens: false, remark: None }).await.unwrap();
+        let _ = over.outcome().await.unwrap();
+        let deposit = bert.effect(&bert.run(over.run(), false).await.unwrap().steps[1].key).await.unwrap().unwrap();
+        bert.dispute(&deposit, Discrepancy::AmountDiffers, "the statement has 460.00 EUR", "The statement of June")
+            .await
+            .unwrap();
+        let differing = self.question(over.run(), Reason::Discrepancy).await;
+        assert!(engine.stop(Duration::from_secs(5)).await);
+        Parties { asking, going_back, discount, differing }
+    }
+
     /// Waits until a dinner waits for its guests.
     async fn waiting(&self, run: RunId) {
         let viewer = self.operator("eve", Role::Viewer);

@@ -1,0 +1,145 @@
+//! Takes a run back to a step. Decides that nobody does it without the preview, and that a second person sees the same one.
+
+use super::choices::effect;
+use super::run::back;
+use crate::components::{self, FormError, is_confirmed};
+use crate::context::RequestContext;
+use crate::error::PageError;
+use crate::extractors::OfRun;
+use crate::fields::Fields;
+use crate::query::Query;
+use crate::{layout, words};
+use axum::Extension;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Redirect, Response};
+use maud::{Markup, html};
+use saga_core::journal::Amount;
+use saga_core::operator::{Answer, Right, WayBack};
+use saga_core::{CallNumber, RunId, Timestamp};
+
+pub(crate) const TITLE: &str = "Go back to a step";
+const WORD: &str = "go back";
+
+/// The address of the preview.
+pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> String {
+    context.to(format_args!("/runs/{run}/back?to={}", to.0))
+}
+
+/// Somebody's request that waits for a second person, as other pages name it.
+pub(crate) fn notice(context: &RequestContext, way: &WayBack, run: &str) -> Markup {
+    html! {
+        @if let Some(first) = &way.proposed {
+            p.notice.warn {
+                b { (first.by) } " proposes to take " bdi { (run) } " back to " b { (way.step) } ". "
+                a href=(link(context, way.run, way.to)) { "See what it would undo" }
+            }
+        }
+    }
+}
+
+pub(crate) async fn form(
+    Extension(context): Extension<RequestContext>,
+    OfRun(run): OfRun,
+) -> Result<Response, PageError> {
+    let mut query = Query::of(&context.query);
+    let to = query.value("to", "the number of a call", |to| to.parse().ok().map(CallNumber));
+    page(&context, run, query.done(to)?, None).await
+}
+
+async fn page(
+    context: &RequestContext,
+    run: RunId,
+    to: Option<CallNumber>,
+    form_error: Option<FormError>,
+) -> Result<Response, PageError> {
+    let operator = &context.operator;
+    let (page, steps) = (operator.run(run, false).await?, operator.steps_to_go_back_to(run).await?);
+    let (facts, now) = (operator.step_facts(run, &page.steps).await?, operator.desk().now().await?);
+    let way = match to {
+        Some(to) => Some(operator.way_back(run, to).await?),
+        None => None,
+    };
+    let typed = form_error.as_ref().and_then(|form_error| form_error.typed.get("why"));
+    let content = html! {
+        p.crumbs { a href=(context.to("/runs")) { "Runs" } " / " a href=(back(context, run)) { (page.status.saga) " " (page.status.key) } }
+        div.title { h1 { (TITLE) } p { "The run undoes that step and all after it, and then does them again under new keys." } }
+        (components::form_error(form_error.as_ref()))
+        @if steps.is_empty() { p.empty { "The run has called no step yet." } }
+        nav.counts aria-label="Steps" { @for (place, (call, step)) in steps.iter().enumerate() {
+            a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { (place + 1) } " " (step) }
+        } }
+        @match &way {
+            Some(way) => (preview(context, way, |call| facts.get(&call)?.amount.clone(), typed, now)),
+            None => p.hint { "Choose a step to see what would be undone. This changes nothing yet." }
+        }
+    };
+    let status = form_error.map(|form_error| form_error.status).unwrap_or_default();
+    Ok((status, layout::page(context, TITLE, &content)).into_response())
+}
+
+fn preview(
+    context: &RequestContext,
+    way: &WayBack,
+    amount: impl Fn(CallNumber) -> Option<Amount>,
+    typed: Option<&str>,
+    now: Timestamp,
+) -> Markup {
+    if let Some(why) = &way.refused {
+        return html! { p.notice.warn { "Not possible: " (why) "." } };
+    }
+    let operator = &context.operator;
+    let may_not = operator.may_not(Right::Decide).or_else(|| {
+        let is_own = way.proposed.as_ref()?.by == operator.who().actor.id;
+        is_own.then(|| "This proposal is yours.".to_owned()).or_else(|| operator.may_not(Right::Approve))
+    });
+    html! {
+        form.sheet #back method="post" action=(context.to(format_args!("/runs/{}/back", way.run))) {
+            h2 { "Preview: back to " (way.step) }
+            @if way.plan.is_empty() { p { "There is nothing to undo." } }
+            @else { ol.plan { @for planned in &way.plan { li { (effect(planned)) @if let Some(amount) = amount(planned.call) { ": " (amount) } } } } }
+            p { "Then the run goes on with " b { (way.step) } "." }
+            @if let Some(first) = &way.proposed {
+                div.proposal { b { (first.by) } " proposed this " (words::age(first.at, now)) " ago: " (components::said(&first.why)) }
+            }
+            @if way.two_people { p.hint { "A second person has to agree." } }
+            @match may_not {
+                Some(why) => p.hint { (why) }
+                None => {
+                    (components::once())
+                    input type="hidden" name="to" value=(way.to.0);
+                    input type="hidden" name="seen" value=(way.calls);
+                    (components::why(if way.proposed.is_some() { "What you checked yourself" } else { "Reason" }, true, typed))
+                    (components::confirm(WORD))
+                    button.grave type="submit" {
+                        @if way.proposed.is_some() { "Agree, and go back" } @else if way.two_people { "Propose to go back" } @else { "Go back" }
+                    }
+                }
+            }
+        }
+    }
+}
+
+pub(crate) async fn go_back(
+    Extension(context): Extension<RequestContext>,
+    OfRun(run): OfRun,
+    form: Fields,
+) -> Result<Response, PageError> {
+    let operator = &context.operator;
+    let to = form.get("to").and_then(|to| to.parse().ok()).map(CallNumber);
+    let Some((to, calls)) = to.zip(form.seen("the number of calls that the preview saw")?) else {
+        return Err(PageError::new(
+            StatusCode::UNPROCESSABLE_ENTITY,
+            "Nothing was done: choose a step, and look at its preview first.",
+        ));
+    };
+    if operator.may_not(Right::Decide).is_none() && !is_confirmed(&form, WORD) {
+        return page(&context, run, Some(to), Some(FormError::unconfirmed(WORD, form))).await;
+    }
+    let mut seen = operator.way_back(run, to).await?;
+    seen.calls = calls;
+    match operator.go_back(&seen, &form.written("why")).await? {
+        Answer::Done { .. } => Ok(Redirect::to(&back(&context, run)).into_response()),
+        Answer::Proposed { .. } => Ok(Redirect::to(&link(&context, run, to)).into_response()),
+        refused => page(&context, run, Some(to), Some(FormError::answered(operator, &refused, form))).await,
+    }
+}
