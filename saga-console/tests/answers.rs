@@ -1,6 +1,6 @@
 //! The forms that are made from types: answers, signals and starts. And the review about a discrepancy.
 
-use crate::events::{self, Discount, Verdict, haggle, party};
+use crate::events::{self, Discount, Table, Verdict, haggle, party, seat};
 use crate::shop::{get, path, post, shop};
 use axum::http::StatusCode;
 use saga_core::journal::Discrepancy;
@@ -151,4 +151,23 @@ async fn a_discrepancy_is_put_right_in_its_own_words() {
         get(&shop.app, "anna operator", done.to()).await.text.contains("Recorded: it is put right."),
         seconds = 10
     );
+}
+
+#[tokio::test]
+async fn a_value_that_only_the_code_can_refuse_leaves_the_run_waiting() {
+    let shop = shop().await;
+    let engine = events::engine(shop.store.clone(), &shop.remote).await;
+    let run = engine.start(seat()).await.unwrap();
+    let review = shop.question(run.run()).await;
+    let seen = review.length.to_string();
+    let form = |table| [("signal", "Table"), ("value", table), ("seen", &*seen), ("why", "free")];
+    let sent = post(&shop.app, "anna operator", &path(&review, "/answer"), &form("0")).await;
+    wait_until!(
+        get(&shop.app, "anna operator", sent.to()).await.text.contains("the review is still open"),
+        seconds = 30
+    );
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("0")).await.to();
+    post(&shop.app, "anna operator", &format!("/runs/{}/signal", run.run()), &form("4")).await.to();
+    wait_until!(run.status().await.unwrap().state.is_terminal(), seconds = 30, "{:?}", run.status().await);
+    assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(Some(Table(4.try_into().unwrap()))));
 }

@@ -322,7 +322,7 @@ async fn fills_in_forms(browser: &Browser, scene: &Scene) {
     browser.write("[aria-invalid]", "3\n").await;
     browser.sees("The run has the answer.").await;
     browser.open("/runs/party-haddad").await;
-    browser.sees(r#"{"Accepted":{"cooks":3,"remark":null,"rents_ovens":true}}"#).await;
+    browser.sees(r#"{"Accepted":{"cooks":3,"rents_ovens":true,"remark":null}}"#).await;
 
     let scripts = async |off: bool| {
         browser.driver.cdp().send_raw("Emulation.setScriptExecutionDisabled", json!({"value": off})).await.unwrap()

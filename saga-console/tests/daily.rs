@@ -5,7 +5,7 @@ use crate::shop::{Act, get, path, post, reminder, shop};
 use axum::http::StatusCode;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
-use saga_core::store::{OperatorStore, Page};
+use saga_core::store::{OperatorStore, Page, Store};
 use std::collections::BTreeSet;
 
 #[tokio::test]
@@ -28,19 +28,36 @@ async fn amounts_and_links_stand_where_people_decide() {
     let held_page = format!("/runs/{}", held.run);
     let pages: [(&str, &[&str], &str); 9] = [
         ("/runs", &["13.50 EUR <small>held", "12.50 EUR <small>held", "7.00 EUR <small>in doubt"], "left behind"),
-        ("/runs?state=all&tenant=north", &["0.30 EUR <small>left behind"], "13.50"),
-        ("/amounts", &["13.50 EUR", "7.00 EUR", "0.30 EUR"], "12.50"),
-        ("/amounts?tenant=south", &["1.00 EUR"], "7.00"),
-        ("/questions", &["7.00 EUR"], "0.30"),
-        (&path(&doubted, ""), &["7.00 EUR", &link, "rel=\"noopener noreferrer\""], "12.50"),
-        (&format!("/runs/{}", doubted.run), &["7.00 EUR <small>in doubt", &link], "12.50"),
-        ("/search?text=Lind", &[&held_page, "12.50 EUR"], "7.00"),
+        ("/runs?state=all&tenant=north", &["0.30 EUR <small>left behind"], "13.50 EUR"),
+        ("/amounts", &["13.50 EUR", "7.00 EUR", "0.30 EUR"], "12.50 EUR"),
+        ("/amounts?tenant=south", &["1.00 EUR"], "7.00 EUR"),
+        ("/questions", &["7.00 EUR"], "0.30 EUR"),
+        (&path(&doubted, ""), &["7.00 EUR", &link, "rel=\"noopener noreferrer\""], "12.50 EUR"),
+        (
+            &format!("/runs/{}", doubted.run),
+            &["7.00 EUR <small>in doubt", &link, "two people above 1000.00 EUR"],
+            "12.50 EUR",
+        ),
+        ("/search?text=Lind", &[&held_page, "12.50 EUR"], "7.00 EUR"),
         ("/runs.csv?tenant=north", &["\"12.50 EUR\",\"\",\"\"\r\n", "\"\",\"7.00 EUR\",\"\"\r\n"], "south"),
     ];
     for (page, has, lacks) in pages {
         let text = get(&shop.app, "anna operator", page).await.text;
         assert!(has.iter().all(|words| text.contains(words)) && !text.contains(lacks), "{page}: {text}");
     }
+}
+
+#[tokio::test]
+async fn a_link_with_another_scheme_is_not_shown() {
+    let shop = shop().await;
+    let engine = events::engine(shop.store.clone(), &shop.remote).await;
+    let run = shop.question(engine.start(party("Lind".to_owned(), 1)).await.unwrap().run()).await.run;
+    let page = async || get(&shop.app, "anna operator", &format!("/runs/{run}")).await.text;
+    assert!(page().await.contains("Open at the other side"));
+    let machines = shop.store.machines().await.unwrap().into_iter();
+    let changed = machines.map(|row| (row.definition, row.machine.replace("https://bank", "javascript://bank")));
+    shop.store.describe(changed.collect()).await.unwrap();
+    assert!(!page().await.contains("bank.example"));
 }
 
 #[tokio::test]

@@ -52,7 +52,7 @@ pub(crate) async fn totals(
     }
     let sums = context.operator.amounts(wanted.clone()).await?;
     Ok(
-        html! { @for (saga, amounts) in sums.iter().filter(|(_, amounts)| !amounts.is_empty()) { p.totals { "In all, " (saga) ": " (brief(amounts)) } } },
+        html! { @for (saga, amounts) in sums.iter().filter(|(_, amounts)| !amounts.is_empty()) { p.totals { "Total of " (saga) ": " (brief(amounts)) } } },
     )
 }
 

@@ -174,7 +174,7 @@ fn answer(case: &Case<'_>, offer: &Offer, form: &Form) -> Markup {
             input type="hidden" name="action" value="answer";
             input type="hidden" name="seen" value=(case.question.length);
             (value_form::controls(form, typed))
-            (components::why("Why you answer so: it is kept with your name", true, typed.and_then(|typed| typed.get("why"))))
+            (components::why("Reason: it is kept with your name", true, typed.and_then(|typed| typed.get("why"))))
             @if offer.two_people { p.hint { "A second person has to agree." } }
             button type="submit" { @if offer.two_people { "Propose this answer" } @else { "Send the answer" } }
         }

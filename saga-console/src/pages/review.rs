@@ -184,7 +184,7 @@ fn evidence(
             @for label in all.labels() { dt { "Label" } dd { code.break { (label) } } }
             @if let Some(first) = &question.first { dt { "First error" } dd { (failure(first)) } }
             @if let Some(amount) = &facts.amount { dt { "Amount" } dd { b.amount { (amount) } } }
-            @if let Some(worth) = worth { dt { "Whole run" } dd { (super::amounts::brief(worth)) } }
+            @if let Some(worth) = worth { dt { "Amounts of the run" } dd { (super::amounts::brief(worth)) } }
             dt { "Owner" } dd {
                 (question.owner)
                 @if question.level > 0 { small { " escalated " (words::times(question.level)) } }
@@ -193,7 +193,7 @@ fn evidence(
             dt { "Assigned to" } dd { (question.assignee.as_deref().unwrap_or("nobody")) }
             @if !question.tenant.is_empty() { dt { "Tenant" } dd { (question.tenant) } }
             @if let Some(step) = step {
-                @if let Some(promise) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (words::class(promise)) } }
+                @if let Some(promise) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::declares(promise, Some(facts))) } }
                 dt { "Effect" } dd { (step.view.state) }
                 dt { "Key" } dd { code.break { (step.key) } @if let Some(link) = &facts.link { div { (super::steps::other_side(link)) } } }
                 @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(text)) } }

@@ -5,6 +5,7 @@ use crate::components;
 use crate::context::RequestContext;
 use crate::words;
 use maud::{Markup, html};
+use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
 use saga_core::{CallNumber, Timestamp};
 use std::collections::BTreeMap;
@@ -37,6 +38,11 @@ pub(crate) fn colour(state: &str) -> &'static str {
     }
 }
 
+/// What a step declares, with the sum above which it needs two people.
+pub(crate) fn declares(promise: &Promise, facts: Option<&StepFacts>) -> Markup {
+    html! { (words::class(promise)) @if let Some(above) = facts.and_then(|facts| facts.two_people_above.as_ref()) { " above " (above) } }
+}
+
 /// The link to an effect in the other side's system. The operator API gives only addresses with `http` and `https`.
 pub(crate) fn other_side(link: &str) -> Markup {
     html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open at the other side \u{2197}" } }
@@ -48,7 +54,7 @@ fn line(context: &RequestContext, step: &StepPage, facts: Option<&StepFacts>, no
         tr {
             td.name {
                 b { (view.step) }
-                @if let Some(promise) = &step.promise { small { (words::class(promise)) } }
+                @if let Some(promise) = &step.promise { small { (declares(promise, facts)) } }
                 @if let Some(child) = view.child { a href=(context.to(format_args!("/runs/{child}"))) { "its child run"
     } }
                 @if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) { (other_side(link)) }
@@ -74,8 +80,8 @@ fn line(context: &RequestContext, step: &StepPage, facts: Option<&StepFacts>, no
 fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
     html! {
         div {
-            (words::time(attempt.began))
-            " " (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
+            small { (words::time(attempt.began)) } br;
+            (phase(attempt.phase)) (attempt.attempt) ": " (attempt.outcome)
             small { " after " (words::span(attempt.ended.unwrap_or(now).since(attempt.began))) }
             @if let Some(worker) = &attempt.worker { (words::by_worker(worker)) }
             @if let Some(report) = &attempt.failure { div.failure { (failure(report)) } }

@@ -65,8 +65,8 @@ async fn page(
         div.title { h1 { (TITLE) } p { "The run undoes that step and all after it, and then does them again under new keys." } }
         (components::form_error(form_error.as_ref()))
         @if steps.is_empty() { p.empty { "The run has called no step yet." } }
-        nav.counts aria-label="Steps" { @for (place, (call, step)) in steps.iter().enumerate() {
-            a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { (place + 1) } " " (step) }
+        nav.counts aria-label="Steps" { @for (call, step) in &steps {
+            a href=(link(context, run, *call)) aria-current=[(to == Some(*call)).then_some("true")] { small { "call " (call.0) } " " (step) }
         } }
         @match &way {
             Some(way) => (preview(context, way, |call| facts.get(&call)?.amount.clone(), typed, now)),

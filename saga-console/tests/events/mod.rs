@@ -34,6 +34,16 @@ pub struct Discount {
     pub percent: u8,
 }
 
+/// Which table do the guests get?
+#[derive(Debug, PartialEq, Serialize, Deserialize, Signal)]
+#[signal(ask = "hosts")]
+pub struct Table(pub std::num::NonZeroU8);
+
+#[saga(version = 1, owner = "events")]
+pub async fn seat(cx: &mut Saga) -> Result<Option<Table>, StepError<RemoteError>> {
+    Ok(signal::<Table>(cx).within(days(1)).await)
+}
+
 #[step(compensable(undo = free_room), idempotent(key), timeout = "30s")]
 pub async fn book_room(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("book_room", cx.key(), 1).await
@@ -76,5 +86,12 @@ pub async fn haggle(cx: &mut Saga) -> Result<Option<Discount>, StepError<RemoteE
 pub async fn engine(store: Arc<dyn Store>, remote: &FakeRemote) -> Engine<FakeRemote> {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(20);
-    Engine::builder(store, remote.clone()).saga::<party>().saga::<haggle>().settings(settings).start().await.unwrap()
+    Engine::builder(store, remote.clone())
+        .saga::<party>()
+        .saga::<haggle>()
+        .saga::<seat>()
+        .settings(settings)
+        .start()
+        .await
+        .unwrap()
 }

@@ -19,6 +19,9 @@ pub struct StepFacts {
     pub amount: Option<Amount>,
     /// The address of its effect at the other side, from the step's `link`.
     pub link: Option<String>,
+    /// The sum above which a decision about it needs two people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub two_people_above: Option<Amount>,
 }
 
 impl Operator {
@@ -107,7 +110,10 @@ impl Operator {
         let facts = |step: &StepPage| {
             let amount = folded.as_ref().and_then(|run| run.amount(step.view.call)).cloned();
             let link = notes.get(&step.view.step).and_then(|notes| link(notes.link.as_ref()?, step));
-            Some((step.view.call, StepFacts { amount, link })).filter(|(_, facts)| *facts != StepFacts::default())
+            let above = notes.get(&step.view.step).and_then(|notes| notes.two_people_above);
+            let two_people_above = above.zip(amount.as_ref()).map(|(units, of)| Amount::new(units, &of.currency));
+            Some((step.view.call, StepFacts { amount, link, two_people_above }))
+                .filter(|(_, facts)| *facts != StepFacts::default())
         };
         Ok(steps.iter().filter_map(facts).collect())
     }
