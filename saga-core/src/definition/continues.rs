@@ -68,12 +68,45 @@ impl Definition {
             "a saga continues an earlier version of itself: give this one a higher `version`"
         );
         if let Some((from, to)) = self.first_misfit(old) {
+            if self.has_a_namesake_of(to) {
+                let text = named(Text::new(), to).and(
+                    " is another function than in the earlier version, whose open runs may have its inputs and its output in their journals: call the same step in both versions, or give the new one another name",
+                );
+                panic!("{}", text.as_str())
+            }
             let text = named(Text::new().and("an open run of the earlier version could not go on: after "), from);
             let text = named(text.and(" it may have come to "), to).and(
-                ", and this body has no such call there. Put what is new behind `if since(cx, VERSION).await`, or remove `continues` and register both versions",
+                ", and this body has no such call there. Put a new call behind `if since(cx, VERSION).await` and keep an old one behind `if !since(cx, VERSION).await`, or remove `continues` and register both versions",
             );
             panic!("{}", text.as_str())
         }
+    }
+
+    /// Ends the compilation with `message` unless the signature of the earlier version contains `part`. Used by generated code.
+    #[doc(hidden)]
+    #[track_caller]
+    pub const fn signature_has(signature: &str, part: &str, message: &str) {
+        let (signature, part) = (signature.as_bytes(), part.as_bytes());
+        let (mut start, mut same) = (0, 0);
+        while same < part.len() {
+            assert!(start + part.len() <= signature.len(), "{}", message);
+            (start, same) = if signature[start + same] == part[same] { (start, same + 1) } else { (start + 1, 0) };
+        }
+    }
+
+    /// Whether this machine calls another step under the name of that one.
+    const fn has_a_namesake_of(&self, place: &NodeKind) -> bool {
+        let NodeKind::Step(theirs) = place else { return false };
+        let mut state = 0;
+        while state < self.nodes.len() {
+            if let NodeKind::Step(ours) = self.nodes[state].kind
+                && same_text(ours.name, theirs.name)
+            {
+                return !same_text(ours.module, theirs.module);
+            }
+            state += 1;
+        }
+        false
     }
 
     /// Two places of `old`, one after the other, of which this machine has only the first.
@@ -167,6 +200,8 @@ impl Definition {
             let is_alike = match (&self.nodes[ours].kind, &old.nodes[theirs].kind) {
                 (NodeKind::Fork, NodeKind::Fork) => self.next(ours).len() == old.next(theirs).len(),
                 (NodeKind::Signal { name, .. }, NodeKind::Signal { name: other, .. }) => same_text(name, other),
+                // No constant can compare the types of two functions.
+                (NodeKind::Step(ours), NodeKind::Step(theirs)) if !same_text(ours.module, theirs.module) => false,
                 (ours, theirs) => super::fingerprint::of_call(ours) == super::fingerprint::of_call(theirs),
             };
             if is_alike {

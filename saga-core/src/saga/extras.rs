@@ -27,7 +27,7 @@ pub struct Extras {
 /// A type that an amount may have.
 #[diagnostic::on_unimplemented(
     message = "an amount cannot be a `{Self}`",
-    label = "give a whole number of the currency's smallest unit, such as cents"
+    label = "give a whole number of the currency's smallest unit, such as cents, of up to 64 bits"
 )]
 pub trait WholeNumber {
     /// Without its sign.
@@ -46,10 +46,10 @@ macro_rules! whole_numbers {
         #[diagnostic::do_not_recommend]
         impl WholeNumber for $type {
             fn units(&self) -> u64 {
-                self.abs_diff(0).into()
+                u64::try_from(self.abs_diff(0)).unwrap_or(u64::MAX)
             }
         }
     )*};
 }
 
-whole_numbers!(u8, u16, u32, u64, i8, i16, i32, i64);
+whole_numbers!(u8, u16, u32, u64, usize, i8, i16, i32, i64, isize);

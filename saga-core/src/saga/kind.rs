@@ -99,6 +99,9 @@ pub trait SagaType: Sized + 'static {
     /// Its machine, in short.
     #[doc(hidden)]
     const OUTLINE: &'static str;
+    /// Its inputs and its output as they are written, each between two line breaks. A version that continues it compares them.
+    #[doc(hidden)]
+    const SIGNATURE: &'static str = "";
     /// Its steps, each once.
     #[doc(hidden)]
     const STEPS: Chain<NodeKind>;
