@@ -84,7 +84,7 @@ pub trait OperatorStore: Store {
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), deed)
     }
 
-    /// As [`Change::Purge`], for those of these runs that have ended and have no open review.
+    /// As [`Change::Purge`], for those of these runs that have ended and have no open review about a discrepancy.
     ///
     /// # Errors
     /// As for [`OperatorStore::act`].
@@ -194,7 +194,7 @@ pub enum Change {
     Freeze(NewBatch),
     /// What is left of a batch is not worked off.
     Stop(Uuid),
-    /// Runs that need nothing more are removed, whole: at most `limit` of those that ended longer than `ended_for` ago and have no open review, oldest first.
+    /// Runs that need nothing more are removed, whole: at most `limit` of those that ended longer than `ended_for` ago and have no open review about a discrepancy, oldest first.
     Purge {
         /// How long ago they must have ended.
         ended_for: Duration,

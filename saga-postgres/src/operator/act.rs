@@ -196,7 +196,8 @@ fn deletion(which: &str) -> String {
     format!(
         "WITH gone AS MATERIALIZED (
             SELECT run FROM {{schema}}.saga_runs r
-            WHERE ended AND NOT EXISTS (SELECT FROM {{schema}}.saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL)
+            WHERE ended AND NOT EXISTS (SELECT FROM {{schema}}.saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL
+                    AND v.reason = 'discrepancy')
                 AND {which} FOR UPDATE SKIP LOCKED)
         DELETE FROM {{schema}}.saga_runs r USING gone WHERE r.run = gone.run RETURNING r.run, r.created"
     )

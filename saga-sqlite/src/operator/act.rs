@@ -62,7 +62,8 @@ pub(crate) fn remove(
 
 /// The condition for a run that nothing needs any more.
 const UNNEEDED: &str =
-    "ended = 1 AND NOT EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = saga_runs.run AND v.settled_at IS NULL)";
+    "ended = 1 AND NOT EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = saga_runs.run AND v.settled_at IS NULL
+    AND v.reason = 'discrepancy')";
 
 /// Does `work`, which may add to what is written down. `refusal`: why it was refused before it came here.
 pub(super) fn recorded(

@@ -5,7 +5,9 @@ use super::operators::{act, deed};
 use super::requests::question;
 use super::words;
 use crate::journal::Discrepancy;
+use crate::journal::Reason;
 use crate::run::{CallNumber, RunId};
+use crate::store::ReviewRow;
 use crate::store::{Change, Changed, ReviewChange, StoreError};
 use std::time::Duration;
 
@@ -44,7 +46,7 @@ fn number() -> u32 {
 }
 
 async fn open(bench: &Bench, run: RunId) -> Result<String, StoreError> {
-    let change = ReviewChange::Open(Box::new(question(number())));
+    let change = ReviewChange::Open(Box::new(ReviewRow { reason: Reason::Discrepancy, ..question(number()) }));
     Ok(format!("open {}", bench.desk()?.change_review(run, change, deed("open", Some(run))).await?.is_ok()))
 }
 

@@ -9,6 +9,7 @@ use super::read::part;
 use super::state::{Arranged, Frozen, Held, Runs};
 use super::work::identity;
 use crate::decide::State;
+use crate::journal::Reason;
 use crate::run::{RunId, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
@@ -139,7 +140,11 @@ impl Runs {
 
     /// Removes the first of these runs that nothing needs any more.
     pub(super) fn remove(&mut self, runs: Vec<RunId>, limit: u32) -> Changed {
-        let is_asked = |run| self.reviews.range((run, 0)..=(run, u32::MAX)).any(|(_, row)| row.settled.is_none());
+        let is_asked = |run| {
+            self.reviews
+                .range((run, 0)..=(run, u32::MAX))
+                .any(|(_, row)| row.settled.is_none() && row.reason == Reason::Discrepancy)
+        };
         let gone: Vec<(RunId, Timestamp, String, String)> = runs
             .iter()
             .filter_map(|run| self.runs.get(run))
