@@ -20,6 +20,7 @@ pub mod numbers;
 pub mod operators;
 pub mod pacing;
 pub mod panics;
+pub mod people;
 pub mod redaction;
 pub mod relay;
 pub mod schedules;

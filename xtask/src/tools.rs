@@ -71,7 +71,7 @@ pub(crate) fn programs(workspace: &Workspace) -> Outcome<()> {
     if is_checked("saga-crash") {
         program("faketime", has_faketime, "")?;
     }
-    if is_checked("saga-console") {
+    if ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked) {
         program("chromium", || is_on_path("chromium"), "")?;
         program("chromium-driver", || is_on_path("chromedriver"), "")?;
     }

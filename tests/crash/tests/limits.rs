@@ -1,0 +1,102 @@
+//! Limits and `alone` hold over worker processes on a real store, also when one of them is killed with its share.
+//!
+//! The other side is a folder. A request locks one of its counters while it is served, and the system frees the locks of a killed process.
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
+
+use saga_cluster::Cluster;
+use saga_core::store::Store;
+use saga_core::time::millis;
+use saga_core::{Client, Engine, Limit, PlainFailure, RunOutcome, Saga, StepCx, saga, step};
+use saga_faults::kills::{WORKER_STORE, WorkerProcess, ended, retry_crash_loops, short_leases};
+use saga_faults::wait_until;
+use saga_postgres::PgStore;
+use saga_sqlite::SqliteStore;
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::Path;
+use std::sync::Arc;
+
+const COUNTERS: u32 = 3;
+const BANK: Limit = Limit::named("bank").at_once(COUNTERS);
+
+/// Writes a line into the bank's log, when one of its counters has served the request.
+#[step(read_only, idempotent, limit = BANK, timeout = "1m")]
+pub async fn visit(cx: &StepCx, bank: &str, account: u32) -> Result<(), PlainFailure> {
+    let bank = Path::new(bank);
+    let mut counters = (0..COUNTERS).map(|number| File::create(bank.join(format!("counter-{number}"))).unwrap());
+    let counter = counters.find(|counter| counter.try_lock().is_ok());
+    let run = cx.key().split(':').next().unwrap();
+    let line = if counter.is_some() { format!("{account} {run}\n") } else { "too many\n".to_owned() };
+    File::options().create(true).append(true).open(bank.join("log")).unwrap().write_all(line.as_bytes()).unwrap();
+    while bank.join("closed").exists() {
+        tokio::time::sleep(millis(10)).await;
+    }
+    tokio::time::sleep(millis(20)).await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "desk", alone(account))]
+pub async fn errand(cx: &mut Saga, bank: String, account: u32) -> Result<(), PlainFailure> {
+    visit(cx, &bank, account).await?;
+    visit(cx, &bank, account).await?;
+    Ok(())
+}
+
+async fn open(address: &str) -> Arc<dyn Store> {
+    match address.starts_with("postgres") {
+        true => Arc::new(PgStore::open(address).await.unwrap()),
+        false => Arc::new(SqliteStore::open(address).unwrap()),
+    }
+}
+
+#[tokio::test]
+#[ignore = "the worker process of the other tests"]
+async fn worker() {
+    let Ok(address) = std::env::var(WORKER_STORE) else { return };
+    let _engine =
+        Engine::builder(open(&address).await, ()).saga::<errand>().settings(short_leases()).start().await.unwrap();
+    std::future::pending::<()>().await;
+}
+
+#[tokio::test]
+async fn on_a_sqlite_file() {
+    let folder = tempfile::tempdir().unwrap();
+    limits_hold(folder.path().join("sagas.db").to_str().unwrap()).await;
+}
+
+#[tokio::test]
+async fn on_postgresql() {
+    let server = Cluster::start().unwrap();
+    limits_hold(&server.url()).await;
+}
+
+async fn limits_hold(address: &str) {
+    let (client, bank) = (Client::new(open(address).await), tempfile::tempdir().unwrap());
+    let log = || fs::read_to_string(bank.path().join("log")).unwrap_or_default();
+    let closed = bank.path().join("closed");
+    fs::write(&closed, "").unwrap();
+    let mut runs = Vec::new();
+    for number in 0..40 {
+        runs.push(client.start(errand(bank.path().to_str().unwrap().to_owned(), number % 8)).await.unwrap());
+    }
+    tokio::spawn(retry_crash_loops(client.clone()));
+
+    // The first worker has all of the limit when it is killed.
+    let first = WorkerProcess::on(address);
+    wait_until!(log().lines().count() >= COUNTERS as usize);
+    let _others = [WorkerProcess::on(address), WorkerProcess::on(address)];
+    wait_until!(client.store().workers().await.unwrap().len() == 3);
+    drop(first);
+    fs::remove_file(closed).unwrap();
+    for run in &runs {
+        assert_eq!(ended(run).await, RunOutcome::Completed(()));
+    }
+
+    let log = log();
+    assert!(!log.contains("too many"), "{log}");
+    for account in 0..8 {
+        let mut visitors: Vec<&str> = log.lines().filter(|line| line.starts_with(&format!("{account} "))).collect();
+        visitors.dedup();
+        assert_eq!(visitors.len(), 5, "one run ends before the next begins: {visitors:#?}");
+    }
+}
