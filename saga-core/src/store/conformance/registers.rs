@@ -4,11 +4,9 @@ use super::bench::Bench;
 use super::operators::{act, deed};
 use super::requests::question;
 use super::words;
-use crate::journal::Discrepancy;
-use crate::journal::Reason;
+use crate::journal::{Discrepancy, Reason};
 use crate::run::{CallNumber, RunId};
-use crate::store::ReviewRow;
-use crate::store::{Change, Changed, ReviewChange, StoreError};
+use crate::store::{Change, Changed, ReviewChange, ReviewRow, StoreError};
 use std::time::Duration;
 
 type Lines = Result<Vec<String>, StoreError>;
