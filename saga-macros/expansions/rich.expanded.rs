@@ -133,6 +133,7 @@ const _: () = {
             const SIGNALS: &'static [::saga_core::SignalShape] = &[
                 <__s3<Decision>>::SHAPE,
             ];
+            const SIGNATURE: &'static str = "\norder: Order\nrush: bool\n-> Receipt\n";
             type Output = Receipt;
             type Error = Refusal;
             const OUTLINE: &'static str = "....!\u{1f}order\u{1f}3\u{1f}604800000000\u{1f}^1s0:2e0b2b2s1:2s2:2w2e0s3:2s4:2o0\u{1f}1.2-3+4.6.5.'6.2-3+2-'7+'8.'9.'2-'10+11+2-\u{1f}for line in &order.lines\nrush && line.rare\nelse\nErr(refused)\nOk(payment)\nSome(Decision::Cancel) | None\nSome(Decision::Ship)\nelse\u{1f}sales";

@@ -29,6 +29,7 @@ const _: () = {
     use ::saga_core::fallback::*;
     {
         impl ::saga_core::SagaType for glance {
+            const SIGNATURE: &'static str = "\n-> bool\n";
             type Output = bool;
             type Error = StepError<Refused>;
             const OUTLINE: &'static str = "!\u{1f}glance\u{1f}1\u{1f}\u{1f}^1s0:2e0o0\u{1f}1.2-3+\u{1f}\u{1f}me";

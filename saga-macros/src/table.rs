@@ -55,6 +55,8 @@ pub(crate) enum Takes {
     Word(&'static str),
     /// `= "text"`, this text only; or properties of its own in parentheses.
     QuotedOrInside(&'static str, Place),
+    /// Any text in quotes: a check judges it.
+    Template,
     /// A whole number of up to 64 bits.
     Amount,
     /// `= expression`.
@@ -107,7 +109,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     ),
     row(Place::Step, "worth", Takes::Inside(Place::Worth), "worth(amount = cents, currency = \"EUR\")"),
     row(Place::Step, "limit", Takes::Path, "limit = BANK"),
-    row(Place::Step, "link", Takes::Text, "link = \"https://bank.example/payments?key={key}\""),
+    row(Place::Step, "link", Takes::Template, "link = \"https://bank.example/payments?key={key}\""),
     row(Place::Step, "redact", Takes::Names, "redact(card, output)"),
     row(Place::Step, "transactional", Takes::Nothing, "transactional"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
@@ -136,7 +138,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
-    row(Place::Saga, "alone", Takes::Named, "alone(account)` or `alone(account = order.account)"),
+    row(Place::Saga, "alone", Takes::Named, "alone(account)`, `alone(account = order.account)"),
     row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),

@@ -9,6 +9,8 @@ use std::path::Path;
 const BY_RUSTC: &[&str] = &[
     "labels_that_are_unknown",
     "request_answered_twice",
+    "alone_of_no_input",
+    "amount_of_no_input",
     "awaits_another_saga",
     "check_of_wrong_shape",
     "child_does_not_exist",
@@ -18,6 +20,7 @@ const BY_RUSTC: &[&str] = &[
     "evidence_missing",
     "evidence_of_another_step",
     "evidence_of_one_branch_only",
+    "limit_of_another_type",
     "requires_what_does_not_exist",
     "step_does_not_exist",
     "step_does_not_exist_in_a_module",
@@ -31,6 +34,8 @@ const BY_RUSTC: &[&str] = &[
 /// What our traits say through `#[diagnostic::on_unimplemented]`.
 const OUR_TRAITS: &[&str] = &[
     "a label cannot be",
+    "an amount cannot be",
+    "is not a saga",
     "never answers",
     "never shows a state",
     "does not say by which field a wait can choose",

@@ -198,6 +198,31 @@
 ///     Ok(format!("{cents} to {card}"))
 /// }
 /// ```
+///
+/// # Amounts, links and limits
+///
+/// | property | means |
+/// | --- | --- |
+/// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect: expressions over the inputs, in the currency's smallest unit. It is stored in clear text |
+/// | `approval(above = 100_000)` | `approval = "two"`, only for an amount above this one |
+/// | `link = "https://.."` | where people find the effect. Behind the host it may have `{key}`, and `{reference}` for the reference of the last failure |
+/// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, with their checks and undos, over all workers |
+/// ```
+/// # use typed_sagas::{Limit, PlainFailure, StepCx, step, time::seconds};
+/// const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
+///
+/// #[step(
+///     irreversible,
+///     idempotent(key),
+///     worth(amount = cents, currency = "EUR"),
+///     approval(above = 100_000),
+///     link = "https://bank.example/payments?key={key}",
+///     limit = BANK
+/// )]
+/// async fn pay_out(cx: &StepCx, cents: u64) -> Result<String, PlainFailure> {
+///     Ok(format!("{cents} under {}", cx.key()))
+/// }
+/// ```
 pub use saga_macros::typed_step as step;
 
 /// Declares a saga: an `async fn` whose body is checked as a machine and resumes after a crash where it was.
@@ -205,7 +230,8 @@ pub use saga_macros::typed_step as step;
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
 /// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
 /// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
-/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
+/// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()),
+/// [`since`](crate::since()) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
 /// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
 ///
 /// | property | means |
@@ -217,6 +243,8 @@ pub use saga_macros::typed_step as step;
 /// | `after_undo = \|why\| other(input, why)` | a saga that starts when a run has been undone. Its call may use the inputs, and a [`UndoReason`](crate::UndoReason) |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
 /// | `labels(customer: String = order.customer)` | values from the inputs by which lists find its runs; see [`Label`](crate::Label) |
+/// | `alone(account)`, `alone(account = order.account)` | one run at a time for each value of this input or expression, among all sagas that use this name |
+/// | `continues = v1::trip` | this version takes over the open runs of that one. It compiles only if they can go on; new calls stand behind [`since`](crate::since()) |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
@@ -307,12 +335,19 @@ pub use saga_macros::TypedFailure as Failure;
 
 /// Makes a type a message that a saga can wait for. `#[signal(name = "..")]` gives it another name than its type's, `#[signal(crate = path)]` says where the library is.
 /// `#[signal(answer = Type)]` makes it a request: the saga takes it with [`request`](crate::request()), and its sender waits for the answer.
+///
+/// | for people | means |
+/// | --- | --- |
+/// | `ask = "editors"` | while a run waits for the signal, this owner has a review. The type, with its doc comments, is the form for the answer |
+/// | `remind = "1d"` | the owner is told again after each such period |
+/// | `approval = "two"` | a second person has to agree to an operator's answer |
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::{Saga, Signal, saga, signal, time::days};
 ///
+/// /// May this text be published?
 /// #[derive(Serialize, Deserialize, Signal)]
-/// #[signal(name = "decision")]
+/// #[signal(name = "decision", ask = "editors", remind = "1d")]
 /// enum Decision {
 ///     Approve,
 ///     Reject,

@@ -16,6 +16,11 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
         } else if values.len() < 2 && !worth.has_unread() {
             errors.at(at, messages::WORTH_INCOMPLETE);
         }
+        if let Some(Expr::Lit(ExprLit { lit, .. })) = worth.expression("currency")
+            && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
+        {
+            errors.at(lit, messages::BAD_CURRENCY);
+        }
         for name in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
             if let Some(value) = values.iter().find(|value| mentions(value.to_token_stream(), &name)) {
                 errors.at(value, messages::worth_is_redacted(&name));
@@ -28,17 +33,24 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     {
         errors.at(above, messages::ABOVE_WITHOUT_WORTH);
     }
-    if let Some(link) = settings.text("link").filter(|link| !is_a_link(&link.value())) {
-        errors.at(link, messages::BAD_LINK);
+    if let Some(link) = settings.text("link")
+        && let Some(fault) = fault_of_link(&link.value())
+    {
+        errors.at(link, fault);
     }
 }
 
-/// What the other side says must not choose the host.
-fn is_a_link(link: &str) -> bool {
-    let rest = link.strip_prefix("https://").or_else(|| link.strip_prefix("http://"));
-    let Some((host, path)) = rest.and_then(|rest| rest.split_once('/')) else { return false };
-    !host.is_empty()
-        && !(host.to_owned() + &path.replace("{key}", "").replace("{reference}", "")).contains(['{', '}', ' '])
+fn fault_of_link(link: &str) -> Option<&'static str> {
+    let rest = link.strip_prefix("https://").or_else(|| link.strip_prefix("http://")).unwrap_or_default();
+    let (host, path) = rest.split_once(['/', '?', '#']).unwrap_or((rest, ""));
+    if host.is_empty() || link.contains(|letter: char| letter.is_whitespace() || letter.is_control()) {
+        Some(messages::BAD_LINK)
+    } else if host.contains(['{', '}']) {
+        // What the other side says must not choose the host.
+        Some(messages::LINK_WITH_AN_OPEN_HOST)
+    } else {
+        path.replace("{key}", "").replace("{reference}", "").contains(['{', '}']).then_some(messages::LINK_PLACEHOLDER)
+    }
 }
 
 pub(super) fn check_since(saga: &SagaModel, errors: &mut Errors) {
@@ -68,5 +80,28 @@ impl Visit<'_> for Since<'_> {
             }
         }
         visit::visit_expr_call(self, call);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_has_a_fixed_host_and_known_placeholders() {
+        for (link, fault) in [
+            ("https://bank.example", None),
+            ("https://bank.example?key={key}", None),
+            ("http://bank.example:8080/{reference}#{key}", None),
+            ("", Some(messages::BAD_LINK)),
+            ("javascript:alert(1)", Some(messages::BAD_LINK)),
+            ("https:///{key}", Some(messages::BAD_LINK)),
+            ("https://bank.example/a\nb", Some(messages::BAD_LINK)),
+            ("https://bank.example{key}", Some(messages::LINK_WITH_AN_OPEN_HOST)),
+            ("https://{reference}@bank.example/", Some(messages::LINK_WITH_AN_OPEN_HOST)),
+            ("https://bank.example/{key", Some(messages::LINK_PLACEHOLDER)),
+        ] {
+            assert_eq!(fault_of_link(link), fault, "{link}");
+        }
     }
 }

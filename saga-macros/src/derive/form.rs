@@ -34,8 +34,10 @@ impl Asking {
             }
             _ => return Ok(false),
         };
-        let given =
-            meta.value().and_then(|value| value.parse()).map_err(|_| meta.error(format!("write `{example}`")))?;
+        let given = meta
+            .value()
+            .and_then(|value| value.parse())
+            .map_err(|_| meta.error(messages::form_on_a_signal(name, example)))?;
         match literal(name, takes, example, given)? {
             Value::Text(team) => self.ask = Some(team),
             Value::Micros(micros) => self.remind = Some(micros),

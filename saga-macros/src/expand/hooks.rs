@@ -1,7 +1,7 @@
 //! What an attribute computes from the inputs, outside of the function: the start that follows an undo, labels, the key of `alone`, and amounts.
 
 use super::inputs;
-use crate::model::{Parameter, SagaModel, StepModel, krate_span};
+use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::Path;
@@ -9,7 +9,7 @@ use syn::spanned::Spanned;
 
 /// The constants of `SagaType` for that.
 pub(super) fn of(saga: &SagaModel) -> TokenStream {
-    [after_undo(saga), labels(saga), alone(saga), continued(saga)].into_iter().flatten().collect()
+    [after_undo(saga), labels(saga), alone(saga)].into_iter().flatten().collect()
 }
 
 fn alone(saga: &SagaModel) -> Option<TokenStream> {
@@ -26,25 +26,6 @@ fn alone(saga: &SagaModel) -> Option<TokenStream> {
     })
 }
 
-fn continued(saga: &SagaModel) -> Option<TokenStream> {
-    let (krate, old) = (&saga.krate, saga.settings.path("continues")?);
-    Some(quote! {
-        fn continued() -> ::std::vec::Vec<&'static #krate::definition::Definition> {
-            #krate::continued::<#old>()
-        }
-    })
-}
-
-/// The assertion that the open runs of the version in `continues` can go on.
-pub(super) fn continues(saga: &SagaModel) -> Option<TokenStream> {
-    let (old, mut new) = (saga.settings.path("continues")?, saga.item.signature.ident.clone());
-    let krate = krate_span(&saga.krate, old.span());
-    new.set_span(new.span().located_at(old.span()));
-    Some(quote_spanned! {old.span()=>
-        const _: () = <#new as #krate::SagaType>::DEFINITION.continues(&<#old as #krate::SagaType>::DEFINITION);
-    })
-}
-
 /// The constant of `Step` for what it declares besides its contract.
 pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     let (krate, settings) = (&step.krate, &step.settings);
@@ -57,12 +38,12 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     });
     let above =
         settings.inside("approval").and_then(|approval| approval.amount("above")).map(ToTokens::to_token_stream);
-    let fields = [
-        worth,
-        above,
-        settings.path("limit").map(ToTokens::to_token_stream),
-        settings.text("link").map(ToTokens::to_token_stream),
-    ];
+    // With its type, so that the compiler does not explain a wrong one by `Some`.
+    let limit = settings.path("limit").map(|limit| {
+        let krate = krate_span(krate, limit.span());
+        quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
+    });
+    let fields = [worth, above, limit, settings.text("link").map(ToTokens::to_token_stream)];
     fields.iter().any(Option::is_some).then(|| {
         let [worth, above, limit, link] =
             fields.map(|field| field.map_or_else(|| quote!(::core::option::Option::None), |field| quote!(::core::option::Option::Some(#field))));
@@ -135,7 +116,9 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
 fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
     let read = parameters.iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
-        quote!(#[allow(unused_variables)] let #name = #krate::Input::read(#form, __inputs)?;)
+        // The form of evidence does not name its step.
+        let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
+        quote!(#[allow(unused_variables)] let #name #ty = #krate::Input::read(#form, __inputs)?;)
     });
     read.collect()
 }

@@ -1,6 +1,7 @@
 //! The last pass: from what the user meant to code. Decides the shape of the expansion; reports nothing.
 
 mod broken;
+mod continues;
 mod hooks;
 mod inputs;
 mod main;

@@ -1,7 +1,7 @@
 //! The expansion of `#[saga]`: a marker type, the caller, the machine as a constant, the user's body, and one assertion at
 //! every place where the order rules may find a fault.
 
-use super::{hooks, inputs, outline, text};
+use super::{continues, hooks, inputs, outline, text};
 use crate::errors::Errors;
 use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, krate_span as spanned};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
@@ -78,7 +78,8 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     };
     let shows =
         graph.state.as_ref().map(|state| &state.args).map(|state| quote!(impl #krate::Shows<#state> for #name {}));
-    let (imports, continues) = (imports(graph), hooks::continues(saga).filter(|_| sound));
+    let imports = imports(graph);
+    let (versions, continues) = (continues::items(saga, output), continues::assertion(saga, output, sound));
     quote! {
         #(#everywhere)*
         const _: () = { #fallback {
@@ -87,6 +88,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 #shapes
                 #parts
                 #hooks
+                #versions
                 type Output = #output;
                 type Error = #error;
                 #declared {

@@ -311,7 +311,16 @@ fn assertions(step: &StepModel) -> TokenStream {
     });
     let limit = step.settings.path("limit").map(|limit| {
         let krate = krate_span(&step.krate, limit.span());
-        quote_spanned!(limit.span()=> #(#everywhere)* const _: () = #krate::Limit::check(#limit);)
+        // Through the step, so that a path that is no limit is reported once.
+        let name = &step.item.signature.ident;
+        quote_spanned! {limit.span()=>
+            #(#everywhere)*
+            const _: () = if let ::core::option::Option::Some(#krate::Extras { limit: ::core::option::Option::Some(__limit), .. }) =
+                <#name as #krate::Step>::EXTRAS
+            {
+                #krate::Limit::check(__limit);
+            };
+        }
     });
     step.requires().into_iter().map(assertion).chain(policies).chain(limit).collect()
 }

@@ -45,8 +45,21 @@ pub(crate) fn wrong_form(property: &Property) -> String {
         Takes::Nothing => format!("`{0}` takes nothing: write just `{0}`", property.name),
         Takes::Names => format!("`{}` takes the names of whole inputs: write `{}`", property.name, property.example),
         Takes::Path if property.name != "crate" => {
-            format!("`{}` is the path of a function: write `{}`", property.name, property.example)
+            let what = match property.name {
+                "limit" => "a constant of type `Limit`",
+                "continues" => "the earlier version's function",
+                _ => "a function",
+            };
+            format!("`{}` is the path of {what}: write `{}`", property.name, property.example)
         }
+        Takes::Named => format!(
+            "`{0}` names one value: write `{1}`, or `{0}(account = (bank, number))` for several",
+            property.name, property.example
+        ),
+        Takes::Amount => format!(
+            "`{}` is a whole number of the currency's smallest unit, such as cents: write `{}`",
+            property.name, property.example
+        ),
         _ => format!("`{}` is written `{}`", property.name, property.example),
     }
 }

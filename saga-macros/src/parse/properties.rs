@@ -262,6 +262,7 @@ fn value(
         Takes::Duration
         | Takes::MaybeNoTime
         | Takes::Text
+        | Takes::Template
         | Takes::QuotedOrInside(..)
         | Takes::Amount
         | Takes::Number
@@ -321,7 +322,7 @@ fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
         {
             Err(messages::no_name(property.name, LONGEST_NAME))
         }
-        (Takes::Text, Lit::Str(text)) => Ok(Value::Text(text.clone())),
+        (Takes::Text | Takes::Template, Lit::Str(text)) => Ok(Value::Text(text.clone())),
         (Takes::Number, Lit::Int(number)) => match number.base10_parse::<u32>() {
             Ok(number) if number > 0 => Ok(Value::Number(number)),
             _ => Err(messages::not_positive(property.name)),

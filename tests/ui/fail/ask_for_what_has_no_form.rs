@@ -1,0 +1,11 @@
+use saga_tests::prelude::*;
+
+#[derive(Serialize, Deserialize, Signal)]
+#[signal(ask = "editors")]
+#[serde(untagged)]
+pub enum Verdict {
+    Approve,
+    Reject { reason: String },
+}
+
+fn main() {}

@@ -1,0 +1,20 @@
+use saga_tests::prelude::*;
+
+pub mod v1 {
+    use super::*;
+
+    #[saga(version = 1, owner = "me")]
+    pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+        sleep(cx, days(1)).await;
+        publish(cx, id).await?;
+        Ok(())
+    }
+}
+
+#[saga(version = 2, owner = "me", continues = v1::order)]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    publish(cx, id).await?;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,11 @@
+use saga_tests::prelude::*;
+use typed_sagas::Limit;
+
+const BANK: Limit = Limit::named("bank").rate(1_000, days(7));
+
+#[step(irreversible, idempotent, limit = BANK)]
+pub async fn pay(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
+    Ok(())
+}
+
+fn main() {}

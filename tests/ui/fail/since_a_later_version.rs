@@ -1,0 +1,23 @@
+use saga_tests::prelude::*;
+use typed_sagas::since;
+
+pub mod v1 {
+    use super::*;
+
+    #[saga(version = 1, owner = "me")]
+    pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+        reserve(cx, id).await?;
+        Ok(())
+    }
+}
+
+#[saga(version = 2, owner = "me", continues = v1::order)]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    if since(cx, 3).await {
+        thank(cx).await?;
+    }
+    reserve(cx, id).await?;
+    Ok(())
+}
+
+fn main() {}
