@@ -2,10 +2,12 @@
 //! run. Shows how a saga is written; decides nothing of how one is run.
 
 mod gateway;
+mod people;
 mod watch;
 
 pub use gateway::{Gateway, GatewayError, Told};
-pub use watch::{Watched, settings, watch};
+pub use people::person;
+pub use watch::{Watched, settings, until, watch};
 
 // ANCHOR: imports
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,8 @@ use crate::{Gateway, Told};
 use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
-use typed_sagas::{Engine, OutcomeOrReview, RunsOn, Settings, Start, Status, store::MemoryStore};
+use typed_sagas::decide::State;
+use typed_sagas::{Engine, Handle, OutcomeOrReview, RunsOn, SagaType, Settings, Start, Status, store::MemoryStore};
 
 // ANCHOR: settings
 /// Settings under which a snippet does not wait for long.
@@ -14,6 +15,20 @@ pub fn settings() -> Settings {
     settings
 }
 // ANCHOR_END: settings
+
+/// Waits until a run is in this state.
+///
+/// # Errors
+/// When it ends in another one, or the store does not answer.
+pub async fn until<S: SagaType>(run: &Handle<S>, wanted: State) -> Result<(), Box<dyn Error>> {
+    loop {
+        match run.status().await?.state {
+            state if state == wanted => return Ok(()),
+            state if state.is_terminal() => return Err(format!("the run has ended as {}", state.name()).into()),
+            _ => tokio::time::sleep(Duration::from_millis(5)).await,
+        }
+    }
+}
 
 /// How a run went.
 #[derive(Debug)]

@@ -2,6 +2,8 @@
 //! library once more.
 #![allow(missing_docs, reason = "they are written as their readers would write them")]
 
+#[path = "../examples/amounts.rs"]
+pub mod amounts;
 #[path = "../examples/beside.rs"]
 pub mod beside;
 #[path = "../examples/children.rs"]
@@ -24,10 +26,14 @@ pub mod evidence;
 pub mod first_of;
 #[path = "../examples/first_saga.rs"]
 pub mod first_saga;
+#[path = "../examples/going_back.rs"]
+pub mod going_back;
 #[path = "../examples/labels.rs"]
 pub mod labels;
 #[path = "../examples/large.rs"]
 pub mod large;
+#[path = "../examples/old_runs.rs"]
+pub mod old_runs;
 #[path = "../examples/outbox.rs"]
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]
@@ -38,6 +44,10 @@ pub mod own_transaction;
 pub mod parts;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
+#[path = "../examples/people.rs"]
+pub mod people;
+#[path = "../examples/remote_limits.rs"]
+pub mod remote_limits;
 #[path = "../examples/requests.rs"]
 pub mod requests;
 #[path = "../examples/reviews.rs"]
