@@ -1,9 +1,10 @@
 //! What arrives for a run from outside: signals, cancels and decisions, and what taking them up writes.
 
-use super::{Next, Situation, directive};
+use super::directive::{self, DIRECTIVE, Directive};
+use super::{Next, Situation};
 use crate::exchange::StepErrorRecord;
 use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, RunPhase, side};
-use crate::payload::Payload;
+use crate::payload::{Payload, PayloadError};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
 
@@ -64,6 +65,25 @@ impl Command {
             Command::Decide { decision, .. } => decision.payload_mut(),
             Command::ChildReported { report, .. } => report.payload_mut(),
             Command::Cancel { .. } | Command::Release => None,
+        }
+    }
+}
+
+impl Directive {
+    pub(crate) fn command(&self) -> Result<Command, PayloadError> {
+        Ok(Command::Signal { name: DIRECTIVE.to_owned(), payload: Payload::written(self)? })
+    }
+}
+
+impl Item {
+    pub(crate) fn is_directive(&self) -> bool {
+        matches!(&self.command, Command::Signal { name, .. } if name == DIRECTIVE)
+    }
+
+    pub(crate) fn directive(&self) -> Option<Directive> {
+        match &self.command {
+            Command::Signal { payload, .. } if self.is_directive() => serde_json::from_slice(payload.bytes()).ok(),
+            _ => None,
         }
     }
 }

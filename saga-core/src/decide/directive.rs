@@ -1,11 +1,11 @@
 //! What operators and the other side ask of a run besides cancels and decisions: a pause, the way back to a step, a report of an effect.
 //!
-//! A directive travels as a signal with a name of its own, because a new kind of [`Command`] would break programs that match all of them.
+//! A directive travels as a signal with a name of its own, because a new kind of [`Command`](super::Command) would break programs that match all of them.
 
+use super::Situation;
 use super::reported::{self, EffectReport};
-use super::{Command, Item, Situation};
 use crate::journal::{Entry, Run};
-use crate::payload::{Payload, PayloadError};
+use crate::payload::Payload;
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
 
@@ -32,25 +32,6 @@ pub(crate) enum Directive {
     Report(EffectReport),
     /// The run that had the key of `alone` has ended.
     Wake,
-}
-
-impl Directive {
-    pub(crate) fn command(&self) -> Result<Command, PayloadError> {
-        Ok(Command::Signal { name: DIRECTIVE.to_owned(), payload: Payload::written(self)? })
-    }
-}
-
-impl Item {
-    pub(crate) fn is_directive(&self) -> bool {
-        matches!(&self.command, Command::Signal { name, .. } if name == DIRECTIVE)
-    }
-
-    pub(crate) fn directive(&self) -> Option<Directive> {
-        match &self.command {
-            Command::Signal { payload, .. } if self.is_directive() => serde_json::from_slice(payload.bytes()).ok(),
-            _ => None,
-        }
-    }
 }
 
 /// The entries that take a directive up; none while it has to wait.

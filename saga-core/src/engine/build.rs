@@ -3,7 +3,7 @@
 use super::claims::Claims;
 use super::client::Client;
 use super::leases::StoreClock;
-use super::limits::{Queue, limit_loop};
+use super::limits::Queue;
 use super::notify::{AnyNotifier, Notifier, notify_loop};
 use super::random::Random;
 use super::registry::Registry;
@@ -12,7 +12,7 @@ use super::settings::Settings;
 use super::shared::{Paused, Shared};
 use super::slots::Slots;
 use super::suspects::Suspects;
-use super::worker::{Worker, amounts_loop, claim_loop, clean_loop, drained, renew_loop, sweep_loop};
+use super::worker::{Worker, amounts_loop, claim_loop, clean_loop, drained, limit_loop, renew_loop, sweep_loop};
 use super::writer::Writer;
 use crate::blobs::Blobs;
 use crate::contract::duration::LONGEST;

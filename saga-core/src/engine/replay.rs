@@ -67,7 +67,7 @@ impl<S: SagaType> Replay<'_, S> {
             }
         }
         if count == 0 && misfits.is_empty() {
-            misfits.push(format!("there is no run of `{saga}`: export some with `saga run journal --open --payloads`"));
+            misfits.push(format!("there is no run of `{saga}`: export some with `saga run journal --open`"));
         }
         if misfits.is_empty() { Ok(count) } else { Err(ReplayError { misfits }) }
     }

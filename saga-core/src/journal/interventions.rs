@@ -3,24 +3,9 @@
 //! Decides to which steps a run can go back: those behind which everything can be taken back without touching what came before.
 
 use super::amount::Amount;
-use super::state::{CallState, Run, RunPhase, StepStatus};
+use super::state::{CallState, Rare, Run, RunPhase, StepStatus};
 use crate::run::{CallNumber, Timestamp};
 use std::ops::Range;
-
-/// What few runs have.
-#[derive(Debug, Clone, PartialEq, Default)]
-pub(super) struct Rare {
-    /// Who paused the run, and why.
-    pub(super) paused: Option<(String, String)>,
-    /// The calls that were taken back. The last one of each range waits until the others are undone.
-    pub(super) withdrawn: Vec<Range<u32>>,
-    /// For each race that is decided: the first call that lost, and the call that says so.
-    pub(super) races: Vec<(CallNumber, CallNumber)>,
-    /// When the last attempt to undo a step began, by call.
-    pub(super) undos: Vec<(CallNumber, Timestamp)>,
-    /// What the effects are worth, by call.
-    pub(super) amounts: Vec<(CallNumber, Amount)>,
-}
 
 impl Run {
     pub(super) fn rare(&mut self) -> &mut Rare {

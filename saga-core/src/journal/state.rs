@@ -1,5 +1,6 @@
 //! The state of a run, as its journal gives it.
 
+use super::amount::Amount;
 use super::label::LabelValue;
 use super::review::Review;
 use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
@@ -8,6 +9,7 @@ use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
+use std::ops::Range;
 
 /// The rules under which runs begin now. 0: the key of a request is counted on for ever, unless its step says for how long. 1: for
 /// [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
@@ -74,7 +76,7 @@ pub struct Run {
     pub inbox_taken: Vec<u64>,
     /// Under which rules it began: see [`RULES`].
     pub(crate) rules: u32,
-    pub(super) rare: Option<Box<super::interventions::Rare>>,
+    pub(super) rare: Option<Box<Rare>>,
     /// Where to look, so that no review walks a long run.
     pub(super) index: Index,
 }
@@ -372,6 +374,21 @@ impl StepState {
                 StepStatus::Failed { .. } => false,
             }
     }
+}
+
+/// What few runs have.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub(super) struct Rare {
+    /// Who paused the run, and why.
+    pub(super) paused: Option<(String, String)>,
+    /// The calls that were taken back. The last one of each range waits until the others are undone.
+    pub(super) withdrawn: Vec<Range<u32>>,
+    /// For each race that is decided: the first call that lost, and the call that says so.
+    pub(super) races: Vec<(CallNumber, CallNumber)>,
+    /// When the last attempt to undo a step began, by call.
+    pub(super) undos: Vec<(CallNumber, Timestamp)>,
+    /// What the effects are worth, by call.
+    pub(super) amounts: Vec<(CallNumber, Amount)>,
 }
 
 impl Run {

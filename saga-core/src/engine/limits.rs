@@ -1,12 +1,23 @@
 //! The attempts of one worker at one limit: those that wait, undos first, and those that were let through. Knows no store.
 
-use super::ledger::Usage;
 use crate::contract::Limit;
 use crate::engine::leases::HeldLease;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 use tokio::time::Instant;
+
+/// What a worker has and wants.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Usage {
+    /// Attempts that were granted and have not ended.
+    pub(super) under_way: u32,
+    /// Attempts that were granted and count against the rate.
+    pub(super) recent: u32,
+    /// Attempts that wait: undos, and the others.
+    pub(super) waiting: [u32; 2],
+}
 
 pub(crate) struct Queue {
     pub(super) limit: Limit,
@@ -36,7 +47,7 @@ pub(crate) struct Ticket {
 }
 
 impl Queue {
-    pub(in crate::engine) fn new(limit: Limit) -> Arc<Queue> {
+    pub(super) fn new(limit: Limit) -> Arc<Queue> {
         Arc::new(Queue { limit, state: Mutex::default(), changed: Notify::new() })
     }
 

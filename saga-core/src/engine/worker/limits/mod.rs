@@ -4,12 +4,10 @@
 //! that happened in the worker meanwhile. Decides that a share lasts as long as its worker's lease.
 
 mod ledger;
-mod queue;
 
-pub(crate) use queue::{Queue, Ticket};
-
-use self::ledger::{Ledger, REPEAT, Usage};
-use super::shared::Shared;
+use self::ledger::{Ledger, REPEAT};
+use crate::engine::limits::{Queue, Usage};
+use crate::engine::shared::Shared;
 use crate::store::{RegisterStore, StoreError};
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +20,7 @@ const LOOK: Duration = Duration::from_millis(20);
 const LOOK_FOR_THE_LOST: Duration = Duration::from_secs(1);
 
 /// Serves one limit for as long as the engine runs.
-pub(super) async fn limit_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, queue: Arc<Queue>) {
+pub(in crate::engine) async fn limit_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
     let (name, mut looked) = (queue.limit.name, Instant::now());
     queue.changed.notified().await;

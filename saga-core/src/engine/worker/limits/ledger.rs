@@ -2,6 +2,7 @@
 //! no clock.
 
 use crate::contract::Limit;
+use crate::engine::limits::Usage;
 use crate::run::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -16,17 +17,6 @@ pub(super) struct Ledger {
     shares: BTreeMap<String, Share>,
     /// Counts the grants.
     turn: u64,
-}
-
-/// What a worker has and wants.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Usage {
-    /// Attempts that were granted and have not ended.
-    pub(super) under_way: u32,
-    /// Attempts that were granted and count against the rate.
-    pub(super) recent: u32,
-    /// Attempts that wait: undos, and the others.
-    pub(super) waiting: [u32; 2],
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
