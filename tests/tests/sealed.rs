@@ -12,12 +12,12 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 /// A toy cipher, as a real one behaves: another nonce each time, and bytes that do not fit the key are refused.
-struct Cipher {
+pub struct Cipher {
     key: u8,
     nonce: AtomicU8,
 }
 
-fn cipher(key: u8) -> Cipher {
+pub fn cipher(key: u8) -> Cipher {
     Cipher { key, nonce: AtomicU8::new(key) }
 }
 

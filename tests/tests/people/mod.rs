@@ -7,6 +7,7 @@ mod continued;
 mod going_back;
 mod limits;
 mod reports;
+mod storm;
 
 use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
 use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Question, Role};
