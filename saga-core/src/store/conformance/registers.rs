@@ -4,9 +4,9 @@ use super::bench::Bench;
 use super::operators::{act, deed};
 use super::requests::question;
 use super::words;
-use crate::journal::Discrepancy;
+use crate::journal::{Discrepancy, Reason};
 use crate::run::{CallNumber, RunId};
-use crate::store::{Change, Changed, ReviewChange, StoreError};
+use crate::store::{Change, Changed, ReviewChange, ReviewRow, StoreError};
 use std::time::Duration;
 
 type Lines = Result<Vec<String>, StoreError>;
@@ -44,7 +44,7 @@ fn number() -> u32 {
 }
 
 async fn open(bench: &Bench, run: RunId) -> Result<String, StoreError> {
-    let change = ReviewChange::Open(Box::new(question(number())));
+    let change = ReviewChange::Open(Box::new(ReviewRow { reason: Reason::Discrepancy, ..question(number()) }));
     Ok(format!("open {}", bench.desk()?.change_review(run, change, deed("open", Some(run))).await?.is_ok()))
 }
 
