@@ -74,7 +74,7 @@ pub(crate) fn turn<T>(context: &RequestContext, lines: &mut Vec<T>, key: impl Fn
 
 /// A filter that the script folds away on a telephone, unless something is filled in.
 pub(crate) fn folded(query: &Fields, filter: &Markup) -> Markup {
-    let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before"));
+    let is_used = query.first_page().filled().any(|(name, _)| !matches!(name, "state" | "before" | "zone" | "by"));
     html! { details.filters open data-used[is_used] { summary { "Filter" } (filter) } }
 }
 
@@ -140,6 +140,11 @@ pub(crate) fn why(label: &str, required: bool, typed: Option<&str>) -> Markup {
             textarea name="why" rows="2" required[required] { (typed.unwrap_or_default()) }
         }
     }
+}
+
+/// An action that is not offered, and why.
+pub(crate) fn off(name: &str, why: &str) -> Markup {
+    html! { div.offer.off aria-disabled="true" { b { (name) } small { (why) } } }
 }
 
 /// What must be typed before something that cannot be taken back.

@@ -22,6 +22,7 @@
 //!
 //! If you have no login, use [`Served`]: people log in with a token.
 
+mod calendar;
 mod components;
 mod context;
 mod error;
@@ -37,6 +38,7 @@ mod routes;
 mod sent_forms;
 mod serve;
 mod state;
+mod value_form;
 mod words;
 
 pub use routes::Console;

@@ -1,6 +1,6 @@
 //! What the effects of runs are worth, and where people find them at the other side. Reads journals only for sagas that declare an amount.
 
-use super::{Amounts, Operator, StepPage};
+use super::{Amounts, Operator, Question, StepPage};
 use crate::decide::State;
 use crate::definition::Values;
 use crate::engine::{ClientError, Status, amounts, codec};
@@ -19,6 +19,9 @@ pub struct StepFacts {
     pub amount: Option<Amount>,
     /// The address of its effect at the other side, from the step's `link`.
     pub link: Option<String>,
+    /// The sum above which a decision about it needs two people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub two_people_above: Option<Amount>,
 }
 
 impl Operator {
@@ -28,7 +31,11 @@ impl Operator {
         Ok(machines.filter_map(|row| Some((row.definition.saga, Values::read(&row.machine)?))).collect())
     }
 
-    async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
+    /// Returns the names of the sagas that have a step with an amount.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn sagas_with_amounts(&self) -> Result<BTreeSet<String>, ClientError> {
         let has_amounts = |(_, values): &(String, Values)| values.step_notes.values().any(|notes| notes.has_worth);
         Ok(self.all_values().await?.into_iter().filter(has_amounts).map(|(saga, _)| saga).collect())
     }
@@ -71,6 +78,24 @@ impl Operator {
         Ok(found)
     }
 
+    /// Returns what the effects are worth that these reviews are about, by the run and the number of the review.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn amounts_in_review(&self, reviews: &[Question]) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
+        let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
+        for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
+            let Some(call) = review.call else { continue };
+            match self.desk.client.inspect(review.run).await {
+                Ok(run) => found.extend(run.amount(call).map(|amount| ((review.run, review.review), amount.clone()))),
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                // A journal that cannot be read must not hide the review about it.
+                Err(_) => {}
+            }
+        }
+        Ok(found)
+    }
+
     /// Returns the amounts and links of those steps of a run that have any.
     ///
     /// # Errors
@@ -85,7 +110,10 @@ impl Operator {
         let facts = |step: &StepPage| {
             let amount = folded.as_ref().and_then(|run| run.amount(step.view.call)).cloned();
             let link = notes.get(&step.view.step).and_then(|notes| link(notes.link.as_ref()?, step));
-            Some((step.view.call, StepFacts { amount, link })).filter(|(_, facts)| *facts != StepFacts::default())
+            let above = notes.get(&step.view.step).and_then(|notes| notes.two_people_above);
+            let two_people_above = above.zip(amount.as_ref()).map(|(units, of)| Amount::new(units, &of.currency));
+            Some((step.view.call, StepFacts { amount, link, two_people_above }))
+                .filter(|(_, facts)| *facts != StepFacts::default())
         };
         Ok(steps.iter().filter_map(facts).collect())
     }
