@@ -6,7 +6,7 @@ use crate::engine::{ClientError, codec};
 use crate::run::RunId;
 use crate::store::audit::AuditRecord;
 use crate::store::limits::LONGEST_BATCH;
-use crate::store::{Changed, DefinitionRow, ExportedRun, Page, QuestionFilter, RunFilter, RunRow, RunWalk};
+use crate::store::{Changed, DefinitionRow, ExportedRun, InboxItem, Page, QuestionFilter, RunFilter, RunRow, RunWalk};
 use std::collections::HashSet;
 
 /// Walks through runs, the newest first, in constant memory. See [`Operator::export`].
@@ -25,14 +25,30 @@ impl Export<'_> {
     /// # Errors
     /// When the store does not answer.
     pub async fn next(&mut self, limit: usize) -> Result<Vec<ExportedRun>, ClientError> {
-        let desk = &self.operator.desk;
-        if self.rows.is_empty() {
-            self.rows = self.walk.next(&*desk.store).await?;
-            self.rows.reverse();
+        loop {
+            if self.rows.is_empty() {
+                self.rows = self.walk.next(&*self.operator.desk.store).await?;
+                self.rows.reverse();
+            }
+            let rows: Vec<RunRow> = self.rows.drain(self.rows.len().saturating_sub(limit)..).rev().collect();
+            if rows.is_empty() {
+                return Ok(Vec::new());
+            }
+            let runs = self.read(rows).await?;
+            if !runs.is_empty() {
+                return Ok(runs);
+            }
         }
-        let rows: Vec<RunRow> = self.rows.drain(self.rows.len().saturating_sub(limit)..).rev().collect();
+    }
+
+    /// Leaves out the runs that somebody has removed since they were listed.
+    async fn read(&mut self, rows: Vec<RunRow>) -> Result<Vec<ExportedRun>, ClientError> {
+        let desk = &self.operator.desk;
         let (journals, mut runs) = (codec::journals(&*desk.store, &rows).await?, Vec::new());
         for (row, journal) in rows.into_iter().zip(journals) {
+            if (journal.len() as u64) < row.length && desk.store.run(row.run).await?.is_none() {
+                continue;
+            }
             let all = QuestionFilter { settled: true, run: Some(row.run), ..QuestionFilter::default() };
             let mut reviews = Vec::new();
             while reviews.len() % LONGEST_BATCH as usize == 0
@@ -42,13 +58,37 @@ impl Export<'_> {
             {
                 reviews.extend(page.into_iter().map(|row| row.review));
             }
-            let unread =
-                if row.inbox_last > 0 { desk.store.inbox(row.run, 0, LONGEST_BATCH).await? } else { Vec::new() };
+            let mut unread: Vec<InboxItem> = Vec::new();
+            while let after = unread.last().map_or(0, |last| last.number)
+                && after < row.inbox_last
+                && let page = desk.store.inbox(row.run, after, LONGEST_BATCH).await?
+                && !page.is_empty()
+            {
+                unread.extend(page);
+            }
             let is_first = self.described.insert(row.definition.clone());
             let machine = if is_first { desk.described(&row.definition).await? } else { None };
             runs.push(ExportedRun { row, journal, reviews, unread, machine });
         }
         Ok(runs)
+    }
+
+    /// As [`ExportedRun::has_blobs`], but also looks into encoded payloads. `None` if that takes a codec which is not set here.
+    pub fn has_blobs(&self, run: &ExportedRun) -> Option<bool> {
+        if run.has_blobs() {
+            return Some(true);
+        }
+        let mut found = Some(false);
+        for mut entry in
+            run.journal.iter().filter_map(|stored| codec::decode(stored, &self.operator.desk.client.seal).ok())
+        {
+            match entry.payload_mut().filter(|payload| payload.coded().is_some()).map(|payload| payload.plain()) {
+                Some(Ok(text)) if run.is_blob_in(text) => return Some(true),
+                Some(Err(_)) => found = None,
+                _ => {}
+            }
+        }
+        found
     }
 
     /// The next runs carry their definitions again. Call it where a new file begins.
@@ -80,7 +120,7 @@ impl Operator {
         })
     }
 
-    /// Removes those of these runs that have ended and have no open review, with their journals and keys, and returns which. `archive` names the file that
+    /// Removes those of these runs that have ended and have no open review of a discrepancy, with their journals and keys, and returns which. `archive` names the file that
     /// has their copies, for the audit records.
     ///
     /// # Errors

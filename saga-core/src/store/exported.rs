@@ -130,11 +130,17 @@ impl Body {
 }
 
 impl ExportedRun {
-    /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen.
+    /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen:
+    /// [`Export::has_blobs`](crate::operator::Export::has_blobs) sees it.
     pub fn has_blobs(&self) -> bool {
-        // As a `Blob` is written, also where it stands for a large payload.
-        let mark = format!("{{\"run\":\"{}\",\"sha256\":", self.row.run);
-        self.journal.iter().any(|entry| String::from_utf8_lossy(&entry.body).contains(&mark))
+        let mut bodies = self.journal.iter().map(|entry| &entry.body).chain(self.unread.iter().map(|item| &item.body));
+        bodies.any(|body| self.is_blob_in(body))
+    }
+
+    /// Whether a `Blob` of this run is written in the text: as one that stands for a large payload, or, with escaped quotes, within a payload.
+    pub(crate) fn is_blob_in(&self, text: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(text);
+        text.contains("sha256") && text.replace('\\', "").contains(&format!("\"run\":\"{}\",\"sha256\":", self.row.run))
     }
 
     /// Writes it as one line, without the line break.
