@@ -23,6 +23,7 @@ mod disk;
 mod due;
 mod fault;
 mod filter;
+mod import;
 mod inside;
 mod log;
 mod news;

@@ -102,7 +102,7 @@ impl SqliteStore {
     }
 
     /// The same for work that consists of pieces, of which one may fail.
-    fn write_guarded<T: Send + 'static>(
+    pub(crate) fn write_guarded<T: Send + 'static>(
         &self,
         urgency: Urgency,
         work: impl Fn(&rusqlite::Connection, Timestamp, Guard) -> Result<T, crate::fault::Fault> + Send + 'static,

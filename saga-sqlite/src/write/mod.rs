@@ -8,7 +8,7 @@ mod turns;
 mod write_back;
 
 pub(crate) use turns::begin_again;
-pub(crate) use write_back::keep_review;
+pub(crate) use write_back::{ADD_ENTRY, keep_review};
 
 use self::fast_path::FastPath;
 use crate::fault::Fault;

@@ -93,7 +93,7 @@ fn add_entry(connection: &Connection, run: RunId, entry: &StoredEntry) -> Result
 }
 
 /// Of the run `?1`: the sequence, the time, the kind, the call, the step and the body.
-pub(super) const ADD_ENTRY: &str =
+pub(crate) const ADD_ENTRY: &str =
     "INSERT INTO saga_journal (run, sequence, at, kind, call, step, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)";
 
 fn add_item(connection: &Connection, run: RunId, new: &NewItem) -> Result<(), Fault> {
