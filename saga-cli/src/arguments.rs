@@ -1,17 +1,22 @@
 //! The arguments of the command. People learn the command from the help texts here.
 
+mod dates;
 mod named;
 mod outbox;
+mod retention;
 mod schedule;
+mod steer;
 
 pub(crate) use named::{Asked, Deeds, Filter, Named, Wanted, Why};
 pub(crate) use outbox::OutboxCommand;
+pub(crate) use retention::{Archive, Import, Journal};
 pub(crate) use schedule::{OfSchedule, ScheduleCommand};
+pub(crate) use steer::{Given, SendCommand, Start, SteerCommand};
 
 use crate::screen::Form;
 use clap::{Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use named::{place, reason, role, version};
+use named::{ending_with_to, place, reason, role, version};
 use saga_console::Proxy;
 use saga_core::RunId;
 use saga_core::journal::Reason;
@@ -96,7 +101,7 @@ impl fmt::Debug for Prepare {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Lists, shows, cancels and repairs runs
+    /// Lists, shows, starts, answers, cancels and repairs runs
     #[command(subcommand)]
     Run(RunCommand),
     /// Lists and decides reviews: decisions that wait for a person
@@ -117,7 +122,7 @@ pub(crate) enum Command {
     /// Lists schedules with their next times; pauses, runs and backfills them
     #[command(subcommand)]
     Schedule(ScheduleCommand),
-    /// Checks, migrates and purges the store
+    /// Checks, migrates, archives and purges the store
     #[command(subcommand)]
     Store(StoreCommand),
     /// Serves the web console until you stop it
@@ -152,7 +157,7 @@ pub(crate) enum Command {
 #[allow(clippy::large_enum_variant, reason = "it is made once")]
 pub(crate) enum RunCommand {
     /// Lists open runs, newest first; with `--all` or `--state`, ended runs too
-    #[command(visible_alias = "ls")]
+    #[command(visible_alias = "ls", mut_arg("until", ending_with_to))]
     List {
         #[command(flatten)]
         filter: Filter,
@@ -166,12 +171,19 @@ pub(crate) enum RunCommand {
         #[arg(long, default_value_t = 0)]
         skip: u64,
     },
-    /// Finds runs, ended ones too, by ID, key, step key, the other side's reference, or a text in the key or the error
+    /// Finds runs, ended ones too, by ID, key, label, step key, the other side's reference, or a text in the key or the error
     Find {
         /// What you have in hand
         text: String,
     },
+    /// Adds up what runs hold, have in doubt and have left behind, by saga and currency
+    #[command(mut_arg("until", ending_with_to))]
+    Amounts {
+        #[command(flatten)]
+        filter: Filter,
+    },
     /// Counts runs by state
+    #[command(mut_arg("until", ending_with_to))]
     Count {
         #[command(flatten)]
         filter: Filter,
@@ -187,14 +199,14 @@ pub(crate) enum RunCommand {
         #[arg(long)]
         whole: bool,
     },
-    /// Lists the journal of a run: what happened, entry by entry
-    Journal {
-        #[command(flatten)]
-        run: Named,
-        /// Shows the values in the entries. Values that are declared secret stay masked
-        #[arg(long)]
-        payloads: bool,
-    },
+    /// Lists the journal of a run: what happened, entry by entry. With `--open`, exports all open runs
+    Journal(Journal),
+    /// Reads archives and exports into a SQLite file, for viewing. No worker can use that file
+    Import(Import),
+    #[command(flatten)]
+    Send(SendCommand),
+    #[command(flatten)]
+    Steer(SteerCommand),
     /// Cancels a run: it stops and undoes its effects. First shows which
     Cancel {
         #[command(flatten)]
@@ -253,6 +265,9 @@ pub(crate) enum ReviewCommand {
         /// Lists settled reviews too
         #[arg(long)]
         all: bool,
+        /// Only what others have proposed and a second person has to agree to, ways back to a step too
+        #[arg(long, conflicts_with_all = ["all", "after", "skip"])]
+        to_approve: bool,
         /// Only reviews of this owner
         #[arg(long)]
         owner: Option<String>,
@@ -350,6 +365,8 @@ pub(crate) enum Resolution {
     NotApplied,
     /// Somebody undid the effect by hand: give the evidence in `--reason`
     Undone,
+    /// Somebody put a discrepancy right: give the evidence in `--reason`
+    Corrected,
     /// End the run and leave its effects
     Abandon,
 }
@@ -364,6 +381,9 @@ pub(crate) enum BatchCommand {
         action: Each,
         #[command(flatten)]
         filter: Filter,
+        /// A run that you choose by hand, in place of filters: its ID or its key; can be repeated
+        #[arg(long = "run", value_name = "RUN", conflicts_with_all = named::FILTERS)]
+        runs: Vec<String>,
         /// The new owner; only with `escalate`
         #[arg(long)]
         to: Option<String>,
@@ -500,6 +520,8 @@ pub(crate) enum StoreCommand {
         /// The file that `saga store backup` made
         file: PathBuf,
     },
+    /// Writes ended runs to compressed files, and then removes them in small batches. The audit records stay
+    Archive(Archive),
     /// Deletes ended runs that nothing needs any more, with their journals and keys. The audit records stay
     Purge {
         /// Only runs that ended at least this long ago, for example 90d

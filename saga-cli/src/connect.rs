@@ -3,6 +3,7 @@
 use crate::arguments::{Arguments, Asked, Named};
 use crate::exit::Exit;
 use saga_core::RunId;
+use saga_core::journal::{Action, Reason};
 use saga_core::operator::{Operator, OperatorClient, Principal, Question};
 use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
@@ -131,12 +132,20 @@ pub(crate) async fn reader(arguments: &Arguments, payloads: bool) -> Result<Oper
 }
 
 async fn named(arguments: &Arguments, name: String, payloads: bool) -> Result<Operator, Exit> {
-    let client = client(arguments).await?;
+    Ok(client(arguments).await?.operator(person(arguments, name, payloads)))
+}
+
+/// The person who runs this command.
+pub(crate) fn principal(arguments: &Arguments, payloads: bool) -> Result<Principal, Exit> {
+    Ok(person(arguments, name(arguments)?, payloads))
+}
+
+fn person(arguments: &Arguments, name: String, payloads: bool) -> Principal {
     let actor = Actor { id: name.clone(), name, kind: ActorKind::Person };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").ok().or_else(|| std::env::var("HOSTNAME").ok());
     let origin =
         host.map_or_else(|| "the saga command".to_owned(), |host| format!("the saga command on {}", host.trim()));
-    Ok(client.operator(Principal { actor, role: arguments.role, payloads, origin }))
+    Principal { actor, role: arguments.role, payloads, origin }
 }
 
 /// The run that somebody names: see [`Operator::run_named`].
@@ -158,13 +167,29 @@ pub(crate) async fn run(operator: &Operator, named: &Named) -> Result<RunId, Exi
 
 /// The review that somebody names: by its number, or the open one.
 pub(crate) async fn question(operator: &Operator, asked: &Asked) -> Result<Question, Exit> {
+    question_where(operator, asked, |_| true).await
+}
+
+/// The same for a decision: of several open reviews, one that offers it.
+pub(crate) async fn question_for(operator: &Operator, asked: &Asked, action: Action) -> Result<Question, Exit> {
+    question_where(operator, asked, |question| question.offers.iter().any(|offer| offer.action == action)).await
+}
+
+/// Of several open reviews, one that fits; and one that stops the run before one that does not.
+pub(crate) async fn question_where(
+    operator: &Operator,
+    asked: &Asked,
+    fits: impl Fn(&Question) -> bool,
+) -> Result<Question, Exit> {
     let run = run(operator, &asked.run).await?;
     let mut questions = operator.run(run, false).await?.questions;
     let found = match asked.number {
         Some(number) => questions.into_iter().find(|question| question.review == number),
         // Where none is open, the last one: a person who is late learns who decided it.
         None => {
-            let open = questions.iter().position(|question| !question.offers.is_empty());
+            let is_side = |question: &Question| matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy);
+            let open = questions.iter().enumerate().filter(|(_, question)| !question.offers.is_empty());
+            let open = open.min_by_key(|(_, question)| (!fits(question), is_side(question))).map(|(place, _)| place);
             open.map(|open| questions.swap_remove(open)).or_else(|| questions.pop())
         }
     };

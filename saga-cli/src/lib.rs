@@ -18,11 +18,13 @@
 
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this is what a command speaks through")]
 
+mod archive_files;
 mod arguments;
 mod commands;
 mod connect;
 mod exit;
 mod files;
+mod form;
 mod screen;
 mod words;
 

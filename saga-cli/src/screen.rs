@@ -16,6 +16,14 @@ pub(crate) enum Form {
     Json,
     /// One JSON value on each line
     Jsonl,
+    /// Lists as CSV, for spreadsheets; everything else as text
+    Csv,
+}
+
+impl Form {
+    pub(crate) fn is_json(self) -> bool {
+        matches!(self, Form::Json | Form::Jsonl)
+    }
 }
 
 /// The terminal, or whatever stands in its place.
@@ -38,6 +46,11 @@ impl Screen {
         match self.form {
             Form::Json => self.print(&json(rows)?),
             Form::Jsonl => rows.iter().try_for_each(|row| self.print(&json(row)?)),
+            Form::Csv => {
+                let names =
+                    names.iter().map(|name| name.to_lowercase().replace(' ', "_").replace('#', "number")).collect();
+                Ok(std::io::stdout().lock().write_all(&csv([names].into_iter().chain(rows.iter().map(line)))?)?)
+            }
             Form::Text if rows.is_empty() => {
                 eprintln!("{empty}");
                 Ok(())
@@ -57,10 +70,15 @@ impl Screen {
         }
     }
 
+    /// A long text in a list: a table cuts it, and CSV has all of it.
+    pub(crate) fn cell(&self, text: &str, most: usize) -> String {
+        if self.form == Form::Csv { text.to_owned() } else { crate::words::line(text, most) }
+    }
+
     /// One value.
     pub(crate) fn one<T: Serialize>(&self, value: &T, text: impl FnOnce() -> String) -> Result<(), Exit> {
         match self.form {
-            Form::Text => self.print(inert(&text()).trim_end()),
+            Form::Text | Form::Csv => self.print(inert(&text()).trim_end()),
             Form::Json | Form::Jsonl => self.print(&json(value)?),
         }
     }
@@ -85,7 +103,7 @@ impl Screen {
         if self.yes {
             return Ok(());
         }
-        if !std::io::stdin().is_terminal() {
+        if !has_terminal() {
             return Err(Exit::Usage(format!("{what}\nThere is no terminal to confirm this on: add `--yes`")));
         }
         eprint!("{}\n{}", inert(what), inert(prompt));
@@ -94,6 +112,44 @@ impl Screen {
         std::io::stdin().read_line(&mut answer)?;
         if answer.trim() == word { Ok(()) } else { Err(Exit::Refused("not confirmed, so nothing was done".to_owned())) }
     }
+}
+
+/// Whether somebody can be asked.
+pub(crate) fn has_terminal() -> bool {
+    std::io::stdin().is_terminal()
+}
+
+/// Says something to the person, beside the data.
+pub(crate) fn tell(text: &str) {
+    eprintln!("{}", inert(text));
+}
+
+/// Asks for a line.
+pub(crate) fn prompt(words: &str) -> Result<String, Exit> {
+    eprint!("{}", inert(words));
+    let mut line = String::new();
+    match std::io::stdin().read_line(&mut line)? {
+        0 => Err(Exit::Refused("the input ended, so nothing was done".to_owned())),
+        _ => Ok(line.trim().to_owned()),
+    }
+}
+
+/// RFC 4180. Every text has quotes, so that a spreadsheet which splits at semicolons finds no formula in the middle of one.
+fn csv(rows: impl Iterator<Item = Vec<String>>) -> Result<Vec<u8>, Exit> {
+    let failed = |error: &dyn std::fmt::Display| Exit::Failed(format!("cannot write this as CSV: {error}"));
+    let mut builder = csv::WriterBuilder::new();
+    let mut writer =
+        builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+    for row in rows {
+        writer.write_record(row.iter().map(|cell| as_text(cell))).map_err(|error| failed(&error))?;
+    }
+    writer.into_inner().map_err(|error| failed(&error))
+}
+
+/// A spreadsheet computes no cell that begins with an apostrophe.
+fn as_text(cell: &str) -> String {
+    let is_formula = cell.starts_with(['\t', '\r']) || cell.trim_start().starts_with(['=', '+', '-', '@']);
+    format!("{}{}", if is_formula { "'" } else { "" }, inert(cell))
 }
 
 fn json<T: Serialize + ?Sized>(value: &T) -> Result<String, Exit> {

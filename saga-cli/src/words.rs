@@ -1,5 +1,6 @@
 //! Makes texts from a store safe and readable on a terminal: escape codes are shown, and not obeyed.
 
+use saga_core::journal::{Action, Reason};
 use saga_core::{Status, Timestamp};
 use std::time::Duration;
 
@@ -34,6 +35,20 @@ pub(crate) fn inert_json(text: &str) -> String {
 /// Why a run is not moving, for people. JSON keeps the word `set aside`, which programs know.
 pub(crate) fn why(status: &Status) -> Option<String> {
     status.quarantined.as_ref().map(|cause| format!("quarantined: {cause}")).or_else(|| status.why.clone())
+}
+
+/// The key of a run, as lists show it.
+pub(crate) fn key(tenant: &str, key: &str) -> String {
+    if tenant.is_empty() { key.to_owned() } else { format!("{tenant}/{key}") }
+}
+
+/// A decision about a review with this reason, in a word or two.
+pub(crate) fn decision(reason: Reason, action: Action) -> String {
+    match (reason, action) {
+        (Reason::AnswerWanted, Action::MarkApplied) => "answer".to_owned(),
+        (Reason::Discrepancy, Action::MarkUndone) => "mark corrected".to_owned(),
+        _ => action.name().replace('_', " "),
+    }
 }
 
 /// On one line, and not longer than that.

@@ -7,10 +7,18 @@ mod audit;
 mod batch;
 #[path = "command/labels.rs"]
 mod labels;
+#[path = "command/lists.rs"]
+mod lists;
+#[path = "command/people.rs"]
+mod people;
+#[path = "command/retention.rs"]
+mod retention;
 #[path = "command/schedules.rs"]
 mod schedules;
 #[path = "command/shards.rs"]
 mod shards;
+#[path = "command/shop.rs"]
+mod shop;
 #[path = "command/typed.rs"]
 mod typed;
 

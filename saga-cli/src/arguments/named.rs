@@ -1,11 +1,12 @@
 //! How runs, reviews and audit records are named on the command line.
 
-use clap::Args;
+use super::dates;
 use clap::builder::NonEmptyStringValueParser as Filled;
-use saga_core::RunId;
+use clap::{Arg, Args};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::operator::Role;
+use saga_core::{RunId, Timestamp};
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -78,6 +79,35 @@ pub(crate) struct Filter {
     /// Only runs that have not moved for this long, for example 1h
     #[arg(long, value_parser = humantime::parse_duration)]
     pub(crate) still_for: Option<Duration>,
+    /// Only runs that began then or later: 2026-03-01 or '2026-03-01 14:30' in UTC, RFC 3339, or '2026-03-01[Europe/Berlin]'
+    #[arg(long, value_name = "TIME", value_parser = dates::beginning)]
+    pub(crate) from: Option<Timestamp>,
+    /// Only runs that began then or earlier; a date stands for its whole day
+    #[arg(long, value_name = "TIME", value_parser = dates::end)]
+    pub(crate) until: Option<Timestamp>,
+}
+
+/// The arguments of [`Filter`], except the tenant, which also says whose a key is.
+pub(super) const FILTERS: [&str; 14] = [
+    "all",
+    "state",
+    "saga",
+    "version",
+    "key",
+    "step",
+    "text",
+    "question",
+    "reference",
+    "label",
+    "older_than",
+    "still_for",
+    "from",
+    "until",
+];
+
+/// Names the end of a period `--to`, in commands where that is not the new owner.
+pub(super) fn ending_with_to(until: Arg) -> Arg {
+    until.long("to").alias("until")
 }
 
 fn known<T: Copy>(all: impl IntoIterator<Item = (T, &'static str)>, name: &str) -> Result<T, String> {
@@ -116,7 +146,7 @@ pub(super) fn place(text: &str) -> Result<(RunId, u32), String> {
 }
 
 pub(super) fn reason(name: &str) -> Result<Reason, String> {
-    known(Reason::ALL.map(|reason| (reason, reason.name())), name)
+    known(Reason::every().map(|reason| (reason, reason.name())), name)
 }
 
 #[derive(Debug, Args)]

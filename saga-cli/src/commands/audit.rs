@@ -5,7 +5,7 @@ use crate::arguments::{Arguments, AuditCommand, Named};
 use crate::connect::{reader, run};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::line;
+
 use saga_core::operator::Operator;
 use saga_core::shards::ShardedStore;
 use saga_core::store::audit::{AuditEntry, AuditFilter, Recorded};
@@ -37,7 +37,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &AuditCommand, scree
             };
             let rows: Vec<Recorded> = entries.into_iter().map(|entry| entry.recorded).collect();
             let names = ["#", "AT", "WHO", "WHAT", "RUN", "REASON", "REFUSED BECAUSE"];
-            screen.list(&rows, &names, "no audit records match", listed)?;
+            screen.list(&rows, &names, "no audit records match", |row| listed(row, screen))?;
             more(rows.len(), *limit, rows.last().map(|last| last.number.to_string()));
             Ok(())
         }
@@ -100,12 +100,12 @@ async fn walk(operator: &Operator, mut each: impl FnMut(&AuditEntry) -> Result<(
     }
 }
 
-fn listed(recorded: &Recorded) -> Vec<String> {
+fn listed(recorded: &Recorded, screen: Screen) -> Vec<String> {
     let deed = &recorded.deed;
     let what = if deed.detail.is_empty() {
         deed.action.clone()
     } else {
-        format!("{} ({})", deed.action, line(&deed.detail, 80))
+        format!("{} ({})", deed.action, screen.cell(&deed.detail, 80))
     };
     vec![
         recorded.number.to_string(),
@@ -113,7 +113,7 @@ fn listed(recorded: &Recorded) -> Vec<String> {
         deed.actor.name.clone(),
         what,
         deed.run.map(|run| run.to_string()).unwrap_or_default(),
-        line(&deed.why, 80),
-        line(recorded.refused.as_deref().unwrap_or_default(), 80),
+        screen.cell(&deed.why, 80),
+        screen.cell(recorded.refused.as_deref().unwrap_or_default(), 80),
     ]
 }

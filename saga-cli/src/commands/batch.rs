@@ -1,15 +1,16 @@
 //! `saga batch ..`
 
 use super::{Intent, answered, dry_run, hindrance, more, not_in_vain};
-use crate::arguments::{Arguments, BatchCommand, Each};
-use crate::connect::{operator, reader};
+use crate::arguments::{Arguments, BatchCommand, Each, Named};
+use crate::connect::{operator, reader, run};
 use crate::exit::Exit;
-use crate::screen::{Form, Screen};
+use crate::screen::{Screen, tell};
 use indicatif::{ProgressBar, ProgressStyle};
 use saga_core::RunId;
 use saga_core::operator::{Answer, BatchAction, Operator};
 use saga_core::store::{BatchRow, Page};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use uuid::Uuid;
 
@@ -17,26 +18,44 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
     let reads = matches!(command, BatchCommand::List { .. } | BatchCommand::Show { .. });
     let operator = if reads { reader(arguments, false).await? } else { operator(arguments, false).await? };
     match command {
-        BatchCommand::Start { action, filter, to, pause, reason } => {
+        BatchCommand::Start { action, filter, runs, to, pause, reason } => {
             let action = action_of(*action, to.clone())?;
             let now = operator.desk().store().now().await?;
-            let items = operator.matching(filter.runs(now), &action).await?;
+            let (items, left_out) = if runs.is_empty() {
+                (operator.matching(filter.runs(now)?, &action).await?, 0)
+            } else {
+                chosen(&operator, runs, filter.tenant.as_deref().unwrap_or_default(), &action).await?
+            };
+            let partly = |()| match left_out {
+                0 => Ok(()),
+                _ => Err(Exit::Partly(format!("{left_out} of the chosen runs do not allow {}", action.name()))),
+            };
             let what = format!("{} {} runs", action.name(), items.len());
             let sample: Vec<RunId> = items.iter().take(5).map(|(run, _)| *run).collect();
             let named = sample.iter().map(RunId::to_string).collect::<Vec<_>>().join("\n  ");
             let text = if sample.is_empty() { String::new() } else { format!("For example:\n  {named}") };
             let refused = hindrance(&operator, action.right(), &reason.why);
             if screen.dry_run {
-                return dry_run(screen, refused, Intent::same(what), Would { count: items.len(), sample }, text);
+                let none =
+                    (items.is_empty() && left_out > 0).then(|| format!("no chosen run allows {}", action.name()));
+                return dry_run(
+                    screen,
+                    refused.or(none),
+                    Intent::same(what),
+                    Would { count: items.len(), sample },
+                    text,
+                )
+                .and_then(partly);
             }
             if items.is_empty() {
                 let name = action.name();
-                return Err(Exit::Refused(format!("no run matches these filters and allows {name}")));
+                let which = if runs.is_empty() { "no run matches these filters and" } else { "no chosen run" };
+                return Err(Exit::Refused(format!("{which} allows {name}")));
             }
             not_in_vain(screen, refused)?;
             screen.confirm_typed(&format!("This will {what}. {text}"), &items.len().to_string())?;
             match operator.freeze(items, &action, &reason.why).await? {
-                Ok(batch) => work_off(&operator, batch, *pause, screen).await,
+                Ok(batch) => work_off(&operator, batch, *pause, screen).await.and_then(partly),
                 Err(answer) => answered(screen, &answer),
             }
         }
@@ -92,6 +111,27 @@ pub(super) async fn perform(arguments: &Arguments, command: &BatchCommand, scree
             answered(screen, &operator.stop_batch(*batch, &reason.why).await?)
         }
     }
+}
+
+/// Those of the named runs that allow the action, and how many do not.
+async fn chosen(
+    operator: &Operator,
+    names: &[String],
+    tenant: &str,
+    action: &BatchAction,
+) -> Result<(Vec<(RunId, Option<u32>)>, usize), Exit> {
+    let mut runs = BTreeMap::new();
+    for name in names {
+        runs.insert(run(operator, &Named { run: name.clone(), tenant: tenant.to_owned() }).await?, name);
+    }
+    let items = operator.chosen(&runs.keys().copied().collect::<Vec<RunId>>(), action).await?;
+    for (run, _) in &items {
+        runs.remove(run);
+    }
+    for name in runs.values() {
+        tell(&format!("left out: `{name}` does not allow {}", action.name()));
+    }
+    Ok((items, runs.len()))
 }
 
 #[derive(Serialize)]
@@ -172,7 +212,7 @@ async fn work_off(operator: &Operator, batch: Uuid, pause: Duration, screen: Scr
         bar.set_position(progress.done as u64);
         if let Answer::Refused { .. } | Answer::Already { .. } = &progress.answer {
             let words = crate::words::line(&format!("{}: {}", progress.run, progress.answer), 300);
-            if screen.form == Form::Text {
+            if !screen.form.is_json() {
                 bar.suspend(|| eprintln!("{words}"))
             }
         }

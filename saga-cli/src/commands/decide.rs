@@ -2,8 +2,8 @@
 
 use super::{Intent, answered, dry_run, not_in_vain};
 use crate::exit::Exit;
-use crate::screen::{Form, Screen};
-use crate::words::why;
+use crate::screen::Screen;
+use crate::words::{self, why};
 use saga_core::RunId;
 use saga_core::decide::{Plan, Planned, State};
 use saga_core::journal::{Action, Decision, Reason};
@@ -51,8 +51,13 @@ pub(super) fn text_of_plan(preview: &Preview) -> String {
     if preview.plan.is_empty() {
         return "There is nothing to undo.".to_owned();
     }
-    let mut text = "To undo the whole run, in this order:".to_owned();
-    for Planned { call, step, plan } in &preview.plan {
+    format!("To undo the whole run, in this order:{}", text_of_undos(&preview.plan))
+}
+
+/// A line for each effect.
+pub(super) fn text_of_undos(plan: &[Planned]) -> String {
+    let mut text = String::new();
+    for Planned { call, step, plan } in plan {
         let plan = match plan {
             Plan::Undo => "is undone".to_owned(),
             Plan::UndoInCase => "may be there; its undo runs in any case".to_owned(),
@@ -107,6 +112,12 @@ pub(super) fn in_words(question: &Question, action: Action, is_cancelled: bool) 
         };
     };
     match action {
+        Action::MarkApplied if question.reason == Reason::AnswerWanted => {
+            format!("give the run its `{step}`: `saga run answer`")
+        }
+        Action::MarkUndone if question.reason == Reason::Discrepancy => {
+            format!("somebody put the difference about `{step}` right; the run stays as it is")
+        }
         Action::MarkApplied if is_cancelled => {
             format!("the effect of `{step}` is there: the run undoes it, as it was cancelled")
         }
@@ -211,7 +222,7 @@ pub(super) async fn ended(
     };
     let words = match &carried_out {
         CarriedOut::Yes { action } => {
-            let name = action.name().replace('_', " ");
+            let name = words::decision(question.reason, *action);
             format!("carried out: {name}. The run is now {}", became(operator, question.run, began).await?)
         }
         CarriedOut::No { why } => why.clone(),
@@ -220,7 +231,7 @@ pub(super) async fn ended(
         }
     };
     let refused = matches!(carried_out, CarriedOut::No { .. });
-    if screen.form != Form::Text || !refused {
+    if screen.form.is_json() || !refused {
         screen.one(&Decided { answer, carried_out: Some(&carried_out) }, || words.clone())?;
     }
     if refused {

@@ -1,19 +1,25 @@
 //! Carries out each command: calls [`saga_core::operator`], and puts its answer into words.
 
+mod archive;
 mod audit;
 mod batch;
 mod console;
 mod decide;
 mod definition;
+mod export;
 pub(crate) mod outbox;
 mod review;
 mod run;
+mod run_list;
 mod schedule;
+mod send;
+mod steer;
 mod store;
+mod to_approve;
 
 use crate::arguments::{Arguments, Command, Filter, Wanted};
 use crate::exit::Exit;
-use crate::screen::{Form, Screen};
+use crate::screen::Screen;
 use clap::CommandFactory;
 use saga_core::Timestamp;
 use saga_core::decide::State;
@@ -64,7 +70,7 @@ impl Intent {
 
 /// Prints an answer, and ends as it says.
 fn answered(screen: Screen, answer: &Answer) -> Result<(), Exit> {
-    if screen.form != Form::Text || answer.is_accepted() {
+    if screen.form.is_json() || answer.is_accepted() {
         screen.one(answer, || answer.to_string())?;
     }
     Exit::of(answer)
@@ -105,6 +111,21 @@ fn not_in_vain(screen: Screen, refused: Option<String>) -> Result<(), Exit> {
     refused.map_or(Ok(()), |why| Err(Exit::Refused(format!("refused: {why}"))))
 }
 
+/// Has an action confirmed. One that is `certain` to be refused, such as for a role, goes on unconfirmed, so that the audit records get the try.
+/// One that is only `refused` for now must not: it might be accepted a moment later.
+fn confirmed(
+    screen: Screen,
+    certain: Option<String>,
+    refused: Option<String>,
+    confirm: impl FnOnce() -> Result<(), Exit>,
+) -> Result<(), Exit> {
+    if certain.is_some() {
+        return Ok(());
+    }
+    not_in_vain(screen, refused)?;
+    confirm()
+}
+
 /// Says how to go on where a list may be longer than its page.
 fn more(rows: usize, limit: u32, next: Option<String>) {
     if let Some(next) = next.filter(|_| rows >= limit.min(LONGEST_BATCH) as usize) {
@@ -117,7 +138,10 @@ fn more(rows: usize, limit: u32, next: Option<String>) {
 struct Nothing {}
 
 impl Filter {
-    fn runs(&self, now: Timestamp) -> RunFilter {
+    fn runs(&self, now: Timestamp) -> Result<RunFilter, Exit> {
+        if self.from.zip(self.until).is_some_and(|(from, until)| from >= until) {
+            return Err(Exit::Usage("the period ends before `--from`: swap the two times".to_owned()));
+        }
         let named: Option<Vec<State>> = self
             .state
             .iter()
@@ -140,10 +164,11 @@ impl Filter {
             text: self.text.clone(),
             reason: self.question,
             reference: self.reference.clone(),
-            created_before: self.older_than.map(|span| now.minus(span)),
+            created_from: self.from,
+            created_before: self.older_than.map(|span| now.minus(span)).into_iter().chain(self.until).min(),
             still_since: self.still_for.map(|span| now.minus(span)),
             ..RunFilter::default()
         };
-        self.label.iter().cloned().fold(filter, RunFilter::label)
+        Ok(self.label.iter().cloned().fold(filter, RunFilter::label))
     }
 }

@@ -5,7 +5,7 @@ use crate::arguments::{Arguments, OutboxCommand};
 use crate::connect::operator;
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{ago, line};
+use crate::words::ago;
 use saga_core::operator::Right;
 use saga_core::store::Page;
 
@@ -22,8 +22,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &OutboxCommand, scre
                     (Some(at), true) => format!("dead for {}, and its key waits", ago(now, at)),
                     (Some(at), false) => format!("dead for {}", ago(now, at)),
                 };
-                let (topic, key) = (line(&row.topic, 40), line(&row.key, 40));
-                vec![row.message.to_string(), topic, key, row.attempts.to_string(), state, line(&row.error, 200)]
+                let (topic, key) = (screen.cell(&row.topic, 40), screen.cell(&row.key, 40));
+                vec![row.message.to_string(), topic, key, row.attempts.to_string(), state, screen.cell(&row.error, 200)]
             })
         }
         OutboxCommand::Retry { message, reason } => {

@@ -3,11 +3,11 @@
 use super::decide::{cancelled, consequences, decide, ended, in_words};
 use super::{Intent, Nothing, answered, dry_run, more, not_in_vain};
 use crate::arguments::{Arguments, Resolution, ReviewCommand};
-use crate::connect::{operator, question, reader};
+use crate::connect::{operator, question, question_for, question_where, reader};
 use crate::exit::Exit;
-use crate::screen::Screen;
-use crate::words::{ago, line, quoted};
-use saga_core::journal::{Action, Decision};
+use crate::screen::{Form, Screen};
+use crate::words::{self, ago, key, line, quoted};
+use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{Expected, Offer, Operator, Question, Right};
 use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
@@ -25,7 +25,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
     };
     let now = operator.desk().store().now().await?;
     match command {
-        ReviewCommand::List { all, owner, assignee, saga, question, limit, after, skip } => {
+        ReviewCommand::List { all, to_approve, owner, assignee, saga, question, limit, after, skip } => {
             let filter = QuestionFilter {
                 settled: *all,
                 run: None,
@@ -34,22 +34,45 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
                 reason: *question,
                 assignee: assignee.clone(),
             };
+            if *to_approve {
+                return super::to_approve::list(&operator, filter, *limit, screen).await;
+            }
             let rows = match *after {
                 Some((run, review)) => operator.questions_after(filter, run, review, *limit).await?,
                 None => operator.questions(filter, Page { skip: *skip, limit: *limit }).await?,
             };
-            let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "LAST ANSWER"];
-            screen.list(&rows, &names, "no reviews match", |row| listed(row, now))?;
+            if screen.form == Form::Csv {
+                let names = [
+                    "RUN",
+                    "#",
+                    "SAGA",
+                    "TENANT",
+                    "KEY",
+                    "STEP",
+                    "REASON",
+                    "OPENED",
+                    "OWNER",
+                    "ASSIGNED TO",
+                    "DECIDED",
+                    "REFERENCE",
+                    "MESSAGE",
+                ];
+                screen.list(&rows, &names, "no reviews match", in_full)?;
+            } else {
+                let names = ["RUN", "#", "KEY", "STEP", "REASON", "AGE", "OWNER", "ASSIGNED TO", "MESSAGE"];
+                screen.list(&rows, &names, "no reviews match", |row| listed(row, now))?;
+            }
             more(rows.len(), *limit, rows.last().map(|last| format!("{}:{}", last.run, last.review)));
             Ok(())
         }
         ReviewCommand::Show { question: asked } => {
             let question = question(&operator, asked).await?;
             let is_offered = question.offers.iter().any(|offer| offer.action == Action::MarkApplied);
+            let form = if is_offered { operator.answer_form(question.run, question.review).await? } else { None };
             let result = if is_offered { operator.expected_output(question.run, question.review).await? } else { None };
             let notes = notes(&operator, &question).await?;
             let cancelled = if question.offers.is_empty() { None } else { cancelled(&operator, question.run).await? };
-            let page = ReviewPage { question: &question, cancelled, result, notes };
+            let page = ReviewPage { question: &question, cancelled, result, form, notes };
             screen.one(&page, || page.text(now))
         }
         ReviewCommand::Assign { question: asked, to } => {
@@ -91,18 +114,26 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         }
         ReviewCommand::Resolve { question: asked, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::typed).transpose()?;
-            let decision = decision_of(*decision, result.as_deref())?;
-            let question = question(&operator, asked).await?;
+            let (corrects, decision) = (*decision == Resolution::Corrected, decision_of(*decision, result.as_deref())?);
+            let is_discrepancy = |question: &Question| question.reason == Reason::Discrepancy;
+            let question = if corrects {
+                question_where(&operator, asked, is_discrepancy).await?
+            } else {
+                question_for(&operator, asked, decision.action()).await?
+            };
+            if corrects && !is_discrepancy(&question) {
+                return Err(Exit::Refused("`corrected` is for a discrepancy: see `saga review show`".to_owned()));
+            }
             decide(&operator, &question, decision, &reason.why, screen).await
         }
         ReviewCommand::Approve { question: asked, reason } => {
-            let question = question(&operator, asked).await?;
+            let question = question_where(&operator, asked, |question| question.proposed.is_some()).await?;
             let Some(proposed) = &question.proposed else {
                 return Err(Exit::Refused("nobody has proposed a decision that needs a second person".to_owned()));
             };
-            let output =
-                proposed.output.as_ref().map_or_else(String::new, |output| format!(" with the result {output}"));
-            let (action, why) = (proposed.action.name().replace('_', " "), quoted(&proposed.why));
+            let with = if question.reason == Reason::AnswerWanted { "with" } else { "with the result" };
+            let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
+            let (action, why) = (words::decision(question.reason, proposed.action), quoted(&proposed.why));
             let Question { run, review, .. } = &question;
             let by = &proposed.by;
             let what = Intent::new(
@@ -129,7 +160,8 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             ended(&operator, &question, &answer, screen).await
         }
         ReviewCommand::Withdraw { question: asked, reason } => {
-            let Question { run, review, .. } = question(&operator, asked).await?;
+            let Question { run, review, .. } =
+                question_where(&operator, asked, |question| question.proposed.is_some()).await?;
             if screen.dry_run {
                 return dry_run(
                     screen,
@@ -158,6 +190,9 @@ struct ReviewPage<'a> {
     /// What to type behind `--result`.
     #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<Expected>,
+    /// What to fill in for `saga run answer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    form: Option<saga_core::operator::Form>,
     /// Notes about the review, and about its run.
     notes: Vec<Recorded>,
 }
@@ -168,7 +203,12 @@ impl ReviewPage<'_> {
         if let Some(cancelled) = self.cancelled {
             text.push_str(&format!("    {cancelled}\n"));
         }
-        if let Some(result) = &self.result {
+        if let Some(form) = &self.form {
+            text.push_str(&format!(
+                "\n`saga run answer` asks you at a terminal, or takes:\n{}",
+                crate::form::flags(form)
+            ));
+        } else if let Some(result) = &self.result {
             text.push_str(&format!("    with `applied`, `--result` has to be {}\n", result.words));
         }
         for note in &self.notes {
@@ -211,20 +251,19 @@ fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision,
             Decision::MarkApplied { output: Payload::from_bytes(result.unwrap_or("null").trim().as_bytes()) }
         }
         Resolution::NotApplied => Decision::MarkNotApplied,
-        Resolution::Undone => Decision::MarkUndone,
+        Resolution::Undone | Resolution::Corrected => Decision::MarkUndone,
         Resolution::Abandon => Decision::Abandon,
     })
 }
 
 fn listed(row: &Question, now: Timestamp) -> Vec<String> {
-    let waits = row
-        .proposed
-        .as_ref()
-        .map_or_else(String::new, |proposed| format!("[{} proposes {}] ", proposed.by, proposed.action));
+    let waits = row.proposed.as_ref().map_or_else(String::new, |proposed| {
+        format!("[{} proposes {}] ", proposed.by, named(row.reason, proposed.action))
+    });
     vec![
         row.run.to_string(),
         row.review.to_string(),
-        if row.tenant.is_empty() { row.key.clone() } else { format!("{}/{}", row.tenant, row.key) },
+        key(&row.tenant, &row.key),
         row.step.clone().unwrap_or_else(|| "-".to_owned()),
         row.reason.name().to_owned(),
         ago(now, row.opened),
@@ -232,6 +271,29 @@ fn listed(row: &Question, now: Timestamp) -> Vec<String> {
         row.assignee.clone().unwrap_or_else(|| "-".to_owned()),
         format!("{waits}{}", line(&row.last.message, 120)),
     ]
+}
+
+fn in_full(row: &Question) -> Vec<String> {
+    vec![
+        row.run.to_string(),
+        row.review.to_string(),
+        row.saga.clone(),
+        row.tenant.clone(),
+        row.key.clone(),
+        row.step.clone().unwrap_or_default(),
+        row.reason.name().to_owned(),
+        row.opened.to_string(),
+        row.owner.clone(),
+        row.assignee.clone().unwrap_or_default(),
+        row.decided.as_ref().map(ToString::to_string).unwrap_or_default(),
+        row.last.reference.clone().unwrap_or_default(),
+        row.last.message.clone(),
+    ]
+}
+
+/// A decision as the audit records name it.
+fn named(reason: Reason, action: Action) -> String {
+    words::decision(reason, action).replace(' ', "_")
 }
 
 pub(super) fn shown(question: &Question, is_cancelled: bool, now: Timestamp) -> String {
@@ -248,8 +310,13 @@ pub(super) fn shown(question: &Question, is_cancelled: bool, now: Timestamp) -> 
             text.push_str(&format!("    {name:<12}{}\n", quoted(&value)));
         }
     };
-    fact("last answer", Some(question.last.message.clone()));
-    fact("code", question.last.code.clone());
+    let (label, code) = match question.reason {
+        Reason::AnswerWanted => ("asks", None),
+        Reason::Discrepancy => ("differs", question.last.code.clone()),
+        _ => ("last answer", question.last.code.clone()),
+    };
+    fact(label, Some(question.last.message.clone()));
+    fact("code", code);
     fact("reference", question.last.reference.clone());
     fact("first error", question.first.as_ref().map(|first| first.message.clone()));
     fact("escalated", (question.level > 0).then(|| format!("{}x", question.level)));
@@ -257,21 +324,26 @@ pub(super) fn shown(question: &Question, is_cancelled: bool, now: Timestamp) -> 
     fact("decided", question.decided.as_ref().map(ToString::to_string));
     fact(
         "proposed",
-        question
-            .proposed
-            .as_ref()
-            .map(|proposed| format!("{} by {} at {}: {}", proposed.action, proposed.by, proposed.at, proposed.why)),
+        question.proposed.as_ref().map(|proposed| {
+            format!(
+                "{} by {} at {}: {}",
+                named(question.reason, proposed.action),
+                proposed.by,
+                proposed.at,
+                proposed.why
+            )
+        }),
     );
     for offer in &question.offers {
         let two = if offer.two_people { " (needs two people)" } else { "" };
         let refused = if offer.refused.is_some() { " (not allowed for you, or not now)" } else { "" };
         let what = in_words(question, offer.action, is_cancelled);
-        text.push_str(&format!("    {:<14}{what}{two}{refused}\n", offered(offer)));
+        text.push_str(&format!("    {:<14}{what}{two}{refused}\n", offered(question.reason, offer)));
     }
     text
 }
 
-/// A decision as `saga review resolve --with` takes it; `escalate` is a command of its own.
-fn offered(offer: &Offer) -> String {
-    offer.action.name().trim_start_matches("mark_").replace('_', "-")
+/// A decision as `saga review resolve --with` takes it; `answer` and `escalate` are commands of their own.
+fn offered(reason: Reason, offer: &Offer) -> String {
+    named(reason, offer.action).trim_start_matches("mark_").replace('_', "-")
 }

@@ -1,46 +1,57 @@
 //! `saga run ..`
 
 use super::decide::{decide, preview, text_of_plan};
-use super::{Intent, Nothing, answered, dry_run, hindrance, more, not_in_vain};
-use crate::arguments::{Arguments, Asked, Named, RunCommand};
-use crate::connect::{operator, question, reader, run};
+use super::send::Begun;
+use super::{Intent, Nothing, answered, dry_run, export, hindrance, not_in_vain, run_list, send, steer};
+use crate::arguments::{Arguments, Asked, Journal, Named, RunCommand};
+use crate::connect::{operator, question_for, reader, run};
 use crate::exit::Exit;
 use crate::screen::Screen;
-use crate::words::{ago, inert, line, quoted, why};
+use crate::words::{ago, inert, quoted, why};
 use saga_core::journal::Decision;
-use saga_core::operator::{Operator, Right, RunPage, StepPage};
+use saga_core::operator::{Amounts, Operator, Right, RunPage, StepFacts, StepPage};
 use saga_core::store::Page;
 use saga_core::store::audit::Recorded;
-use saga_core::{Status, Timestamp};
+use saga_core::{CallNumber, Timestamp};
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen: Screen) -> Result<(), Exit> {
-    let payloads =
-        matches!(command, RunCommand::Show { payloads: true, .. } | RunCommand::Journal { payloads: true, .. });
-    let reads = matches!(
-        command,
-        RunCommand::List { .. } | RunCommand::Count { .. } | RunCommand::Show { .. } | RunCommand::Journal { .. }
-    );
-    let operator = if reads { reader(arguments, payloads).await? } else { operator(arguments, payloads).await? };
+    let operator = match command {
+        RunCommand::Send(command) => return send::perform(arguments, command, screen).await,
+        RunCommand::Steer(command) => return steer::perform(arguments, command, screen).await,
+        RunCommand::Import(asked) => return export::import(arguments, asked, screen).await,
+        RunCommand::Journal(asked) if asked.open => return export::open_runs(arguments, asked, screen).await,
+        RunCommand::Show { payloads, .. } | RunCommand::Journal(Journal { payloads, .. }) => {
+            reader(arguments, *payloads).await?
+        }
+        RunCommand::List { .. } | RunCommand::Count { .. } | RunCommand::Amounts { .. } => {
+            reader(arguments, false).await?
+        }
+        _ => operator(arguments, false).await?,
+    };
     let now = operator.desk().store().now().await?;
     match command {
+        // These have returned above.
+        RunCommand::Send(_) | RunCommand::Steer(_) | RunCommand::Import(_) => Ok(()),
         RunCommand::List { filter, limit, after, skip } => {
-            let rows = match after {
-                Some(last) => {
-                    let last = run(&operator, &Named { run: last.clone(), tenant: String::new() }).await?;
-                    operator.runs_after(filter.runs(now), last, *limit).await?
-                }
-                None => operator.runs(filter.runs(now), Page { skip: *skip, limit: *limit }).await?,
+            let after = match after {
+                Some(last) => Some(run(&operator, &Named { run: last.clone(), tenant: String::new() }).await?),
+                None => None,
             };
-            let names = ["RUN", "SAGA", "KEY", "STATE", "AGE", "WHY IT WAITS OR FAILED"];
-            screen.list(&rows, &names, "no runs match; `--all` includes ended runs", |row| listed(row, now))?;
-            more(rows.len(), *limit, rows.last().map(|last| last.run.to_string()));
-            Ok(())
+            run_list::list(&operator, filter.runs(now)?, after, Page { skip: *skip, limit: *limit }, screen).await
+        }
+        RunCommand::Amounts { filter } => {
+            let mut runs = filter.runs(now)?;
+            // Abandoned runs have ended, and count here.
+            if filter.state.is_empty() {
+                runs.states.clear();
+            }
+            run_list::amounts(&operator, runs, screen).await
         }
         RunCommand::Find { text } => {
             let found = operator.search(text).await?;
-            let names = ["RUN", "SAGA", "KEY", "STATE", "AGE", "WHY IT WAITS OR FAILED"];
-            screen.list(&found.runs, &names, "nothing found", |row| listed(row, now))?;
+            run_list::print(&operator, &found.runs, "nothing found", screen).await?;
             if let Some(since) = found.since {
                 let which = if found.many_open { "runs" } else { "ended runs" };
                 eprintln!(
@@ -51,22 +62,33 @@ pub(super) async fn perform(arguments: &Arguments, command: &RunCommand, screen:
             Ok(())
         }
         RunCommand::Count { filter } => {
-            let rows: Vec<Counted> = operator.count(filter.runs(now)).await?.into_iter().map(Counted::from).collect();
+            let rows: Vec<Counted> = operator.count(filter.runs(now)?).await?.into_iter().map(Counted::from).collect();
             screen.list(&rows, &["STATE", "RUNS"], "no runs match; `--all` includes ended runs", |row| {
                 vec![row.state.to_string(), row.runs.to_string()]
             })
         }
         RunCommand::Show { run: named, whole, .. } => {
             let page = operator.run(run(&operator, named).await?, *whole).await?;
-            screen.one(&page, || shown(&page, now))
+            let run = page.status.run;
+            let amounts =
+                operator.amounts_of(std::slice::from_ref(&page.status)).await?.remove(&run).unwrap_or_default();
+            let shown = Shown { step_facts: operator.step_facts(run, &page.steps).await?, amounts, page };
+            screen.one(&shown, || text_of(&shown, now))
         }
-        RunCommand::Journal { run: named, .. } => {
+        RunCommand::Journal(Journal { run: name, tenant, .. }) => {
+            let named = &Named { run: name.clone().unwrap_or_default(), tenant: tenant.clone().unwrap_or_default() };
             let page = operator.run(run(&operator, named).await?, true).await?;
             let names = ["#", "AT", "STEP", "WHAT HAPPENED", "VALUE"];
             screen.list(&page.moments, &names, "the journal has no entries", |entry| {
                 let value = entry.payload.as_deref().unwrap_or_default();
                 let step = entry.step.clone().unwrap_or_default();
-                vec![entry.sequence.to_string(), entry.at.to_string(), step, line(&entry.words, 200), line(value, 200)]
+                vec![
+                    entry.sequence.to_string(),
+                    entry.at.to_string(),
+                    step,
+                    screen.cell(&entry.words, 200),
+                    screen.cell(value, 200),
+                ]
             })
         }
         RunCommand::Cancel { run: named, reason } => cancel(&operator, named, &reason.why, screen).await,
@@ -143,14 +165,20 @@ impl From<(saga_core::decide::State, u64)> for Counted {
 }
 
 #[derive(Serialize)]
-struct Begun {
-    run: saga_core::RunId,
+struct Shown {
+    #[serde(flatten)]
+    page: RunPage,
+    #[serde(skip_serializing_if = "Amounts::is_empty")]
+    amounts: Amounts,
+    /// Amounts and links, by the number of the call.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    step_facts: BTreeMap<CallNumber, StepFacts>,
 }
 
 /// Decides the open review of a run.
 async fn about(operator: &Operator, run: &Named, decision: Decision, why: &str, screen: Screen) -> Result<(), Exit> {
     let run = Named { run: run.run.clone(), tenant: run.tenant.clone() };
-    let question = question(operator, &Asked { run, number: None }).await?;
+    let question = question_for(operator, &Asked { run, number: None }, decision.action()).await?;
     decide(operator, &question, decision, why, screen).await
 }
 
@@ -169,20 +197,7 @@ async fn cancel(operator: &Operator, named: &Named, why: &str, screen: Screen) -
     answered(screen, &operator.cancel(run, why).await?)
 }
 
-fn listed(row: &Status, now: Timestamp) -> Vec<String> {
-    let why = why(row).or_else(|| row.error.clone()).unwrap_or_default();
-    vec![
-        row.run.to_string(),
-        format!("{} v{}", row.saga, row.version),
-        if row.tenant.is_empty() { row.key.clone() } else { format!("{}/{}", row.tenant, row.key) },
-        // It says `running` of a run that is kept from all workers until somebody helps it.
-        if row.quarantined.is_some() { "quarantined".to_owned() } else { row.state.to_string() },
-        ago(now, row.created),
-        line(&why, 160),
-    ]
-}
-
-fn shown(page: &RunPage, now: Timestamp) -> String {
+fn text_of(Shown { page, amounts, step_facts }: &Shown, now: Timestamp) -> String {
     let status = &page.status;
     let mut readable = status.clone();
     readable.why = why(status);
@@ -195,6 +210,7 @@ fn shown(page: &RunPage, now: Timestamp) -> String {
     fact("key", &status.key);
     fact("tenant", &status.tenant);
     fact("owner", &page.owner);
+    fact("amount", &amounts.to_string());
     fact("created", &format!("{} ({} ago)", status.created, ago(now, status.created)));
     fact("updated", &format!("{} ({} ago)", status.updated, ago(now, status.updated)));
     fact("deadline", &page.deadline.map(|at| at.to_string()).unwrap_or_default());
@@ -209,7 +225,7 @@ fn shown(page: &RunPage, now: Timestamp) -> String {
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
-        text.push_str(&step_text(step));
+        text.push_str(&step_text(step, step_facts.get(&step.view.call)));
     }
     if text.contains("[not shown]") {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
@@ -234,7 +250,7 @@ pub(super) fn deed(recorded: &Recorded) -> String {
     quoted(&format!("{} {} {what}: {}{refused}", recorded.at, deed.actor.name, deed.why))
 }
 
-fn step_text(step: &StepPage) -> String {
+fn step_text(step: &StepPage, facts: Option<&StepFacts>) -> String {
     let view = &step.view;
     let promise =
         step.promise.as_ref().map_or_else(String::new, |promise| format!(" ({})", super::definition::class(promise)));
@@ -247,6 +263,12 @@ fn step_text(step: &StepPage) -> String {
         text.push_str(&format!("    result  {output}\n"));
     }
     text.push_str(&format!("    key     {}\n", step.key));
+    if let Some(amount) = facts.and_then(|facts| facts.amount.as_ref()) {
+        text.push_str(&format!("    amount  {}\n", quoted(&amount.to_string())));
+    }
+    if let Some(link) = facts.and_then(|facts| facts.link.as_ref()) {
+        text.push_str(&format!("    link    {}\n", quoted(link)));
+    }
     for attempt in &step.tries {
         let phase = format!("{:?}", attempt.phase).to_lowercase();
         let failure = attempt.failure.as_ref().map_or_else(String::new, |failure| {

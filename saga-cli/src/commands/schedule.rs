@@ -51,7 +51,7 @@ async fn list(operator: &Operator, after: &str, limit: u32, screen: Screen) -> R
     let rows = operator.schedules(after, limit).await?;
     screen.list(&rows, &["SCHEDULE", "SAGA", "TIMES", "NEXT", "STATE"], "there is no schedule", |row| {
         let cron = row.cron.as_ref().map(ToString::to_string).unwrap_or_default();
-        vec![row.name.clone(), row.saga.clone(), cron, next(row, "\n"), line(&row.in_words(), 200)]
+        vec![row.name.clone(), row.saga.clone(), cron, next(row, "\n"), screen.cell(&row.in_words(), 200)]
     })?;
     more(rows.len(), limit, rows.last().map(|last| format!("'{}'", line(&last.name, 200).replace('\'', r"'\''"))));
     Ok(())

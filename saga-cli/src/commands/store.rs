@@ -36,6 +36,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &StoreCommand, scree
         }
         StoreCommand::Backup { file } => backup(arguments, file, screen),
         StoreCommand::Restore { file } => restore(arguments, file, screen),
+        StoreCommand::Archive(asked) => super::archive::perform(&operator(arguments, true).await?, asked, screen).await,
         StoreCommand::Purge { ended_for, reason } => {
             purge(&operator(arguments, false).await?, *ended_for, &reason.why, screen).await
         }

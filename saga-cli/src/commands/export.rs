@@ -1,0 +1,141 @@
+//! `saga run journal --open` and `saga run import`: runs leave a store as lines of JSON, and come back for viewing.
+
+use super::{Intent, dry_run};
+use crate::archive_files;
+use crate::arguments::{Arguments, Import, Journal};
+use crate::connect::{operator, principal};
+use crate::exit::Exit;
+use crate::screen::Screen;
+use crate::words::inert_json;
+use saga_core::operator::{Right, open_states};
+use saga_core::store::audit::AuditRecord;
+use saga_core::store::{Change, ExportedRun, OperatorStore, RunFilter};
+use saga_sqlite::{SqliteOptions, SqliteStore};
+use serde::Serialize;
+use std::io::IsTerminal;
+use std::path::PathBuf;
+
+/// So many runs are in memory at a time.
+const TOGETHER: usize = 100;
+
+#[derive(Serialize)]
+struct Count {
+    count: u64,
+}
+
+/// Why the role does not do, if so.
+fn lacks_role(arguments: &Arguments, what: &str) -> Option<String> {
+    let (role, least) = (arguments.role, Right::Purge.least());
+    (role < least).then(|| format!("as {role} you may not {what}: that takes the role {least}"))
+}
+
+pub(super) async fn open_runs(arguments: &Arguments, asked: &Journal, screen: Screen) -> Result<(), Exit> {
+    let operator = operator(arguments, true).await?;
+    let (saga, tenant) = (asked.saga.clone(), asked.tenant.clone());
+    let filter = RunFilter { states: open_states(), saga, tenant, version: asked.version, ..RunFilter::default() };
+    // With a typing mistake, a test would replay nothing and pass.
+    if let Some(saga) = &asked.saga
+        && !operator.definitions().await?.iter().any(|(row, _)| row.definition.saga == *saga)
+        && operator.count(filter.clone()).await?.is_empty()
+    {
+        return Err(Exit::Refused(format!("no worker has registered this saga: `{saga}`; see `saga definition list`")));
+    }
+    if screen.dry_run {
+        let count = operator.count(filter).await?.iter().map(|(_, count)| count).sum();
+        let what = Intent::same(format!("export {count} open runs, with no value masked"));
+        return dry_run(screen, lacks_role(arguments, "export runs"), what, Count { count }, String::new());
+    }
+    let mut export = match operator.export(filter, asked.reason.as_deref().unwrap_or_default()).await? {
+        Ok(export) => export,
+        Err(answer) => return Exit::of(&answer),
+    };
+    let (mut count, is_shown) = (0, std::io::stdout().is_terminal());
+    while let runs = export.next(TOGETHER).await?
+        && !runs.is_empty()
+    {
+        for run in &runs {
+            let line = archive_files::line(run)?;
+            // A file gets the entries byte for byte.
+            screen.print(&if is_shown { inert_json(&line) } else { line })?;
+        }
+        count += runs.len();
+    }
+    eprintln!("exported {count} open runs. No value is masked: keep them as safe as the store");
+    Ok(())
+}
+
+#[derive(Default, Serialize)]
+struct Imported {
+    imported: u64,
+    already_there: u64,
+}
+
+pub(super) async fn import(arguments: &Arguments, asked: &Import, screen: Screen) -> Result<(), Exit> {
+    let (files, into, who) = (archive_files::named(&asked.files)?, asked.into.display(), principal(arguments, true)?);
+    // A file that is there may be a store of workers: its schema stays as it is.
+    let is_there = std::fs::metadata(&asked.into).is_ok_and(|file| file.len() > 0);
+    let options = SqliteOptions::file(&asked.into).readers(1);
+    let there = is_there.then(|| options.clone().existing().open()).transpose()?;
+    let mut refused = lacks_role(arguments, "import runs");
+    if let (None, Some(store)) = (&refused, &there) {
+        refused = store.import_refused().await?.map(|refused| format!("{into}: {refused}"));
+    }
+    if screen.dry_run {
+        let mut count = 0;
+        for file in &files {
+            archive_files::read(file)?.try_for_each(|run| run.map(|_| count += 1))?;
+        }
+        let what = Intent::same(format!("read {count} runs into {into}, except those that it has"));
+        return dry_run(screen, refused, what, Count { count }, String::new());
+    }
+    let deed = |detail| AuditRecord {
+        actor: who.actor,
+        role: who.role.name().to_owned(),
+        origin: who.origin,
+        action: "import".to_owned(),
+        run: None,
+        review: None,
+        saga: None,
+        seen: None,
+        why: String::new(),
+        detail,
+        batch: None,
+    };
+    if let Some(why) = refused {
+        if let Some(store) = there {
+            drop(store.act(Change::Refuse(why.clone()), deed(String::new())).await?);
+        }
+        return Err(Exit::Refused(format!("refused: {why}")));
+    }
+    let store = there.map_or_else(|| options.open(), Ok)?;
+    let mut done = Imported::default();
+    let read = read_into(&store, &files, &mut done).await;
+    let words = format!("imported {} runs; {} were there already", done.imported, done.already_there);
+    drop(store.act(Change::Record, deed(format!("from {} files: {words}", files.len()))).await?);
+    read.map_err(|end| match end {
+        Exit::Usage(why) if done.imported > 0 => Exit::Partly(format!("{why}. Before that, {words}")),
+        other => other,
+    })?;
+    screen.one(&done, || format!("{words}. See them with `saga --store {into} run list --all`"))
+}
+
+/// Stops at the first line that is no run, and has imported those before it.
+async fn read_into(store: &SqliteStore, files: &[PathBuf], done: &mut Imported) -> Result<(), Exit> {
+    for file in files {
+        let mut lines = archive_files::read(file)?;
+        loop {
+            let mut runs: Vec<ExportedRun> = Vec::new();
+            let read = lines.by_ref().take(TOGETHER).try_for_each(|run| run.map(|run| runs.push(run)));
+            let count = runs.len();
+            let new =
+                store.import(runs).await?.map_err(|refused| Exit::Refused(format!("{}: {refused}", file.display())))?;
+            done.imported += new as u64;
+            done.already_there += (count - new) as u64;
+            read?;
+            if count < TOGETHER {
+                break;
+            }
+        }
+    }
+    Ok(())
+}

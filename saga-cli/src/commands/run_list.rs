@@ -1,0 +1,119 @@
+//! Lists of runs, and what their effects are worth.
+
+use super::more;
+use crate::exit::Exit;
+use crate::screen::{Form, Screen};
+use crate::words::{ago, key, line, why};
+use saga_core::operator::{Amounts, Operator, Sums};
+use saga_core::store::limits::LONGEST_BATCH;
+use saga_core::store::{Page, RunFilter};
+use saga_core::{Amount, RunId, Status, Timestamp};
+use serde::Serialize;
+
+/// Prints a part of a list, which may be longer than a page of the store.
+pub(super) async fn list(
+    operator: &Operator,
+    filter: RunFilter,
+    after: Option<RunId>,
+    page: Page,
+    screen: Screen,
+) -> Result<(), Exit> {
+    let mut runs: Vec<Status> = Vec::new();
+    loop {
+        let limit = (page.limit as usize - runs.len()).min(LONGEST_BATCH as usize) as u32;
+        let next = match runs.last().map(|last| last.run).or(after) {
+            Some(last) => operator.runs_after(filter.clone(), last, limit).await?,
+            None => operator.runs(filter.clone(), Page { limit, ..page }).await?,
+        };
+        let is_last = next.len() < limit as usize;
+        runs.extend(next);
+        if is_last || runs.len() >= page.limit as usize {
+            print(operator, &runs, "no runs match; `--all` includes ended runs", screen).await?;
+            more(runs.len(), page.limit, runs.last().filter(|_| !is_last).map(|last| last.run.to_string()));
+            return Ok(());
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Listed<'a> {
+    #[serde(flatten)]
+    status: &'a Status,
+    #[serde(skip_serializing_if = "Amounts::is_empty")]
+    amounts: Amounts,
+}
+
+pub(super) async fn print(operator: &Operator, runs: &[Status], empty: &str, screen: Screen) -> Result<(), Exit> {
+    let (now, mut amounts) = (operator.desk().now().await?, operator.amounts_of(runs).await?);
+    let has_amounts = !amounts.is_empty();
+    let listed = |status| Listed { status, amounts: amounts.remove(&status.run).unwrap_or_default() };
+    let rows: Vec<Listed<'_>> = runs.iter().map(listed).collect();
+    if screen.form == Form::Csv {
+        let names = ["RUN", "SAGA", "VERSION", "TENANT", "KEY", "STATE", "STEP", "CREATED", "UPDATED", "AMOUNT", "WHY"];
+        return screen.list(&rows, &names, empty, in_full);
+    }
+    let names = ["RUN", "SAGA", "KEY", "STATE", "AGE"].into_iter().chain(has_amounts.then_some("AMOUNT"));
+    let names: Vec<&str> = names.chain(["WHY IT WAITS OR FAILED"]).collect();
+    screen.list(&rows, &names, empty, |row| in_short(row, has_amounts, now))
+}
+
+fn in_short(Listed { status, amounts }: &Listed<'_>, has_amounts: bool, now: Timestamp) -> Vec<String> {
+    let mut cells = vec![
+        status.run.to_string(),
+        format!("{} v{}", status.saga, status.version),
+        key(&status.tenant, &status.key),
+        state(status),
+        ago(now, status.created),
+    ];
+    cells.extend(has_amounts.then(|| amounts.to_string()));
+    cells.push(line(&trouble(status), 160));
+    cells
+}
+
+fn in_full(Listed { status, amounts }: &Listed<'_>) -> Vec<String> {
+    vec![
+        status.run.to_string(),
+        status.saga.clone(),
+        status.version.to_string(),
+        status.tenant.clone(),
+        status.key.clone(),
+        state(status),
+        status.step.clone().unwrap_or_default(),
+        status.created.to_string(),
+        status.updated.to_string(),
+        amounts.to_string(),
+        trouble(status),
+    ]
+}
+
+/// The store says `running` of a run that is kept from all workers until somebody helps it.
+fn state(status: &Status) -> String {
+    if status.quarantined.is_some() { "quarantined".to_owned() } else { status.state.to_string() }
+}
+
+fn trouble(status: &Status) -> String {
+    why(status).or_else(|| status.error.clone()).unwrap_or_default()
+}
+
+#[derive(Serialize)]
+struct Total<'a> {
+    saga: &'a str,
+    currency: &'a str,
+    #[serde(flatten)]
+    sums: Sums,
+}
+
+pub(super) async fn amounts(operator: &Operator, filter: RunFilter, screen: Screen) -> Result<(), Exit> {
+    let sagas = operator.amounts(filter).await?;
+    let rows: Vec<Total<'_>> = sagas
+        .iter()
+        .flat_map(|(saga, amounts)| amounts.by_currency().map(move |(currency, sums)| Total { saga, currency, sums }))
+        .collect();
+    let names = ["SAGA", "CURRENCY", "HELD", "IN DOUBT", "LEFT BEHIND"];
+    screen.list(&rows, &names, "nothing is held, in doubt or left behind", |Total { saga, currency, sums }| {
+        // The currency has a column of its own, so that a spreadsheet can add the others up.
+        let number = |units| Amount::new(units, *currency).to_string().split(' ').take(1).collect::<String>();
+        let numbers = [sums.held, sums.in_doubt, sums.left_behind].map(number);
+        [(*saga).to_owned(), (*currency).to_owned()].into_iter().chain(numbers).collect()
+    })
+}

@@ -1,0 +1,66 @@
+//! `saga review list --to-approve`: what others have proposed, and what a second person types to agree.
+
+use crate::exit::Exit;
+use crate::screen::Screen;
+use crate::words::{decision, key};
+use saga_core::operator::{Operator, Question, WayBack};
+use saga_core::store::QuestionFilter;
+use serde::Serialize;
+
+#[derive(Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+enum Waiting {
+    Review(Box<Question>),
+    WayBack {
+        tenant: String,
+        key: String,
+        saga: String,
+        #[serde(flatten)]
+        way: WayBack,
+    },
+}
+
+pub(super) async fn list(operator: &Operator, filter: QuestionFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
+    let reviews = operator.awaiting_agreement(filter.clone(), limit.saturating_add(1)).await?;
+    let mut rows: Vec<Waiting> = reviews.into_iter().map(|review| Waiting::Review(Box::new(review))).collect();
+    // A way back is no review: it has neither a reason for one, nor an assignee.
+    if filter.reason.is_none() && filter.assignee.is_none() {
+        for way in operator.ways_back_awaiting_agreement().await? {
+            let Some(run) = operator.desk().store().run(way.run).await? else { continue };
+            let fits = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
+            if fits(&filter.saga, &run.definition.saga) && fits(&filter.owner, &run.owner) {
+                rows.push(Waiting::WayBack { tenant: run.tenant, key: run.key, saga: run.definition.saga, way });
+            }
+        }
+    }
+    let has_more = rows.len() > limit as usize;
+    rows.truncate(limit as usize);
+    let names = ["KEY", "PROPOSED", "BY", "AT", "REASON", "TO AGREE"];
+    screen.list(&rows, &names, "nothing waits for your agreement", |row| {
+        let (key, what, proposed, command) = match row {
+            Waiting::Review(review) => {
+                let proposed = review.proposed.as_ref();
+                let what = proposed.map(|proposed| decision(review.reason, proposed.action)).unwrap_or_default();
+                (
+                    key(&review.tenant, &review.key),
+                    format!("{}: {what}", review.step.as_deref().unwrap_or("the run")),
+                    proposed.map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
+                    format!("saga review approve {} {}", review.run, review.review),
+                )
+            }
+            Waiting::WayBack { tenant, key: name, way, .. } => (
+                key(tenant, name),
+                format!("back to {}", way.step),
+                way.proposed.as_ref().map(|proposed| (&proposed.by, proposed.at, &proposed.why)),
+                format!("saga run back {} --to {}", way.run, way.to),
+            ),
+        };
+        let (by, at, why) =
+            proposed.map(|(by, at, why)| (by.clone(), at.to_string(), screen.cell(why, 120))).unwrap_or_default();
+        vec![key, what, by, at, why, command]
+    })?;
+    if has_more {
+        eprintln!("there are more: raise `--limit`");
+    }
+    Ok(())
+}
