@@ -2,10 +2,12 @@
 
 mod named;
 mod outbox;
+mod reconcile;
 mod schedule;
 
 pub(crate) use named::{Asked, Deeds, Filter, Named, Wanted, Why};
 pub(crate) use outbox::OutboxCommand;
+pub(crate) use reconcile::Reconcile;
 pub(crate) use schedule::{OfSchedule, ScheduleCommand};
 
 use crate::screen::Form;
@@ -114,6 +116,8 @@ pub(crate) enum Command {
     /// Lists, retries and skips messages that could not be delivered
     #[command(subcommand)]
     Outbox(OutboxCommand),
+    /// Compares a statement of the other side with the journals
+    Reconcile(Reconcile),
     /// Lists schedules with their next times; pauses, runs and backfills them
     #[command(subcommand)]
     Schedule(ScheduleCommand),

@@ -15,6 +15,7 @@ const PACKAGES: &[&str] = &[
     "saga-postgres",
     "saga-nats",
     "saga-webhook",
+    "saga-reconcile",
     "saga-console",
     "saga-cli",
     "typed-sagas",

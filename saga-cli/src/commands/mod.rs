@@ -6,6 +6,7 @@ mod console;
 mod decide;
 mod definition;
 pub(crate) mod outbox;
+mod reconcile;
 mod review;
 mod run;
 mod schedule;
@@ -31,6 +32,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Audit(command) => audit::perform(&arguments, command, screen).await,
         Command::Definition(command) => definition::perform(&arguments, command, screen).await,
         Command::Outbox(command) => outbox::perform(&arguments, command, screen).await,
+        Command::Reconcile(command) => reconcile::perform(&arguments, command, screen).await,
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
         Command::Console { listen, people, proxy } => {

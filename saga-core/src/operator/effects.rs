@@ -7,12 +7,13 @@ use crate::exchange::FailureReport;
 use crate::journal::{Amount, Discrepancy, Phase, Run, StepState, StepStatus};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::audit::AuditRecord;
+use crate::store::limits::LONGEST_BATCH;
 use crate::store::{RunFilter, RunRow, RunWalk};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
 /// What a journal says of the effect of one call.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Effect {
     /// The key under which it was sent.
@@ -28,7 +29,7 @@ pub struct Effect {
     /// Its step.
     pub step: String,
     /// When it was first sent.
-    #[serde(serialize_with = "crate::run::as_text")]
+    #[serde(with = "crate::run::text")]
     pub at: Timestamp,
     /// What is known of it.
     pub state: EffectState,
@@ -37,7 +38,7 @@ pub struct Effect {
 }
 
 /// What is known of an [`Effect`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum EffectState {
@@ -138,6 +139,7 @@ impl Operator {
         let known: Vec<_> = self.definitions().await?.into_iter().filter_map(|(_, blueprint)| blueprint).collect();
         let mut sagas: Vec<&String> =
             known.iter().filter(|known| known.step(step).is_some()).map(|known| &known.saga).collect();
+        sagas.sort();
         sagas.dedup();
         if sagas.is_empty() {
             let steps: std::collections::BTreeSet<&str> =
@@ -164,6 +166,22 @@ impl Operator {
         let Some(row) = self.desk.store.run(run).await? else { return Ok(None) };
         let folded = self.desk.client.inspect(run).await?;
         Ok(folded.step(call).map(|step| effect(&row, &folded, call, step)).filter(|effect| effect.key == key))
+    }
+
+    /// Returns when the journal recorded the undo of an effect, if it has.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn undone_at(&self, effect: &Effect) -> Result<Option<Timestamp>, ClientError> {
+        let mut after = 0;
+        loop {
+            let entries = self.desk.store.journal(effect.run, after, LONGEST_BATCH).await?;
+            let undone = entries.iter().find(|entry| entry.kind == "undone" && entry.call == Some(effect.call));
+            match (undone, entries.last()) {
+                (None, Some(last)) => after = last.sequence,
+                (undone, _) => return Ok(undone.map(|entry| entry.at)),
+            }
+        }
     }
 
     /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say what the books have. Each

@@ -1,0 +1,60 @@
+//! Asks what a statement leaves open. Without a terminal, it refuses, and names the flag that settles it.
+
+use crate::exit::Exit;
+use crate::words::line;
+use saga_reconcile::{Options, Question, Setting};
+use std::io::{IsTerminal, Write};
+use std::path::Path;
+
+pub(super) fn settle(file: &Path, question: &Question, options: &mut Options) -> Result<(), Exit> {
+    let (flag, text) = (question.setting.flag(), line(&format!("{}: {}", file.display(), question.text), 600));
+    let example = if question.setting == Setting::Currency { "EUR" } else { "2026-03-31" };
+    let choices = |name: &dyn Fn(&str) -> String| -> String {
+        let choice =
+            |(answer, meaning): &(String, String)| line(format!("{}  {meaning}", name(answer)).trim_end(), 200);
+        question.choices.iter().map(|one| format!("\n  {}", choice(one))).collect()
+    };
+    if !std::io::stdin().is_terminal() {
+        return Err(Exit::Usage(if question.choices.is_empty() {
+            format!("{text}. Add `{flag}`, for example `{flag} {example}`")
+        } else {
+            format!("{text}. Add one of:{}", choices(&|answer| format!("{flag} {}", for_a_shell(answer))))
+        }));
+    }
+    eprintln!("{text}.{}", choices(&str::to_owned));
+    loop {
+        if question.choices.is_empty() {
+            eprint!("Type it, for example {example}: ");
+        } else {
+            eprint!("Type one of these: ");
+        }
+        std::io::stderr().flush()?;
+        let mut typed = String::new();
+        std::io::stdin().read_line(&mut typed)?;
+        let typed = typed.trim();
+        if typed.is_empty() {
+            return Err(Exit::Usage(format!("no answer, so nothing was compared: answer, or add `{flag}`")));
+        }
+        let chosen =
+            question.choices.iter().find(|(answer, _)| line(answer, 200).to_lowercase() == typed.to_lowercase());
+        let Some(answer) = chosen.map(|(answer, _)| answer.as_str()).or(question.choices.is_empty().then_some(typed))
+        else {
+            continue;
+        };
+        match options.set(question.setting, answer) {
+            Ok(()) => {
+                eprintln!("Next time, add: {flag} {}", line(&for_a_shell(answer), 200));
+                return Ok(());
+            }
+            Err(error) => eprintln!("{}", line(&error.to_string(), 200)),
+        }
+    }
+}
+
+/// A name from the file as one word that a shell does not obey.
+fn for_a_shell(word: &str) -> String {
+    if word.chars().all(|letter| letter.is_alphanumeric() || "-_./".contains(letter)) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', "'\\''"))
+}

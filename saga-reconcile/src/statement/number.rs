@@ -1,0 +1,163 @@
+//! Reads amounts as people write them, into whole numbers. Never rounds, and never picks one of two readings.
+
+use crate::options::Decimal;
+
+/// An amount as it stands in a cell.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Written<'a> {
+    negative: bool,
+    /// Digits and the marks between them.
+    digits: &'a str,
+    exponent: i32,
+    /// A code or a symbol beside the number.
+    pub(super) currency: Option<&'a str>,
+}
+
+const SYMBOLS: [&str; 7] = ["\u{20ac}", "$", "\u{a3}", "\u{a5}", "\u{20b9}", "z\u{142}", "kr"];
+
+/// The code for a word or a symbol, in capitals. `None` for a symbol that several currencies use.
+pub(super) fn currency_code(text: &str) -> Option<String> {
+    let word = text.trim_end_matches('.').to_uppercase();
+    Some(match word.as_str() {
+        "\u{20ac}" | "EURO" => "EUR".to_owned(),
+        "\u{a3}" => "GBP".to_owned(),
+        "\u{20b9}" => "INR".to_owned(),
+        "Z\u{141}" => "PLN".to_owned(),
+        "" | "$" | "\u{a5}" | "KR" => return None,
+        _ => word,
+    })
+}
+
+/// Whether this is a symbol of a currency, or has the shape of a code.
+pub(super) fn is_currency(text: &str) -> bool {
+    SYMBOLS.contains(&text) || text == "Euro" || text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase())
+}
+
+fn is_group_mark(letter: char) -> bool {
+    matches!(letter, ' ' | '\'' | '\u{2019}')
+}
+
+/// Splits a cell into sign, number and currency. `None` if anything else is in it.
+pub(super) fn written(cell: &str) -> Option<Written<'_>> {
+    let start = cell.find(|letter: char| letter.is_ascii_digit())?;
+    let start = start - usize::from(cell[..start].ends_with(['.', ',']));
+    let end = cell.rfind(|letter: char| letter.is_ascii_digit())? + 1;
+    let (digits, exponent) = match cell[start..end].split_once(['e', 'E']) {
+        Some((digits, exponent)) => (digits, exponent.parse::<i8>().ok()?.into()),
+        None => (&cell[start..end], 0),
+    };
+    if !digits.chars().all(|letter| letter.is_ascii_digit() || matches!(letter, '.' | ',') || is_group_mark(letter)) {
+        return None;
+    }
+    let (before, after) = (&cell[..start], &cell[end..]);
+    // `12,-` is twelve, and no negative number.
+    let after =
+        after.strip_prefix(",-").or(after.strip_prefix(".-")).map_or(after, |rest| rest.trim_start_matches('-'));
+    let is_sign = |letter: char| matches!(letter, '-' | '\u{2212}' | '\u{2013}' | '+' | '(' | ')');
+    let signs: String = before.chars().chain(after.chars()).filter(|letter| is_sign(*letter)).collect();
+    let mut negative = match signs.as_str() {
+        "" | "+" => false,
+        "-" | "\u{2212}" | "\u{2013}" | "()" => true,
+        _ => return None,
+    };
+    let mut currency = None;
+    let words = [before, after].into_iter().flat_map(|side| side.split(|letter| letter == ' ' || is_sign(letter)));
+    for word in words.filter(|word| !word.is_empty()) {
+        match word {
+            "S" | "DR" | "Dr" if signs.is_empty() => negative = true,
+            "H" | "CR" | "Cr" if signs.is_empty() => {}
+            _ if currency.is_none() && is_currency(word) => currency = Some(word),
+            _ => return None,
+        }
+    }
+    Some(Written { negative, digits, exponent, currency })
+}
+
+impl Written<'_> {
+    /// The digits before and behind the decimal mark; `None` if the number is not well formed with this mark.
+    fn parts(&self, decimal: Decimal) -> Option<(String, &str)> {
+        let (mark, other) = if decimal == Decimal::Point { ('.', ',') } else { (',', '.') };
+        let (whole, fraction) = self.digits.split_once(mark).unwrap_or((self.digits, ""));
+        let groups: Vec<&str> = whole.split(|letter| letter == other || is_group_mark(letter)).collect();
+        let is_grouped = match groups.as_slice() {
+            // India groups by two, but for the last three digits.
+            [first, middle @ .., last] => {
+                (1..=3).contains(&first.len())
+                    && !first.starts_with('0')
+                    && middle.iter().all(|group| (2..=3).contains(&group.len()))
+                    && last.len() == 3
+            }
+            _ => true,
+        };
+        (is_grouped && fraction.bytes().all(|byte| byte.is_ascii_digit())).then(|| (groups.concat(), fraction))
+    }
+
+    /// The decimal marks with which the number is well formed.
+    pub(super) fn readings(&self) -> &'static [Decimal] {
+        match (self.parts(Decimal::Point).is_some(), self.parts(Decimal::Comma).is_some()) {
+            (true, true) => &[Decimal::Point, Decimal::Comma],
+            (true, false) => &[Decimal::Point],
+            (false, true) => &[Decimal::Comma],
+            (false, false) => &[],
+        }
+    }
+
+    /// Whether it has a point or a comma.
+    pub(super) fn has_a_mark(&self) -> bool {
+        self.digits.contains(['.', ','])
+    }
+
+    /// The number, times ten to the power of `decimals`.
+    pub(super) fn units(&self, decimal: Decimal, decimals: u32) -> Result<i64, &'static str> {
+        const LARGE: &str = "is too large";
+        let (mut digits, fraction) = self.parts(decimal).ok_or(match decimal {
+            Decimal::Point => "is no number with a decimal point",
+            Decimal::Comma => "is no number with a decimal comma",
+        })?;
+        digits.push_str(fraction);
+        let mut shift =
+            i64::from(self.exponent) + i64::from(decimals) - i64::try_from(fraction.len()).or(Err(LARGE))?;
+        while shift < 0 {
+            if digits.pop().is_some_and(|digit| digit != '0') {
+                return Err("has more decimals than its currency");
+            }
+            shift += 1;
+        }
+        let number = if digits.is_empty() { 0 } else { digits.parse::<i64>().or(Err(LARGE))? };
+        let units = (0..shift).try_fold(number, |number, _| number.checked_mul(10)).ok_or(LARGE)?;
+        Ok(if self.negative { -units } else { units })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cents(cell: &str) -> Option<i64> {
+        let written = written(cell)?;
+        written.units(*written.readings().first()?, 2).ok()
+    }
+
+    #[test]
+    fn amounts_are_read_to_the_cent_as_people_write_them() {
+        for cell in
+            ["1234.5", "1234,50", "1,234.50", "1.234,50 \u{20ac}", "1 234,5", "CHF 1'234.50", "+1234.500", "1.2345E+3"]
+        {
+            assert_eq!(cents(cell), Some(123_450), "{cell}");
+        }
+        for cell in ["-12", "\u{2212}12,00", "(12.00)", "12.00-", "-$12.00", "EUR -12", "12,00 S", "-12,-"] {
+            assert_eq!(cents(cell), Some(-1_200), "{cell}");
+        }
+        assert_eq!(cents("1,23,456.00"), Some(12_345_600));
+        assert_eq!(cents("92233720368547758.07"), Some(i64::MAX));
+        for cell in ["", "n/a", "#DIV/0!", "ca. 12", "12.3456", "1.2.3", "--1", "2026-03-01", "1e99", "12 34", "5%"] {
+            assert_eq!(cents(cell), None, "{cell}");
+        }
+    }
+
+    #[test]
+    fn three_digits_behind_one_mark_have_two_readings() {
+        let readings = |cell| written(cell).unwrap().readings().len();
+        assert_eq!(["1.234", "12,500", "0.500", "1234.500", "1.234.567"].map(readings), [2, 2, 1, 1, 1]);
+    }
+}

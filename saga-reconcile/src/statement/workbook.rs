@@ -1,0 +1,92 @@
+//! Reads the rows of an xlsx workbook, cell by cell. Decides which sheet, and how a number becomes text.
+
+use super::row::{Row, Visit, clean};
+use crate::error::Error;
+use crate::options::{Options, Setting};
+use calamine::{DataRef, Reader, SheetType, Xlsx, XlsxError};
+use std::fs::File;
+use std::io::BufReader;
+use std::path::{Path, PathBuf};
+
+/// A sheet has no more columns.
+const COLUMNS: usize = 16_384;
+
+#[derive(Debug)]
+pub(super) struct Workbook {
+    path: PathBuf,
+    pub(super) sheet: String,
+}
+
+fn damaged(error: XlsxError) -> Error {
+    Error::File(format!("this cannot be read as an xlsx workbook ({error}): save it as xlsx or CSV"))
+}
+
+fn opened(path: &Path) -> Result<Xlsx<BufReader<File>>, Error> {
+    calamine::open_workbook(path).map_err(damaged)
+}
+
+impl Workbook {
+    pub(super) fn open(path: &Path, options: &Options) -> Result<Workbook, Error> {
+        let mut book = opened(path)?;
+        let sheets = book.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
+        let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
+        let of = |sheet: &String| Workbook { path: path.to_owned(), sheet: sheet.clone() };
+        if let Some(wanted) = &options.sheet {
+            let sheet = names.iter().find(|name| name.trim().to_lowercase() == wanted.to_lowercase());
+            let missing = || Error::Setting(format!("there is no sheet `{wanted}`; there are: {}", names.join(", ")));
+            return sheet.map(of).ok_or_else(missing);
+        }
+        let mut filled = Vec::new();
+        for name in &names {
+            let mut cells = book.worksheet_cells_reader(name).map_err(damaged)?;
+            while let Some(cell) = cells.next_cell().map_err(damaged)? {
+                if *cell.get_value() != DataRef::Empty {
+                    filled.push(name);
+                    break;
+                }
+            }
+        }
+        match filled.as_slice() {
+            [] => Err(Error::file("the workbook is empty")),
+            [one] => Ok(of(one)),
+            _ => Err(Error::ask(Setting::Sheet, "several sheets have data", filled.iter().map(|name| (*name, "")))),
+        }
+    }
+
+    pub(super) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
+        let mut book = opened(&self.path)?;
+        let (mut cells, mut row) = (book.worksheet_cells_reader(&self.sheet).map_err(damaged)?, Row::default());
+        while let Some(cell) = cells.next_cell().map_err(damaged)? {
+            let (line, column) = (u64::from(cell.get_position().0) + 1, cell.get_position().1 as usize);
+            if line < row.line || column >= COLUMNS {
+                return Err(Error::Line { line, why: "the sheet is damaged here: save it again".to_owned() });
+            }
+            if line != row.line && visit(std::mem::replace(&mut row, Row { line, ..Row::default() }))?.is_break() {
+                return Ok(());
+            }
+            if matches!(cell.get_value(), DataRef::Float(_) | DataRef::Int(_)) {
+                row.numbers.push(column);
+            }
+            row.cells.resize(row.cells.len().max(column + 1), String::new());
+            row.cells[column] = text(cell.get_value());
+        }
+        visit(row).map(drop)
+    }
+}
+
+fn text(value: &DataRef<'_>) -> String {
+    match value {
+        DataRef::Int(number) => number.to_string(),
+        // A spreadsheet shows 15 digits; beyond them is the noise of binary fractions, as in 0.1 + 0.2.
+        DataRef::Float(number) => format!("{number:.14e}").parse::<f64>().unwrap_or(*number).to_string(),
+        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => clean(text),
+        DataRef::SharedString(text) => clean(text),
+        DataRef::Bool(truth) => truth.to_string(),
+        DataRef::DateTime(time) => {
+            let (year, month, day, ..) = time.to_ymd_hms_milli();
+            format!("{year:04}-{month:02}-{day:02}")
+        }
+        DataRef::Error(error) => error.to_string(),
+        DataRef::Empty => String::new(),
+    }
+}
