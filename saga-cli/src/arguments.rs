@@ -3,12 +3,14 @@
 mod dates;
 mod named;
 mod outbox;
+mod reconcile;
 mod retention;
 mod schedule;
 mod steer;
 
 pub(crate) use named::{Asked, Deeds, Filter, Named, Wanted, Why};
 pub(crate) use outbox::OutboxCommand;
+pub(crate) use reconcile::Reconcile;
 pub(crate) use retention::{Archive, Import, Journal};
 pub(crate) use schedule::{OfSchedule, ScheduleCommand};
 pub(crate) use steer::{Given, SendCommand, Start, SteerCommand};
@@ -119,6 +121,8 @@ pub(crate) enum Command {
     /// Lists, retries and skips messages that could not be delivered
     #[command(subcommand)]
     Outbox(OutboxCommand),
+    /// Compares a statement of the other side with the journals
+    Reconcile(Reconcile),
     /// Lists schedules with their next times; pauses, runs and backfills them
     #[command(subcommand)]
     Schedule(ScheduleCommand),

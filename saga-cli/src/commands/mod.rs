@@ -8,6 +8,7 @@ mod decide;
 mod definition;
 mod export;
 pub(crate) mod outbox;
+mod reconcile;
 mod review;
 mod run;
 mod run_list;
@@ -37,6 +38,7 @@ pub(crate) async fn perform(arguments: Arguments) -> Result<(), Exit> {
         Command::Audit(command) => audit::perform(&arguments, command, screen).await,
         Command::Definition(command) => definition::perform(&arguments, command, screen).await,
         Command::Outbox(command) => outbox::perform(&arguments, command, screen).await,
+        Command::Reconcile(command) => reconcile::perform(&arguments, command, screen).await,
         Command::Schedule(command) => schedule::perform(&arguments, command, screen).await,
         Command::Store(command) => store::perform(&arguments, command, screen).await,
         Command::Console { listen, people, proxy } => {
