@@ -167,7 +167,6 @@ impl Filter {
             created_from: self.from,
             created_before: self.older_than.map(|span| now.minus(span)).into_iter().chain(self.until).min(),
             still_since: self.still_for.map(|span| now.minus(span)),
-            ..RunFilter::default()
         };
         Ok(self.label.iter().cloned().fold(filter, RunFilter::label))
     }

@@ -16,7 +16,7 @@ enum Waiting {
         key: String,
         saga: String,
         #[serde(flatten)]
-        way: WayBack,
+        way: Box<WayBack>,
     },
 }
 
@@ -29,7 +29,12 @@ pub(super) async fn list(operator: &Operator, filter: QuestionFilter, limit: u32
             let Some(run) = operator.desk().store().run(way.run).await? else { continue };
             let fits = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
             if fits(&filter.saga, &run.definition.saga) && fits(&filter.owner, &run.owner) {
-                rows.push(Waiting::WayBack { tenant: run.tenant, key: run.key, saga: run.definition.saga, way });
+                rows.push(Waiting::WayBack {
+                    tenant: run.tenant,
+                    key: run.key,
+                    saga: run.definition.saga,
+                    way: Box::new(way),
+                });
             }
         }
     }
