@@ -171,7 +171,10 @@ impl<'a> Lines<'a> {
                 (None, _) => self.find_decimal(row, cell)?,
             };
             let decimals = if self.minor_units { 0 } else { Amount::decimals(&currency) };
-            let units = i128::from(written.units(decimal, decimals).map_err(wrong)?);
+            let units = written
+                .units(decimal, decimals)
+                .map_err(|why| wrong(&format!("{why}; `{currency}` is read with {decimals} decimals")));
+            let units = i128::from(units?);
             let units = match self.columns.refund {
                 Some(refunds) if column == refunds => -units.abs(),
                 // Beside a column for refunds, some banks write every debit with a minus.

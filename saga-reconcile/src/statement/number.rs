@@ -119,7 +119,7 @@ impl Written<'_> {
             i64::from(self.exponent) + i64::from(decimals) - i64::try_from(fraction.len()).or(Err(LARGE))?;
         while shift < 0 {
             if digits.pop().is_some_and(|digit| digit != '0') {
-                return Err("has more decimals than its currency");
+                return Err("has too many decimals");
             }
             shift += 1;
         }

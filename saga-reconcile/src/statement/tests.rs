@@ -114,7 +114,7 @@ fn a_booking_that_cannot_be_read_stops_everything_and_is_named_by_its_line() {
         ("2026-03-01,{b},n/a,EUR,x", "`n/a` in column `amount` is no amount"),
         ("2026-03-01,{b},,EUR,x", "has no amount"),
         ("2026-03-01,fee,#REF!,EUR,x", "is no amount"),
-        ("2026-03-01,{b},0.125,EUR,x", "more decimals"),
+        ("2026-03-01,{b},0.125,EUR,x", "too many decimals; `EUR` is read with 2"),
         ("2026-02-30,{b},1,EUR,x", "is no date"),
         ("2026-03-01,{b},12,50,EUR,x", "it has 6 cells"),
         ("2026-03-01,{b},12,50,EUR", "`50` is no currency"),
@@ -166,6 +166,8 @@ fn a_workbook_has_dates_and_numbers_of_its_own_and_may_have_several_sheets() {
     assert_eq!((summary(&statement).as_str(), statement.passed_over), (RIGHT, 2));
 
     book.add_worksheet().write(0, 0, "Notes").unwrap();
+    assert_eq!(summary(&read(book.save_to_buffer().unwrap(), &[]).unwrap()), RIGHT, "only one sheet has keys");
+    book.add_worksheet().write(0, 0, A).unwrap();
     let bytes = book.save_to_buffer().unwrap();
     assert!(matches!(read(&bytes, &[]), Err(Error::Ambiguous(question)) if question.choices.len() == 2));
     assert_eq!(summary(&read(&bytes, &[(Setting::Sheet, "march")]).unwrap()), RIGHT);

@@ -1,5 +1,6 @@
 //! Reads the rows of an xlsx workbook, cell by cell. Decides which sheet, and how a number becomes text.
 
+use super::key;
 use super::row::{Row, Visit, clean};
 use crate::error::Error;
 use crate::options::{Options, Setting};
@@ -36,20 +37,28 @@ impl Workbook {
             let missing = || Error::Setting(format!("there is no sheet `{wanted}`; there are: {}", names.join(", ")));
             return sheet.map(of).ok_or_else(missing);
         }
-        let mut filled = Vec::new();
+        let (mut filled, mut keyed) = (Vec::new(), Vec::new());
         for name in &names {
             let mut cells = book.worksheet_cells_reader(name).map_err(damaged)?;
-            while let Some(cell) = cells.next_cell().map_err(damaged)? {
-                if *cell.get_value() != DataRef::Empty {
-                    filled.push(name);
-                    break;
-                }
+            let (mut is_filled, mut has_a_key) = (false, false);
+            // To the end of a sheet without keys: one that is left out must have none.
+            while !has_a_key && let Some(cell) = cells.next_cell().map_err(damaged)? {
+                let text = text(cell.get_value());
+                is_filled |= !text.is_empty();
+                has_a_key = !key::keys(&text, &options.step).is_empty();
             }
+            filled.extend(is_filled.then_some(name));
+            keyed.extend(has_a_key.then_some(name));
         }
+        let filled = if keyed.is_empty() { filled } else { keyed };
         match filled.as_slice() {
             [] => Err(Error::file("the workbook is empty")),
             [one] => Ok(of(one)),
-            _ => Err(Error::ask(Setting::Sheet, "several sheets have data", filled.iter().map(|name| (*name, "")))),
+            _ => Err(Error::ask(
+                Setting::Sheet,
+                "several sheets could be the statement",
+                filled.iter().map(|name| (*name, "")),
+            )),
         }
     }
 

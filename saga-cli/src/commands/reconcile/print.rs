@@ -67,8 +67,9 @@ fn described(finding: &Finding) -> String {
         1 => Some(format!("line {}", lines[0])),
         _ => Some(format!("lines {}", lines.join(", "))),
     };
+    // A run that was given no key has its ID as one, which the effect key shows already.
     let about = match &finding.effect {
-        Some(effect) => Some(format!("run {}", effect.run_key)).filter(|_| !effect.run_key.is_empty()),
+        Some(effect) => Some(format!("run {}", effect.run_key)).filter(|_| effect.run_key != effect.run.to_string()),
         None => finding.statement.first().map(Money::to_string),
     };
     let names: Vec<String> = place.into_iter().chain(about).chain([finding.key.clone()]).collect();
