@@ -6,11 +6,15 @@ use crate::judge::{self, Tally};
 use crate::progress::{Progress, Stage};
 use crate::spill::{self, Booking, Spill};
 use crate::statement::{Layout, Statement};
+use futures_util::future::join_all;
 use saga_core::operator::{Answer, Effect, EffectState, Operator};
 use saga_core::{ClientError, Timestamp};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ops::Range;
+
+/// So many keys are looked up in the store at once.
+const TOGETHER: usize = 25;
 
 /// The sums of one currency, in its smallest unit.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -195,9 +199,14 @@ impl Reconciliation {
                 break;
             }
             done += page.len() as u64;
+            let mut keys: Vec<&str> = page.iter().map(|booking| booking.key.as_str()).collect();
+            keys.dedup();
+            keys.retain(|key| last.as_ref().is_none_or(|last| last.key != *key));
+            let mut owners = self.owners(operator, &keys).await?.into_iter();
             for booking in page {
-                if last.as_ref().is_none_or(|last| last.key != booking.key) {
-                    let next = self.owner(operator, &booking.key).await?;
+                if last.as_ref().is_none_or(|last| last.key != booking.key)
+                    && let Some(next) = owners.next()
+                {
                     if let Owner::Effect(effect) = std::mem::replace(&mut owner, next) {
                         self.compare(operator, effect, std::mem::take(&mut tally)).await?;
                     }
@@ -225,12 +234,27 @@ impl Reconciliation {
         }
     }
 
-    async fn owner(&mut self, operator: &Operator, key: &str) -> Result<Owner, Error> {
-        if let Some(effect) = self.spill.effect(key)? {
-            return Ok(Owner::Effect(effect));
+    /// The owner of each key, in their order.
+    async fn owners(&mut self, operator: &Operator, keys: &[&str]) -> Result<Vec<Owner>, Error> {
+        let mut owners = Vec::new();
+        for keys in keys.chunks(TOGETHER) {
+            let mut lookups = Vec::new();
+            for key in keys {
+                let of_the_period = self.spill.effect(key)?;
+                // The other side may book an effect days after it was sent, and refund it months later.
+                lookups.push(async move {
+                    if of_the_period.is_some() { Ok(of_the_period) } else { operator.effect(key).await }
+                });
+            }
+            for found in join_all(lookups).await {
+                owners.push(self.owner(found)?);
+            }
         }
-        // The other side may book an effect days after it was sent, and refund it months later.
-        Ok(match operator.effect(key).await {
+        Ok(owners)
+    }
+
+    fn owner(&self, found: Result<Option<Effect>, ClientError>) -> Result<Owner, Error> {
+        Ok(match found {
             Ok(None) => Owner::Nobody,
             Ok(Some(effect)) if self.summary.tenant.as_ref().is_some_and(|tenant| *tenant != effect.tenant) => {
                 Owner::Other(PassedOverAs::OtherTenant)
