@@ -67,6 +67,13 @@ async fn a_large_amount_goes_back_when_an_approver_agrees() {
     assert_eq!(post(&shop.app, "anna approver", &to, &form).await.status, StatusCode::CONFLICT);
     assert_eq!(post(&shop.app, "carl operator", &to, &form).await.status, StatusCode::FORBIDDEN);
 
+    let withdraw = [("to", "1"), ("seen", &*seen), ("withdraw", "yes")];
+    assert_eq!(post(&shop.app, "carl operator", &to, &withdraw).await.status, StatusCode::FORBIDDEN);
+    assert!(get(&shop.app, "bert approver", &preview).await.text.contains("Turn it down"));
+    post(&shop.app, "bert approver", &to, &withdraw).await.to();
+    assert!(get(&shop.app, "anna approver", &preview).await.text.contains("Propose to go back"));
+    assert_eq!(post(&shop.app, "anna approver", &to, &form).await.to(), preview);
+
     let waiting = async |who| get(&shop.app, who, "/questions?agreement=yes").await.text;
     assert!(waiting("anna approver").await.contains("Nothing waits for your agreement"));
     let list = waiting("bert approver").await;

@@ -92,6 +92,9 @@ pub(crate) enum SteerCommand {
         /// The name of the step, or the number that `saga run show` prints before it
         #[arg(long, value_name = "STEP")]
         to: String,
+        /// Withdraws your proposal to go back there, or turns down that of another
+        #[arg(long)]
+        withdraw: bool,
         #[command(flatten)]
         reason: Why,
     },

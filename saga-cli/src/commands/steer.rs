@@ -31,7 +31,17 @@ pub(super) async fn perform(arguments: &Arguments, command: &SteerCommand, scree
             }
             answered(screen, &operator.resume_run(run, &reason.why).await?)
         }
-        SteerCommand::Back { run: named, to, reason } => {
+        SteerCommand::Back { run: named, to, withdraw: true, reason } => {
+            let run = run(&operator, named).await?;
+            let to = call(&operator, run, to).await?;
+            if screen.dry_run {
+                let refused = operator.withdrawal_refused(&operator.way_back(run, to).await?);
+                let would = Intent::same(format!("withdraw the proposal to take run {run} back to call {to}"));
+                return dry_run(screen, refused, would, Nothing {}, String::new());
+            }
+            answered(screen, &operator.withdraw_way_back(run, to, &reason.why).await?)
+        }
+        SteerCommand::Back { run: named, to, reason, .. } => {
             back(&operator, run(&operator, named).await?, to, &reason.why, screen).await
         }
     }

@@ -156,6 +156,11 @@ async fn going_back_shows_its_undos_and_needs_a_second_person_above_a_sum() {
 
     let back = "run back large --to charge --reason card";
     saga.tells(0, &format!("{back} --yes"), &["proposed"]);
+    saga.tells(3, &format!("--as eve --role viewer {back} --withdraw"), &["as viewer"]);
+    saga.says(0, &format!("--as carl {back} --withdraw"));
+    saga.tells(3, &format!("{back} --withdraw"), &["nobody proposes"]);
+    assert_eq!(saga.data("--as carl review list --to-approve"), json!([]));
+    saga.tells(0, &format!("{back} --yes"), &["proposed"]);
     saga.tells(3, &format!("{back} --yes"), &["you proposed it"]);
     saga.tells(3, &format!("{back} --dry-run"), &["you proposed it"]);
     saga.tells(3, &format!("--as bert --role operator {back} --yes"), &["takes the role approver"]);

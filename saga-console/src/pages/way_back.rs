@@ -116,6 +116,16 @@ fn preview(
                 }
             }
         }
+        @if let Some(first) = &way.proposed && operator.withdrawal_refused(way).is_none() {
+            form #withdraw method="post" action=(context.to(format_args!("/runs/{}/back", way.run))) {
+                (components::once())
+                input type="hidden" name="to" value=(way.to.0);
+                input type="hidden" name="seen" value=(way.calls);
+                button type="submit" name="withdraw" value="yes" {
+                    @if first.by == operator.who().actor.id { "Withdraw the proposal" } @else { "Turn it down" }
+                }
+            }
+        }
     }
 }
 
@@ -132,6 +142,12 @@ pub(crate) async fn go_back(
             "Nothing was done: choose a step, and look at its preview first.",
         ));
     };
+    if form.get("withdraw").is_some() {
+        return match operator.withdraw_way_back(run, to, "").await? {
+            Answer::Done { .. } => Ok(Redirect::to(&back(&context, run)).into_response()),
+            refused => page(&context, run, Some(to), Some(FormError::answered(operator, &refused, form))).await,
+        };
+    }
     if operator.may_not(Right::Decide).is_none() && !is_confirmed(&form, WORD) {
         return page(&context, run, Some(to), Some(FormError::unconfirmed(WORD, form))).await;
     }

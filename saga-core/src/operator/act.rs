@@ -211,7 +211,7 @@ impl Operator {
         let proposal = question.and_then(|question| question.proposal);
         let own = proposal.as_ref().is_some_and(|proposal| proposal.by == self.id());
         let detail = proposal.map_or_else(String::new, |Proposal { by, action, .. }| {
-            format!("what {by} proposed: {}", action.name().replace('_', " "))
+            format!("what {by} proposed: {}", name(review, action).replace('_', " "))
         });
         let deed = AuditRecord { detail, ..deed };
         let right = if own { Right::Arrange } else { Right::Approve };

@@ -49,6 +49,7 @@ pub struct ProposedWayBack {
 }
 
 const PROPOSE: &str = "propose_going_back";
+const WITHDRAW: &str = "withdraw_going_back";
 
 /// So many of the newest proposals are looked at for a list.
 const NEWEST: u32 = 100;
@@ -221,6 +222,27 @@ impl Operator {
         self.direct(run, &Directive::GoBack { to: way.to, calls: way.calls, by, why }, None, deed).await
     }
 
+    /// Withdraws one's own proposal to go back, or, as an approver, turns down that of another.
+    ///
+    /// # Errors
+    /// When the run cannot be read, or the store does not answer; then nothing was done.
+    pub async fn withdraw_way_back(&self, run: RunId, to: CallNumber, why: &str) -> Result<Answer, ClientError> {
+        let way = self.way_back(run, to).await?;
+        let deed = AuditRecord { detail: way.detail(), ..self.deed(WITHDRAW, Some(run), why) };
+        match self.withdrawal_refused(&way) {
+            Some(why) => self.refuse(deed, why).await,
+            None => self.act(Change::Record, deed).await,
+        }
+    }
+
+    /// Returns why [`Operator::withdraw_way_back`] would refuse, if it would.
+    pub fn withdrawal_refused(&self, way: &WayBack) -> Option<String> {
+        match &way.proposed {
+            Some(first) => self.may_not(if first.by == self.id() { Right::Arrange } else { Right::Approve }),
+            None => self.may_not(Right::Arrange).or(Some("nobody proposes to go back there".to_owned())),
+        }
+    }
+
     /// Lists the ways back that somebody else has proposed, and that still wait for a second person; of the last 100 proposals.
     ///
     /// # Errors
@@ -242,9 +264,19 @@ impl Operator {
         Ok(ways)
     }
 
+    /// The newest proposals that nobody has withdrawn since.
     async fn proposals(&self, run: Option<RunId>) -> Result<Vec<Recorded>, ClientError> {
-        let filter =
-            AuditFilter { run, action: Some(PROPOSE.to_owned()), newest_first: true, ..AuditFilter::default() };
-        Ok(self.desk.store.audit(filter, 0, NEWEST).await?.into_iter().map(|entry| entry.recorded).collect())
+        let newest = |action: &str| {
+            let filter =
+                AuditFilter { run, action: Some(action.to_owned()), newest_first: true, ..AuditFilter::default() };
+            self.desk.store.audit(filter, 0, NEWEST)
+        };
+        let (mut proposals, withdrawals) = (newest(PROPOSE).await?, newest(WITHDRAW).await?);
+        for later in withdrawals.iter().filter(|later| later.recorded.refused.is_none()) {
+            let AuditRecord { run, detail, .. } = &later.recorded.deed;
+            let is_meant = |deed: &AuditRecord| deed.run == *run && deed.detail == *detail;
+            proposals.retain(|entry| entry.recorded.number > later.recorded.number || !is_meant(&entry.recorded.deed));
+        }
+        Ok(proposals.into_iter().map(|entry| entry.recorded).collect())
     }
 }
