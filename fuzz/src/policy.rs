@@ -198,6 +198,7 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
         Takes::Labels => ("(a: u64 = b.c, d: String = e)".to_owned(), None),
         Takes::Word(word) => (format!(" = {word}"), None),
         Takes::QuotedOrInside(text, _) => (format!(" = \"{text}\""), None),
+        Takes::Template => (" = \"https://a.example/{key}\"".to_owned(), None),
         Takes::Amount => (" = 100_000".to_owned(), None),
         Takes::Expression => (" = a.b".to_owned(), None),
         Takes::Named => ("(a = b.c)".to_owned(), None),

@@ -32,7 +32,8 @@
 //! | `object-store` | `blobs::ObjectBlobs`: large payloads in S3, Google Cloud Storage, Azure or a folder |
 //! | `simulate` | the module `simulate`: a test plays every way in which a saga can go wrong |
 //! | `console` | the module `console`: web pages for operators |
-//! | `webhook` | the module `webhook`: tells people that a run needs their decision |
+//! | `webhook` | the module `webhook`: tells people that a run needs their decision, and receives what a provider reports |
+//! | `webhook-axum` | that receiver as a route of axum |
 //! | `nats` | the module `nats`: messages of an outbox go to NATS |
 //! | `conformance` | the suite that a store of your own must pass |
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -11,12 +11,15 @@ use tokio::time::Instant;
 const BANK: Limit = Limit::named("bank").at_once(3);
 const MAIL: Limit = Limit::named("mail").rate(5, seconds(1));
 
-/// One worker's view of the other side. All share the log: the worker, the step, and when it began and ended.
+/// The worker, the step, and when it began and ended.
+type Attempt = (usize, &'static str, Instant, Instant);
+
+/// One worker's view of the other side. All share the log.
 #[derive(Clone)]
 pub struct Line {
     worker: usize,
     remote: FakeRemote,
-    log: Arc<Mutex<Vec<(usize, &'static str, Instant, Instant)>>>,
+    log: Arc<Mutex<Vec<Attempt>>>,
 }
 
 impl Line {
@@ -130,7 +133,7 @@ async fn an_undo_goes_before_the_steps_that_wait_in_another_worker() {
         engine.start(payment(false)).await.unwrap();
     }
     tokio::time::sleep(millis(100)).await;
-    paid.cancel("anna", "x").await.unwrap();
+    drop(paid.cancel("anna", "x").await.unwrap());
     drop(outcome!(paid));
     assert!(office.remote.count("debit") <= 7, "{:?}", office.remote.sent());
     a_while().await;

@@ -179,7 +179,7 @@ async fn a_run_ends_with_all_of_its_effects_or_with_none() {
     let (mut accepted, mut completed) = (BTreeMap::new(), 0);
     let seeds: u64 = std::env::var("SAGA_SEEDS").map_or(30, |seeds| seeds.parse().unwrap());
     for seed in 0..seeds {
-        println!("seed {seed}");
+        eprintln!("seed {seed}");
         let mut storm = Storm { office: Office::new(), is_coded: seed % 3 == 0, dice: seed, accepted };
         let is_completed = storm.play().await == State::Completed;
         let remote = &storm.office.remote;
