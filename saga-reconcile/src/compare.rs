@@ -202,14 +202,12 @@ impl Reconciliation {
             let mut keys: Vec<&str> = page.iter().map(|booking| booking.key.as_str()).collect();
             keys.dedup();
             keys.retain(|key| last.as_ref().is_none_or(|last| last.key != *key));
-            let mut owners = self.owners(operator, &keys).await?.into_iter();
+            let mut owners = self.owners(operator, &keys).await?.into_iter().peekable();
             for booking in page {
-                if last.as_ref().is_none_or(|last| last.key != booking.key)
-                    && let Some(next) = owners.next()
-                {
-                    if let Owner::Effect(effect) = std::mem::replace(&mut owner, next) {
-                        self.compare(operator, effect, std::mem::take(&mut tally)).await?;
-                    }
+                let begins_a_key = last.as_ref().is_none_or(|last| last.key != booking.key);
+                let finished = owners.next_if(|_| begins_a_key).map(|next| std::mem::replace(&mut owner, next));
+                if let Some(Owner::Effect(effect)) = finished {
+                    self.compare(operator, effect, std::mem::take(&mut tally)).await?;
                 }
                 self.count(&booking, &owner, &mut tally)?;
                 last = Some(booking);

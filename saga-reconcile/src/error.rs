@@ -1,6 +1,6 @@
 //! Why a statement was not compared. Each message says what to do.
 
-use crate::options::Setting;
+use crate::setting::Setting;
 use saga_core::ClientError;
 
 /// Something that the file leaves open.

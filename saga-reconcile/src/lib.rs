@@ -23,12 +23,14 @@ mod finding;
 mod judge;
 mod options;
 mod progress;
+mod setting;
 mod spill;
 mod statement;
 
 pub use compare::{Reconciliation, Reviews, Summary, Total};
 pub use error::{Error, Question};
 pub use finding::{Finding, Kind, Money, PassedOver, PassedOverAs};
-pub use options::{DateOrder, Decimal, Options, Setting};
+pub use options::{DateOrder, Decimal, Options};
 pub use progress::{Progress, Stage};
+pub use setting::Setting;
 pub use statement::{Layout, Statement};

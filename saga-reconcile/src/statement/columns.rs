@@ -4,7 +4,8 @@ use super::names::{self, Role};
 use super::row::Row;
 use super::{date, key, number};
 use crate::error::{Error, excerpt};
-use crate::options::{Options, Setting};
+use crate::options::Options;
+use crate::setting::Setting;
 use jiff::tz::TimeZone;
 
 /// The columns of a statement, counted from 0.

@@ -3,7 +3,8 @@
 use super::row::{Row, Visit, clean};
 use super::{date, key, names, number};
 use crate::error::Error;
-use crate::options::{Options, Setting};
+use crate::options::Options;
+use crate::setting::Setting;
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use jiff::tz::TimeZone;

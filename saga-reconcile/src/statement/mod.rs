@@ -15,8 +15,9 @@ mod workbook;
 
 use crate::error::Error;
 use crate::finding::PassedOver;
-use crate::options::{DateOrder, Decimal, Options, Setting};
+use crate::options::{DateOrder, Decimal, Options};
 use crate::progress::{Progress, Stage};
+use crate::setting::Setting;
 use crate::spill::Spill;
 use columns::Columns;
 use jiff::civil::Date;

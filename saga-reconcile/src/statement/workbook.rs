@@ -3,7 +3,8 @@
 use super::key;
 use super::row::{Row, Visit, clean};
 use crate::error::Error;
-use crate::options::{Options, Setting};
+use crate::options::Options;
+use crate::setting::Setting;
 use calamine::{DataRef, Reader, SheetType, Xlsx, XlsxError};
 use std::fs::File;
 use std::io::BufReader;
