@@ -49,7 +49,7 @@ impl Screen {
             Form::Csv => {
                 let names =
                     names.iter().map(|name| name.to_lowercase().replace(' ', "_").replace('#', "number")).collect();
-                Ok(std::io::stdout().lock().write_all(&csv([names].into_iter().chain(rows.iter().map(line)))?)?)
+                write_csv([names].into_iter().chain(rows.iter().map(line)).map(Ok))
             }
             Form::Text if rows.is_empty() => {
                 eprintln!("{empty}");
@@ -135,15 +135,17 @@ pub(crate) fn prompt(words: &str) -> Result<String, Exit> {
 }
 
 /// RFC 4180. Every text has quotes, so that a spreadsheet which splits at semicolons finds no formula in the middle of one.
-fn csv(rows: impl Iterator<Item = Vec<String>>) -> Result<Vec<u8>, Exit> {
-    let failed = |error: &dyn std::fmt::Display| Exit::Failed(format!("cannot write this as CSV: {error}"));
+pub(crate) fn write_csv(rows: impl Iterator<Item = Result<Vec<String>, Exit>>) -> Result<(), Exit> {
     let mut builder = csv::WriterBuilder::new();
-    let mut writer =
-        builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+    builder.quote_style(csv::QuoteStyle::NonNumeric).terminator(csv::Terminator::CRLF);
+    let mut writer = builder.from_writer(std::io::stdout().lock());
     for row in rows {
-        writer.write_record(row.iter().map(|cell| as_text(cell))).map_err(|error| failed(&error))?;
+        writer.write_record(row?.iter().map(|cell| as_text(cell))).map_err(|error| match error.into_kind() {
+            csv::ErrorKind::Io(error) => error.into(),
+            other => Exit::Failed(format!("cannot write this as CSV: {other:?}")),
+        })?;
     }
-    writer.into_inner().map_err(|error| failed(&error))
+    Ok(writer.flush()?)
 }
 
 /// A spreadsheet computes no cell that begins with an apostrophe.

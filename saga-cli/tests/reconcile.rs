@@ -158,6 +158,9 @@ async fn every_kind_of_difference_is_found_and_the_totals_are_exact() {
     let types: Vec<Value> =
         lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()["type"].take()).collect();
     assert_eq!((types.len(), &types[0], &types[7]), (8, &json!("finding"), &json!("summary")));
+    let (code, table, _) = shop.reconcile(&["--output", "csv"]);
+    assert_eq!((code, table.lines().count()), (4, 1 + types.iter().filter(|kind| *kind == "finding").count()));
+    assert!(table.contains(r#""short",3,"29.99 EUR","30.00 EUR""#) && !table.contains('\u{1b}'), "{table}");
     assert_eq!(shop.open_reviews().await, 1, "only that of the doubt");
 }
 

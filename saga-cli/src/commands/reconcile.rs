@@ -39,6 +39,10 @@ pub(super) async fn perform(arguments: &Arguments, command: &Reconcile, screen: 
     even_unread(match screen.form {
         Form::Text => opening.as_ref().map_or(Ok(()), |opening| screen.print(&opening.words())),
         Form::Json | Form::Jsonl => print::json(screen, &found, opening.as_ref()),
+        Form::Csv => {
+            opening.iter().for_each(|opening| eprintln!("{}", opening.words()));
+            print::csv(&found)
+        }
     })?;
     match opening {
         Some(Opening::Would { refused: Some(why), .. }) => Err(Exit::Refused(format!("this would be refused: {why}"))),

@@ -133,7 +133,7 @@ async fn an_undo_goes_before_the_steps_that_wait_in_another_worker() {
         engine.start(payment(false)).await.unwrap();
     }
     tokio::time::sleep(millis(100)).await;
-    drop(paid.cancel("anna", "x").await.unwrap());
+    let _ = paid.cancel("anna", "x").await.unwrap();
     drop(outcome!(paid));
     assert!(office.remote.count("debit") <= 7, "{:?}", office.remote.sent());
     a_while().await;

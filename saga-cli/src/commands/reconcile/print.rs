@@ -1,9 +1,10 @@
-//! Prints a reconciliation. The text has the first findings of each kind; JSON has all, and is written piece by piece.
+//! Prints a reconciliation. The text has the first findings of each kind; JSON and CSV have all, and are written piece by piece.
 
 use crate::arguments::Reconcile;
 use crate::exit::Exit;
-use crate::screen::{Form, Screen};
+use crate::screen::{Form, Screen, write_csv};
 use crate::words::{inert_json, line};
+use saga_core::operator::Effect;
 use saga_reconcile::{Decimal, Error, Finding, Layout, Money, Reconciliation, Reviews, Summary};
 use serde::Serialize;
 use std::io::{BufWriter, Write};
@@ -122,6 +123,25 @@ fn totals(screen: Screen, summary: &Summary) -> Result<(), Exit> {
         (true, false) => screen.print("The keys of the statement agree with the journals."),
         (false, _) => Ok(()),
     }
+}
+
+pub(super) fn csv(found: &Reconciliation) -> Result<(), Exit> {
+    let names = ["finding", "key", "run", "run_key", "lines", "statement", "journal", "difference"];
+    let row = |finding: Finding| {
+        let of_effect = |cell: fn(&Effect) -> String| finding.effect.as_ref().map(cell).unwrap_or_default();
+        vec![
+            finding.kind.words().to_owned(),
+            finding.key.clone(),
+            of_effect(|effect| effect.run.to_string()),
+            of_effect(|effect| effect.run_key.clone()),
+            finding.lines.iter().map(u64::to_string).collect::<Vec<String>>().join(" "),
+            finding.statement.iter().map(Money::to_string).collect::<Vec<String>>().join(", "),
+            of_effect(|effect| effect.amount.as_ref().map(ToString::to_string).unwrap_or_default()),
+            finding.words.clone(),
+        ]
+    };
+    let rows = found.findings().map(|finding| Ok(row(finding?)));
+    write_csv([Ok(names.map(str::to_owned).to_vec())].into_iter().chain(rows))
 }
 
 /// One line of JSON lines.
