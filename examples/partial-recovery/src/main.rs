@@ -200,7 +200,11 @@ async fn reckoned(engine: &Engine<Outside>, outside: &Outside) -> ShowResult<boo
         agrees &= there == expected;
         println!(
             "  {word:<8}{:<14}{:<10} order {}, registration {}, messages {}",
-            row.key, row.state, there.0, there.1, there.2
+            row.key,
+            row.state.to_string(),
+            there.0,
+            there.1,
+            there.2
         );
     }
     Ok(agrees)
@@ -221,8 +225,9 @@ async fn counted(billing: &Billing) -> ShowResult<bool> {
         let is_right = state.is_terminal() && i64::try_from(here) == Ok(there);
         (agrees, total) = (agrees && is_right, total + here);
         println!(
-            "  {:<8}{number:<14}{state:<10} here {here:>6}, there {there:>6}",
-            if is_right { "ok" } else { "DIFFERS" }
+            "  {:<8}{number:<14}{:<10} here {here:>6}, there {there:>6}",
+            if is_right { "ok" } else { "DIFFERS" },
+            state.to_string()
         );
     }
     println!("Collected: {}", Amount::new(total, "EUR"));

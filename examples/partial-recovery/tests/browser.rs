@@ -131,10 +131,10 @@ async fn the_invoices_are_settled_in_the_console_and_the_statement_agrees() {
     browser.write("[name='value.invoice.number']", "i09").await;
     browser.write("[name='value.invoice.cents']", "999").await;
     browser.click("[name='value.invoice.disputed'][value=yes]").await;
-    browser.write("main [name=key]", "i09").await;
-    browser.write("main [name=why]", "it was missing from the file").await;
+    browser.write("#start [name=key]", "i09").await;
+    browser.write("#start [name=why]", "it was missing from the file").await;
     browser.fits("start").await;
-    browser.click("main form button[type=submit]").await;
+    browser.click("#start button").await;
     morning.comes_to("i09", State::Waiting).await;
     browser.open(&format!("/runs/{}/signal", morning.run("i09").await.run())).await;
     browser.click("#signal-Verdict [value=Uphold]").await;

@@ -13,6 +13,8 @@ fn the_morning_after_the_import_ends_with_books_that_agree() {
         "the receiver answers 200: settles an open step",
         "the receiver answers 200: agrees with the journal",
         "the receiver answers 200: contradicts the journal",
+        "2400.00 EUR in doubt",
+        "The statement agrees with the journals to the cent.",
         "Collected: 3168.11 EUR",
     ] {
         assert!(printed.contains(words), "no {words:?} in {printed}");

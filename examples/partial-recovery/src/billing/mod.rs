@@ -70,7 +70,13 @@ impl Billing {
     pub async fn happens(&self, event: &str) -> ShowResult<Option<String>> {
         let (what, invoice) = event.rsplit_once(' ').unwrap_or_default();
         match what {
-            "the provider reports the charge of" => return self.report(invoice, SECRET, 200).await.map(Some),
+            "the provider reports the charge of" => {
+                let answer = self.report(invoice, SECRET, 200).await?;
+                // The answer only says that the report is durable. The show goes on when a worker has taken it up.
+                let run = self.engine.find::<collect>(invoice).await?.ok_or("the invoice has no run")?;
+                drop(tokio::time::timeout(Duration::from_secs(60), run.outcome()).await??);
+                return Ok(Some(answer));
+            }
             "somebody without the secret reports the charge of" => {
                 return self.report(invoice, "whsec_AGuessThatIsWrong0", 400).await.map(Some);
             }

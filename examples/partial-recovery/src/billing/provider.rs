@@ -6,6 +6,7 @@ use std::error::Error;
 use std::fmt::Write;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
+use typed_sagas::Timestamp;
 use typed_sagas::webhook::Signatures;
 
 /// With this the provider signs. A real one comes from the program's settings.
@@ -113,12 +114,15 @@ impl Provider {
     /// Its statement, as a spreadsheet in Europe saves it: a byte order mark, a title, semicolons, decimal commas and a total.
     pub fn statement(&self) -> String {
         let books = self.books();
-        let mut text = "\u{feff}Statement of account 4711;;\r\n;;\r\nInvoice;Key;Amount\r\n".to_owned();
+        let mut text =
+            "\u{feff}Statement of account 4711;;;;\r\n;;;;\r\nDate;Invoice;Key;Amount;Currency\r\n".to_owned();
         // Into a string nothing fails to be written.
-        for Booking { key, invoice, cents, .. } in &books.booked {
-            let _ = write!(text, "{invoice};{key};{}\r\n", euros(*cents));
+        for Booking { key, invoice, cents, at } in &books.booked {
+            let day = Timestamp::from(*at).to_string();
+            let _ = write!(text, "{day:.10};{invoice};{key};{};EUR\r\n", euros(*cents));
         }
-        let _ = write!(text, ";;\r\nTotal;;{}\r\n", euros(books.booked.iter().map(|booking| booking.cents).sum()));
+        let _ =
+            write!(text, ";;;;\r\nTotal;;;{};EUR\r\n", euros(books.booked.iter().map(|booking| booking.cents).sum()));
         text
     }
 }
