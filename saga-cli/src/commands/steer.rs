@@ -27,6 +27,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &SteerCommand, scree
             let run = run(&operator, named).await?;
             if screen.dry_run {
                 let refused = operator.may_not(Right::Act).or(needless(&operator, run, false).await?);
+                let refused = refused.or(operator.hinders_resuming(run).await?);
                 return dry_run(screen, refused, Intent::same(format!("resume run {run}")), Nothing {}, String::new());
             }
             answered(screen, &operator.resume_run(run, &reason.why).await?)

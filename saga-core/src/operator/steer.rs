@@ -8,9 +8,10 @@ use crate::contract::Reversibility;
 use crate::decide::directive::{DIRECTIVE, Directive, hinders_going_back};
 use crate::decide::{Planned, preview};
 use crate::engine::{ClientError, codec};
+use crate::journal::{Discrepancy, Reason};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::audit::{AuditFilter, AuditRecord, Recorded};
-use crate::store::{Change, InboxKind, InboxPost, Refused, limits};
+use crate::store::{Change, InboxKind, InboxPost, Page, QuestionFilter, Refused, limits};
 use serde::Serialize;
 
 /// What going back to a step would do.
@@ -98,6 +99,20 @@ impl Operator {
         Ok(folded.ended().is_none() && last.unwrap_or(folded.paused().is_some()))
     }
 
+    /// Returns why a paused run may not be resumed yet: a review is open about an effect that the other side does not have.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn hinders_resuming(&self, run: RunId) -> Result<Option<String>, ClientError> {
+        let open = QuestionFilter { run: Some(run), reason: Some(Reason::Discrepancy), ..QuestionFilter::default() };
+        let rows = self.desk.store.questions(open, Page::first(limits::LONGEST_BATCH)).await?;
+        let missing = rows.iter().find(|row| row.review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
+        Ok(missing.map(|row| {
+            let review = row.review.review;
+            format!("the other side does not have one of its effects: settle review {review} first, or cancel the run")
+        }))
+    }
+
     async fn switch(
         &self,
         run: RunId,
@@ -112,8 +127,11 @@ impl Operator {
             (None, Some(row)) if row.state.is_terminal() => {
                 Some(Refused::AlreadyEnded { run, state: row.state }.to_string())
             }
-            (None, Some(_)) => (self.is_paused(run).await? == pauses)
-                .then(|| format!("the run is {}", if pauses { "paused already" } else { "not paused" })),
+            (None, Some(_)) if self.is_paused(run).await? == pauses => {
+                Some(format!("the run is {}", if pauses { "paused already" } else { "not paused" }))
+            }
+            (None, Some(_)) if pauses => None,
+            (None, Some(_)) => self.hinders_resuming(run).await?,
         };
         match refused {
             Some(why) => self.refuse(deed, why).await,

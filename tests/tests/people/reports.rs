@@ -1,6 +1,6 @@
 //! The other side reports an effect: the report agrees, settles a doubt, or contradicts the journal.
 
-use super::{Failed, Go, Office, a_while, charge, done, outcome, ship};
+use super::{Failed, Go, Office, a_while, charge, done, outcome, refused, ship};
 use crate::fixtures::{Act, FakeRemote, reserve};
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Report, Reported, Role};
@@ -122,7 +122,12 @@ async fn a_run_does_not_ship_on_a_payment_that_the_other_side_denies() {
     run.send(Go).await.unwrap();
     a_while().await;
     assert_eq!(office.remote.count("ship"), 0);
-    done(office.anna().resume_run(run.run(), "it has come after all").await.unwrap());
+    let (anna, review) = (office.anna(), office.review(run.run()).await.review);
+    refused(anna.resume_run(run.run(), "").await.unwrap(), &format!("settle review {review} first"));
+    anna.decide(run.run(), review, Decision::MarkUndone, "paid by transfer", None).await.unwrap();
+    let at = office.review(run.run()).await.proposed.unwrap().at;
+    done(office.person("carl", Role::Approver).approve(run.run(), review, at, "", None).await.unwrap());
+    done(anna.resume_run(run.run(), "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(7));
 }
 
