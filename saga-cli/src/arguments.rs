@@ -34,7 +34,7 @@ use uuid::Uuid;
 ///
 /// Name a run by its ID or by its key. What you do to runs, reviews and sagas goes into the audit records, refusals too: see `saga audit list`.
 ///
-/// Exit codes: 0 done; 1 the store failed; 2 the command line is wrong or incomplete; 3 refused; 4 some runs were not done, or `store check` found something.
+/// Exit codes: 0 done; 1 the store failed; 2 the command line is wrong or incomplete; 3 refused; 4 some runs were not done, or `store check` or `reconcile` found something.
 #[derive(Debug, Parser)]
 #[command(name = "saga", version, max_term_width = 110)]
 pub(crate) struct Arguments {

@@ -1,6 +1,6 @@
 //! The `saga` command: [`saga_core::operator`] for terminals and scripts.
 //!
-//! Exit codes: 0 done, 1 the store failed, 2 wrong or incomplete arguments, 3 refused, 4 some runs were not done, or `store check` found something.
+//! Exit codes: 0 done, 1 the store failed, 2 wrong or incomplete arguments, 3 refused, 4 some runs were not done, or `store check` or `reconcile` found something.
 //! Standard output has the data and nothing else.
 //!
 //! If your engines encode payloads with a codec, build your own command with the same codec. It can then read them:

@@ -101,7 +101,7 @@ async fn pass(operator: &Operator, asked: &Archive, before: Timestamp, screen: S
     progress.finish_and_clear();
     screen.one(&done, || {
         let mut text =
-            format!("archived {} runs to {} files in {}", done.archived, done.files.len(), asked.to.display());
+            format!("runs archived: {}; files in {}: {}", done.archived, asked.to.display(), done.files.len());
         let codec = "may have blobs in payloads that this command cannot decode: see `--also-encoded`";
         for (count, what) in [
             (done.kept_for_blobs, "have blobs"),

@@ -110,7 +110,7 @@ pub(super) async fn import(arguments: &Arguments, asked: &Import, screen: Screen
     let store = there.map_or_else(|| options.open(), Ok)?;
     let mut done = Imported::default();
     let read = read_into(&store, &files, &mut done).await;
-    let words = format!("imported {} runs; {} were there already", done.imported, done.already_there);
+    let words = format!("runs imported: {}; there already: {}", done.imported, done.already_there);
     drop(store.act(Change::Record, deed(format!("from {} files: {words}", files.len()))).await?);
     read.map_err(|end| match end {
         Exit::Usage(why) if done.imported > 0 => Exit::Partly(format!("{why}. Before that, {words}")),

@@ -160,7 +160,7 @@ async fn runs_with_blobs_stay_and_are_counted() {
     }
     let saga = at(&path);
     let archive = format!("store archive --ended-for 0s --to {} --reason x --yes", old.display());
-    saga.tells(0, &archive, &["archived 1 runs", "kept 2 runs that have blobs"]);
+    saga.tells(0, &archive, &["runs archived: 1;", "kept 2 runs that have blobs"]);
     assert_eq!(saga.column("run list --all", "/key"), ["scanned", "large"]);
     // The newest run would have carried the definition.
     saga.says(0, &format!("run import {} --into {}", old.display(), view.display()));
@@ -191,7 +191,7 @@ async fn encoded_runs_stay_unless_the_codec_or_a_person_rules_blobs_out() {
         drop(engine.start(letter("x".to_owned(), pages)).key(key).await.unwrap().outcome().await.unwrap());
     }
     let (saga, archive) = (at(&path), format!("store archive --ended-for 0s --to {} --reason x --yes", old.display()));
-    saga.tells(0, &archive, &["archived 0 runs", "kept 2 runs that may have blobs"]);
+    saga.tells(0, &archive, &["runs archived: 0;", "kept 2 runs that may have blobs"]);
 
     let line = format!("saga --as anna --store {} {archive}", saga.store);
     let own = move || saga_cli::run(line.split(' ').map(Into::into), |client| client.with_codec(Backwards));

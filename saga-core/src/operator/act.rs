@@ -438,7 +438,7 @@ impl Operator {
     pub(super) fn hindrance(&self, right: Right, why: &str) -> Option<String> {
         if !self.who.role.has(right) {
             let (role, least) = (self.who.role, right.least());
-            return Some(format!("as {role} you may not {}: that takes the role {least}", right.words()));
+            return Some(format!("as {role} you may not {}: that takes the role {least}", right.description()));
         }
         why.trim().is_empty().then(|| "say why: the reason is empty".to_owned())
     }
