@@ -2,6 +2,7 @@
 
 use super::choices::{Case, choices, undos};
 use super::reviews::{stands, title};
+use super::steps::{failure, phase};
 use crate::components::{self, FormError};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -16,7 +17,7 @@ use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
 use saga_core::operator::{Amounts, CarriedOut, Question, RunPage, StepFacts, StepPage};
 use saga_core::store::audit::Recorded;
-use saga_core::{FailureReport, RunId, Timestamp};
+use saga_core::{RunId, Timestamp};
 
 pub(crate) async fn show(
     Extension(context): Extension<RequestContext>,
@@ -210,23 +211,6 @@ fn evidence(
             }
             @if let Some(why) = &all.broken { dt { "Journal" } dd { (why) } }
         }
-    }
-}
-
-pub(crate) fn phase(phase: saga_core::journal::Phase) -> &'static str {
-    use saga_core::journal::Phase;
-    match phase {
-        Phase::Forward => "",
-        Phase::Check => "check ",
-        Phase::Undo => "undo ",
-    }
-}
-
-pub(crate) fn failure(report: &FailureReport) -> Markup {
-    html! {
-        span.value { (report.message) }
-        @if let Some(code) = &report.code { small { " code " code { (code) } } }
-        @if let Some(reference) = &report.reference { small { " reference " code { (reference) } } }
     }
 }
 

@@ -1,13 +1,12 @@
 //! The steps of a run as a table: what each declares, what is known of its effect, and every attempt. Decides nothing else.
 
-use super::review::{failure, phase};
 use crate::components;
 use crate::context::RequestContext;
 use crate::words;
 use maud::{Markup, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
-use saga_core::{CallNumber, Timestamp};
+use saga_core::{CallNumber, FailureReport, Timestamp};
 use std::collections::BTreeMap;
 
 pub(crate) fn table(
@@ -87,5 +86,22 @@ fn tried(attempt: &AttemptView, now: Timestamp) -> Markup {
             @if let Some(report) = &attempt.failure { div.failure { (failure(report)) } }
             @if let Some(again) = attempt.again.filter(|again| *again > now) { small { " again in " (words::span(again.since(now))) } }
         }
+    }
+}
+
+pub(crate) fn failure(report: &FailureReport) -> Markup {
+    html! {
+        span.value { (report.message) }
+        @if let Some(code) = &report.code { small { " code " code { (code) } } }
+        @if let Some(reference) = &report.reference { small { " reference " code { (reference) } } }
+    }
+}
+
+pub(crate) fn phase(phase: saga_core::journal::Phase) -> &'static str {
+    use saga_core::journal::Phase;
+    match phase {
+        Phase::Forward => "",
+        Phase::Check => "check ",
+        Phase::Undo => "undo ",
     }
 }

@@ -1,7 +1,6 @@
 //! Takes a run back to a step. Decides that nobody does it without the preview, and that a second person sees the same one.
 
 use super::choices::effect;
-use super::run::back;
 use crate::components::{self, FormError, is_confirmed};
 use crate::context::RequestContext;
 use crate::error::PageError;
@@ -19,6 +18,10 @@ use saga_core::{CallNumber, RunId, Timestamp};
 
 pub(crate) const TITLE: &str = "Go back to a step";
 const WORD: &str = "go back";
+
+fn back(context: &RequestContext, run: RunId) -> String {
+    context.to(format_args!("/runs/{run}"))
+}
 
 /// The address of the preview.
 pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> String {
