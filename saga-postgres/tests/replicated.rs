@@ -51,7 +51,9 @@ async fn a_primary_that_stops_waiting_for_its_standby_is_left_until_it_waits_aga
     let store = open(&cluster.url()).await;
     let run = leased(&store, "a").await;
     block_in_place(|| cluster.servers[0].set("synchronous_standby_names", "").unwrap());
-    wait_until!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Unsafe(_))));
+    // By a read: a commit that is under way when the store leaves would wait for a primary, to learn its outcome.
+    wait_until!(matches!(store.run(run).await, Err(StoreError::Unsafe(_))));
+    assert!(matches!(store.commit(vec![signal(run)]).await, Err(StoreError::Unsafe(_))));
     block_in_place(|| cluster.servers[0].wait_for(&cluster.servers[1]).unwrap());
     wait_until!(store.commit(vec![signal(run)]).await.is_ok());
 }
