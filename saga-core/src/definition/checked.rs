@@ -4,7 +4,7 @@
 //! how a constant speaks.
 
 use super::flow::{DEADLINE, same_text};
-use super::{Definition, Fault, Flow, NodeKind, On};
+use super::{Definition, Fault, Flow, Lasting, NodeKind, On};
 use crate::contract::StepName;
 
 /// A machine with its flow, computed once while the user's crate compiles. Used by generated code.
@@ -216,6 +216,19 @@ impl Checked {
                 .and("if this branch loses, `")
                 .and(step)
                 .and("` is undone, and what was told here would stay: let the branch end with its signal or request, and do the work behind the branches"),
+            Fault::PivotBeside
+                if let NodeKind::Child { contract, definition } = self.definition.nodes[index].kind
+                    && contract.is_compensable()
+                    && let Some(lasting) = definition.family().lasting =>
+            {
+                let (verb, effect) = match lasting {
+                    Lasting::Step(step) => ("` calls `", step),
+                    Lasting::Start(saga) => ("` starts `", saga),
+                };
+                Text::new().and("the child `").and(name).and(verb).and(effect).and(
+                    "`, which cannot be undone, and this branch may lose: move that out of the child, or start the child after the race",
+                )
+            }
             Fault::PivotBeside if self.definition.would_outlive_its_branch(index) => Text::new()
                 .and("`")
                 .and(name)

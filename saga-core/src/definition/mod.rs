@@ -8,6 +8,7 @@ mod blueprint;
 mod checked;
 mod continues;
 mod draw;
+mod family;
 mod fingerprint;
 mod flow;
 #[doc(hidden)]
@@ -20,6 +21,7 @@ mod values;
 pub use blueprint::{Blueprint, BlueprintEdge, BlueprintNode, Promise, Shape};
 pub use checked::{Checked, can_be_required, required};
 pub(crate) use continues::SINCE;
+pub(crate) use family::Lasting;
 pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub(crate) use flow::DEADLINE;

@@ -17,11 +17,12 @@ impl Definition {
     /// Whether the node stands in a branch that can lose, and does something that would stay then. An effect that may stay and that nobody looks up, such
     /// as a reminder, is harmless.
     pub(super) const fn would_outlive_its_branch(&self, index: usize) -> bool {
-        let Some(contract) = self.nodes[index].kind.contract() else { return false };
-        if contract.is_compensable() || contract.is_read_only() || contract.may_be_left_unknown() {
-            return false;
+        let kind = &self.nodes[index].kind;
+        match kind {
+            // The summary of a child is the more expensive condition.
+            NodeKind::Child { .. } => self.outermost_race(index).is_some() && kind.family().lasting.is_some(),
+            _ => kind.family().lasting.is_some() && self.outermost_race(index).is_some(),
         }
-        self.outermost_race(index).is_some()
     }
 
     /// If the node shows a state or answers a request: a step before it that is undone when their branch loses.
@@ -52,7 +53,7 @@ impl Definition {
     }
 
     /// The fork of the outermost race that the node stands in.
-    const fn outermost_race(&self, index: usize) -> Option<usize> {
+    pub(super) const fn outermost_race(&self, index: usize) -> Option<usize> {
         let (mut depth, mut earlier, mut race) = (0, index, None);
         while earlier > 1 {
             earlier -= 1;

@@ -1,0 +1,110 @@
+//! The summary of a definition together with all its descendants.
+//!
+//! Every rule that asks what a call may do reads this summary: races, rewinds, the second person and `continues`. So
+//! moving a step into a child never removes a check. Detached runs count as one lasting effect of the run that starts
+//! them, and their own steps are not part of the summary.
+
+use super::{Definition, NodeKind};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// An effect that no undo removes, and that must not happen twice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Lasting<Name> {
+    /// A step without an undo. A `may_stay` step that nobody looks up, such as a reminder, is harmless and does not
+    /// count.
+    Step(Name),
+    /// The start of a detached run of this saga.
+    Start(Name),
+}
+
+impl fmt::Display for Lasting<String> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Lasting::Step(step) => write!(f, "calls `{step}`"),
+            Lasting::Start(saga) => write!(f, "starts `{saga}`"),
+        }
+    }
+}
+
+/// What a call, or a whole saga, may do on any of its paths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Family {
+    pub(crate) has_pivot: bool,
+    /// The first lasting effect.
+    pub(crate) lasting: Option<Lasting<&'static str>>,
+    /// Whether a step declares `approval`.
+    pub(crate) has_approval: bool,
+}
+
+impl Family {
+    const NOTHING: Family = Family { has_pivot: false, lasting: None, has_approval: false };
+}
+
+impl NodeKind {
+    pub(crate) const fn family(&self) -> Family {
+        match self {
+            NodeKind::Step(step) => {
+                let is_harmless = step.is_compensable() || step.is_read_only() || step.may_be_left_unknown();
+                let lasting = if is_harmless { None } else { Some(Lasting::Step(step.name)) };
+                Family { has_pivot: step.is_irreversible(), lasting, has_approval: step.two_people }
+            }
+            NodeKind::Child { contract, .. } if self.is_detached() => {
+                Family { lasting: Some(Lasting::Start(contract.name)), ..Family::NOTHING }
+            }
+            NodeKind::Child { definition, .. } => definition.family(),
+            _ => Family::NOTHING,
+        }
+    }
+}
+
+impl Definition {
+    pub(crate) const fn family(&self) -> Family {
+        let (mut all, mut node) = (Family::NOTHING, 0);
+        while node < self.nodes.len() {
+            let call = self.nodes[node].kind.family();
+            all.has_pivot |= call.has_pivot;
+            all.has_approval |= call.has_approval;
+            if all.lasting.is_none() {
+                all.lasting = call.lasting;
+            }
+            node += 1;
+        }
+        all
+    }
+
+    /// The name and the summary of each step and child.
+    pub(crate) fn calls(&self) -> impl Iterator<Item = (&'static str, Family)> {
+        let calls = self.nodes.iter().filter(|node| !node.kind.is_detached());
+        calls.filter_map(|node| Some((node.kind.contract()?.name, node.kind.family())))
+    }
+
+    /// The steps and children that may have a lasting effect, by name.
+    pub(crate) fn lasting_by_call(&self) -> BTreeMap<String, Lasting<String>> {
+        let owned = |lasting| match lasting {
+            Lasting::Step(name) => Lasting::Step(String::from(name)),
+            Lasting::Start(name) => Lasting::Start(String::from(name)),
+        };
+        self.calls().filter_map(|(name, family)| Some((name.to_owned(), owned(family.lasting?)))).collect()
+    }
+
+    /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that
+    /// continues the one with which this saga was compiled and checked.
+    pub(crate) fn broken_by_a_child(
+        &self,
+        serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
+    ) -> Option<(&'static Definition, &'static str)> {
+        self.nodes.iter().enumerate().find_map(|(index, node)| {
+            let NodeKind::Child { definition, .. } = node.kind else { return None };
+            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
+            let (before, after) = (definition.family(), new.family());
+            if after.has_pivot && !before.has_pivot {
+                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
+            }
+            let outlives = after.lasting.is_some() && self.outermost_race(index).is_some();
+            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
+        })
+    }
+}
