@@ -34,7 +34,7 @@ pub(crate) struct Registered<P> {
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
     /// The signals for which it waits.
-    signals: Vec<SignalShape>,
+    pub(crate) signals: Vec<SignalShape>,
     /// Two sagas may have one name, one version and one shape, and still be two.
     saga: TypeId,
 }

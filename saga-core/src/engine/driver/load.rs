@@ -23,6 +23,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             body: BodyDriver::default(),
             inbox: Inbox::default(),
             attempts: Attempts::default(),
+            inherited_waits: Vec::new(),
             create: None,
             tickets: Vec::new(),
             has_its_turn: false,
@@ -60,6 +61,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             return Err(Broken::Miscounted { counted: row.length, found: run.length }.into());
         }
         let mut driver = RunDriver::new(run, registered, lease);
+        driver.derive_side_reviews();
         driver.read_inbox(shared).await?;
         Ok(driver)
     }
@@ -94,6 +96,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         if before == reviewed(&driver.run) {
             driver.body = body;
         }
+        driver.derive_side_reviews();
         driver.inbox = inbox;
         let taken = &driver.run.inbox_taken;
         driver.inbox.retain(|item| !taken.contains(&item.number));
@@ -128,6 +131,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             facts.clear();
         }
         self.journal = JournalBuffer::behind(self.run.length);
+        self.derive_side_reviews();
         self.body = BodyDriver::default();
         self.attempts.forget_due();
         self.inbox = Inbox::default();

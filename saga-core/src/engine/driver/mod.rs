@@ -50,6 +50,8 @@ pub(crate) struct RunDriver<P> {
     inbox: Inbox,
     journal: JournalBuffer,
     attempts: Attempts,
+    /// The waits for signals that were open when the run was loaded.
+    inherited_waits: Vec<CallNumber>,
     /// Set until the run itself is durable.
     create: Option<Box<PendingCreate>>,
     /// The places at limits of attempts that have not begun.
@@ -327,7 +329,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             |effect| super::children::relative(self.registered.definition, &self.run.tenant, effect, &shared.seal);
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.tell(&entry);
-        if !self.registered.asked.is_empty() || matches!(entry, Entry::EffectReported { .. }) {
+        if self.may_ask() || matches!(entry, Entry::EffectReported { .. }) {
             let changes = self.side_reviews(&entry, &asking);
             self.journal.side_reviews.extend(changes);
         }

@@ -1,4 +1,8 @@
-//! The side reviews that a run's entries open and settle. Decides that a review asks for a signal exactly as long as the run waits for it.
+//! The non-blocking reviews that follow from a journal. A review asks for a signal exactly as long as the run waits for it.
+//!
+//! They are derived again whenever a run is loaded, because other code may have written its journal: an adoption, or a
+//! version in which the signal had no `ask`, or had one. Stores ignore a review that exists, and the end of one that
+//! does not.
 
 use super::RunDriver;
 use crate::contract::Class;
@@ -33,13 +37,28 @@ impl<P> RunDriver<P> {
         }
     }
 
-    /// The waits that ask a person now.
+    /// The open waits that have a review, or may have one from other code.
     pub(super) fn asking(&self) -> Vec<CallNumber> {
-        if self.registered.asked.is_empty() || self.run.phase != RunPhase::Forward {
+        if !self.may_ask() || self.run.phase != RunPhase::Forward {
             return Vec::new();
         }
-        let asks = |call: &CallNumber| self.wait_name(*call).and_then(|name| self.asked_signal(name)).is_some();
+        let asks = |call: &CallNumber| {
+            self.inherited_waits.contains(call)
+                || self.wait_name(*call).and_then(|name| self.asked_signal(name)).is_some()
+        };
         self.run.open_waits().map(|(call, _)| call).filter(asks).collect()
+    }
+
+    pub(super) fn may_ask(&self) -> bool {
+        !self.registered.asked.is_empty() || !self.inherited_waits.is_empty()
+    }
+
+    /// After a load: opens the reviews of the open waits that ask a person, with the next commit.
+    pub(super) fn derive_side_reviews(&mut self) {
+        let signals = self.run.open_waits().filter(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
+        self.inherited_waits = signals.map(|(call, _)| call).collect();
+        let reviews: Vec<ReviewChange> = self.asking().into_iter().filter_map(|call| self.ask(call)).collect();
+        self.journal.side_reviews.extend(reviews);
     }
 
     /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
@@ -88,7 +107,10 @@ impl<P> RunDriver<P> {
     /// Why a person's answer is not what this wait is for.
     pub(super) fn misfit_of_answer(&self, call: CallNumber, answer: &Payload) -> Option<String> {
         let wait = self.wait_name(call)?;
-        let Some(signal) = self.asked_signal(wait) else { return Some(format!("this worker asks nobody for {wait}")) };
+        // The review may be from a version in which the signal had `ask`.
+        let Some(signal) = self.registered.signals.iter().find(|signal| is_for(wait, signal.name)) else {
+            return Some(format!("this worker's saga does not wait for {wait}"));
+        };
         match signal.reads.0(answer) {
             Ok(chosen) if wait == signal.name || name_of(signal.name, chosen.as_deref()) == wait => None,
             Ok(_) => Some(format!("the run waits for {wait}, and the answer is for another one")),
