@@ -1,9 +1,9 @@
 //! What arrives for a run from outside: signals, cancels and decisions, and what taking them up writes.
 
 use super::directive::{self, DIRECTIVE, Directive};
-use super::{Next, Situation};
+use super::{Next, Situation, answers};
 use crate::exchange::StepErrorRecord;
-use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, RunPhase, side};
+use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, side};
 use crate::payload::{Payload, PayloadError};
 use crate::run::CallNumber;
 use serde::{Deserialize, Serialize};
@@ -99,6 +99,10 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
         Command::Cancel { by, reason } => {
             Some(Next::Write(vec![Entry::CancelTaken { request: item.number, by: by.clone(), reason: reason.clone() }]))
         }
+        Command::Decide { .. } if answers::is_left_to_its_wait(at, item) => None,
+        Command::Decide { review, .. } if let Some(call) = side::asked_by(*review) => {
+            Some(Next::Write(answers::take(at, call, item)))
+        }
         Command::Decide { review, decision, by, note } => {
             Some(Next::Write(decide(at, item.number, *review, decision, by, note)))
         }
@@ -107,23 +111,6 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
 
 fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by: &str, note: &str) -> Vec<Entry> {
     let refused = |why: &str| vec![Entry::DecisionRefused { review, request, by: by.to_owned(), why: why.to_owned() }];
-    let settled = || Entry::ReviewSettled {
-        review,
-        request,
-        decision: decision.clone(),
-        by: by.to_owned(),
-        note: note.to_owned(),
-    };
-    if let Some(call) = side::asked_by(review) {
-        return match (hinders_an_answer(at, call, request), decision) {
-            (Some(why), _) => refused(why),
-            (None, Decision::MarkApplied { output }) => {
-                vec![settled(), Entry::SignalReceived { call, signal: request, payload: output.clone() }]
-            }
-            (None, Decision::Escalate { .. }) => vec![settled()],
-            (None, _) => refused("that is not among the actions that this review offers"),
-        };
-    }
     if side::is_discrepancy(review) {
         return refused("a discrepancy is settled with `Operator::decide`");
     }
@@ -140,22 +127,11 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if needs_evidence && note.trim().is_empty() {
         return refused("say on what evidence: the note is empty");
     }
-    let mut entries = vec![settled()];
+    let settled =
+        Entry::ReviewSettled { review, request, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
+    let mut entries = vec![settled];
     entries.extend(consequence(at, open, decision, by));
     entries
-}
-
-/// Why a wait does not take what a person has answered.
-fn hinders_an_answer(at: &Situation<'_>, call: CallNumber, item: u64) -> Option<&'static str> {
-    let Some((_, wait)) = at.run.open_waits().find(|(open, _)| *open == call && at.run.phase == RunPhase::Forward)
-    else {
-        return Some("the run does not wait for it any more");
-    };
-    let arrived = at.inbox.iter().zip(at.arrived).find(|(known, _)| known.number == item).map(|(_, at)| *at);
-    if arrived.zip(wait.until).is_some_and(|(arrived, until)| arrived >= until) {
-        return Some("the time of the wait was over");
-    }
-    at.run.open_review().map(|_| "another review stops the run: settle that first")
 }
 
 /// The calls whose effects, certain or possible, are left when the run is given up.

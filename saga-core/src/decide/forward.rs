@@ -20,7 +20,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         return if attempting { REST } else { Next::Write(vec![Entry::UnwindStarted { cause }]) };
     }
     if attempting && at.command_waits() {
-        return REST;
+        return races::while_attempts_end(at);
     }
     if at.run.calls.is_empty() && at.run.delayed_until.is_some_and(|until| until > at.now) {
         return Next::Rest { until: at.run.delayed_until };
@@ -55,7 +55,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     // A review stops the whole run: nothing begins any more, and it is asked when nothing is under way.
     if let Some(question) = lanes.question {
-        return if attempting { REST } else { question };
+        return if attempting { races::while_attempts_end(at) } else { question };
     }
     if has_races && let Some(next) = races::before_retries(at) {
         return unless_too_early(next);

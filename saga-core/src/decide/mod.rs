@@ -7,6 +7,7 @@
 //! ask it, do that, fold what it wrote, ask again.
 
 mod actions;
+mod answers;
 mod children;
 mod command;
 pub(crate) mod directive;
@@ -186,9 +187,14 @@ impl Situation<'_> {
     fn command_waits(&self) -> bool {
         self.inbox.iter().any(|item| match item.command {
             Command::Cancel { .. } => !self.run.past_pivot(),
-            Command::Decide { .. } => true,
+            Command::Decide { .. } => !answers::is_left_to_its_wait(self, item),
             _ => item.is_directive(),
         })
+    }
+
+    /// When the inbox item with this number arrived.
+    fn arrival_of(&self, item: u64) -> Option<Timestamp> {
+        self.inbox.iter().zip(self.arrived).find(|(known, _)| known.number == item).map(|(_, at)| *at)
     }
 
     /// Whether forward work must not go on: a cancel was accepted or the deadline passed, and no pivot stands in the way.

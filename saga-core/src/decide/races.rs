@@ -3,9 +3,9 @@
 //! Decides that the body hears of each outcome before another one comes about, so that a loser takes no signal and sends no attempt any more; and that
 //! waits end in the order of their time stamps, however late a worker looks at them.
 
-use super::{BodyState, Next, Situation, requests, waits};
+use super::{BodyState, Command, Next, Situation, requests, waits};
 use crate::exchange::{Request, RequestKind};
-use crate::journal::{Entry, WaitState};
+use crate::journal::{Entry, WaitKind, WaitState};
 use crate::run::{CallNumber, Timestamp};
 
 /// Brings the body up to date, and records which branches have lost.
@@ -25,21 +25,52 @@ pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
 /// Begins all that the body asks for, and then ends the wait that was over first.
 pub(super) fn before_retries(at: &Situation<'_>) -> Option<Next> {
     let BodyState::Asks(asked) = at.body else { return None };
-    requests::new(at, asked).or_else(|| {
-        let ends = at.run.open_waits().filter_map(|(call, wait)| end_of(at, call, wait));
-        ends.min_by_key(|(when, _)| *when).map(|(_, next)| next)
-    })
+    requests::new(at, asked).or_else(|| first_wait_to_end(at))
 }
 
-/// The entry that ends a wait now, with the time of its cause and the number of its signal.
+/// What a run does while it may begin no attempt until those under way have ended. Its waits still end on time.
+pub(super) fn while_attempts_end(at: &Situation<'_>) -> Next {
+    let is_allowed = |next: &Next| match next {
+        Next::Write(entries) => entries.iter().all(|entry| matches!(entry, Entry::BranchesLost { .. })),
+        _ => true,
+    };
+    if !at.definition.has_races() || at.run.is_going_back() {
+        return Next::Rest { until: None };
+    }
+    match before_steps(at) {
+        Some(next) if is_allowed(&next) => next,
+        Some(_) => Next::Rest { until: None },
+        None => first_wait_to_end(at).unwrap_or_else(|| Next::Rest {
+            until: at.run.open_waits().filter_map(|(_, wait)| wait.until).filter(|until| *until > at.now).min(),
+        }),
+    }
+}
+
+fn first_wait_to_end(at: &Situation<'_>) -> Option<Next> {
+    let ends = at.run.open_waits().filter_map(|(call, wait)| end_of(at, call, wait));
+    ends.min_by_key(|(when, _)| *when).map(|(_, next)| next)
+}
+
+/// Whether the time or the signal of another wait than `call` came before the inbox item `item`, in a saga with races.
+pub(super) fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) -> bool {
+    let arrived = at.arrival_of(item).unwrap_or(at.now);
+    let has_signal = |wait: &str| {
+        let mut earlier = at.inbox.iter().take_while(|earlier| earlier.number < item);
+        earlier.any(|earlier| matches!(&earlier.command, Command::Signal { name, .. } if waits::is_for(wait, name)))
+    };
+    let has_ended = |wait: &WaitState| {
+        wait.until.is_some_and(|until| until <= arrived)
+            || matches!(&wait.kind, WaitKind::Signal { name, .. } if has_signal(name))
+    };
+    at.definition.has_races() && at.run.open_waits().any(|(other, wait)| other != call && has_ended(wait))
+}
+
+/// The entries that end a wait now, with the time of their cause and the number of their signal.
 fn end_of(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Option<((Timestamp, u64), Next)> {
     let next = waits::open(at, call, wait);
     let Next::Write(entries) = &next else { return None };
-    let when = match entries.first()? {
-        Entry::SignalReceived { signal, .. } => {
-            let place = at.inbox.iter().position(|item| item.number == *signal)?;
-            (at.arrived.get(place).copied().unwrap_or(at.now), *signal)
-        }
+    let when = match entries.last()? {
+        Entry::SignalReceived { signal, .. } => (at.arrival_of(*signal).unwrap_or(at.now), *signal),
         _ => (wait.until?, 0),
     };
     Some((when, next))

@@ -3,7 +3,7 @@
 //! Decides by time stamps, and not by who looks first: a signal that arrived when the time of a wait was over is not for that wait, however late a
 //! worker looks at both.
 
-use super::{BodyState, Command, Next, Situation};
+use super::{BodyState, Command, Item, Next, Situation, answers};
 use crate::exchange::{RequestKind, cut};
 use crate::journal::{Entry, WaitKind, WaitState};
 use crate::payload::Payload;
@@ -22,10 +22,14 @@ pub(crate) fn is_for(wait: &str, signal: &str) -> bool {
 
 /// A wait that has not ended.
 pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Next {
-    if let WaitKind::Signal { name, .. } = &wait.kind
-        && let Some(next) = received(at, call, wait, name)
-    {
-        return next;
+    if let WaitKind::Signal { name, .. } = &wait.kind {
+        let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
+        let answer = at.inbox.iter().position(is_answer);
+        // Only a signal that arrived before the answer can be first.
+        let signal = received(at, call, wait, name, answer.unwrap_or(at.inbox.len()));
+        if let Some(next) = signal.or_else(|| Some(Next::Write(answers::accept(call, &at.inbox[answer?])))) {
+            return next;
+        }
     }
     let deadline = at.run.deadline.filter(|_| !at.run.past_pivot());
     match wait.until {
@@ -34,14 +38,14 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     }
 }
 
-/// What follows from the signals that are there, if there is one that could be meant.
-fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str) -> Option<Next> {
+/// What follows from the signals among the first `items` of the inbox, if one of them could be meant.
+fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
     let in_time = |index| match (at.arrived.get(index), wait.until) {
         (Some(arrived), Some(until)) => *arrived < until,
         _ => true,
     };
     let meant = |signal: &str| is_for(name, signal);
-    let signals = at.inbox.iter().enumerate().filter(|(index, _)| in_time(*index));
+    let signals = at.inbox.iter().enumerate().take(items).filter(|(index, _)| in_time(*index));
     let mut signals = signals.filter_map(|(_, item)| match &item.command {
         Command::Signal { name, payload } if meant(name) => Some((item.number, payload)),
         _ => None,

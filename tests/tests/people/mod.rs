@@ -5,6 +5,7 @@ mod amounts;
 mod answers;
 mod continued;
 mod going_back;
+mod late_answers;
 mod limits;
 mod reports;
 mod storm;
