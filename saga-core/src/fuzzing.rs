@@ -69,7 +69,7 @@ impl Body {
     }
 
     pub fn returned(result: Result<Payload, (Payload, String)>) -> Body {
-        Body(BodyState::Returned(result))
+        Body(BodyState::Returned(result, CallNumber(u32::MAX)))
     }
 
     pub fn stuck(why: String) -> Body {

@@ -77,11 +77,17 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         },
         _ if !idle => rest,
         BodyState::Unfit(why) => Next::Diverged(why.clone()),
-        BodyState::Returned(Ok(output)) => Next::Write(vec![super::children::returned(at.run, output)]),
-        BodyState::Returned(Err((error, message))) if !at.run.past_pivot() => Next::Write(vec![Entry::UnwindStarted {
-            cause: Cause::Refused { error: error.clone(), message: message.clone() },
-        }]),
-        BodyState::Returned(Err((_, message))) => at.review(
+        // Otherwise older code could complete a run that newer code has taken further.
+        BodyState::Returned(_, next) if (next.0 as usize) < at.run.calls.len() => {
+            Next::Diverged(format!("the journal has call {next}, and the body returns before it"))
+        }
+        BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::returned(at.run, output)]),
+        BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
+            Next::Write(vec![Entry::UnwindStarted {
+                cause: Cause::Refused { error: error.clone(), message: message.clone() },
+            }])
+        }
+        BodyState::Returned(Err((_, message)), _) => at.review(
             None,
             Reason::ForwardExhausted,
             FailureReport::seen(

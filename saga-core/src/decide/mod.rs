@@ -93,8 +93,8 @@ pub(crate) enum BodyState {
     Unknown,
     /// It asks, and was not answered: for one thing, or for several where branches go on side by side.
     Asks(Arc<[Request]>),
-    /// It returned.
-    Returned(Result<Payload, (Payload, String)>),
+    /// It returned. The second value is the number that its next call would have had.
+    Returned(Result<Payload, (Payload, String)>, CallNumber),
     /// It cannot go on: it panicked, or asked for something that cannot be journaled.
     Stuck(String),
     /// It cannot read what the journal answers: its code is not the code that wrote it.

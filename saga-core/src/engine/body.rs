@@ -84,7 +84,7 @@ impl Body {
         let Some(future) = &mut self.future else { return BodyState::Stuck(BodyFault::NotJournaled.to_string()) };
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
         let fault = match polled {
-            Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned),
+            Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned, self.exchange.next_call()),
             Ok(Poll::Ready(Err(NotTaken::Inputs(error)))) => return BodyState::Unfit(error.to_string()),
             Ok(Poll::Ready(Err(NotTaken::Value(error)))) => {
                 return BodyState::Stuck(format!("what the body returned: {error}"));

@@ -82,7 +82,7 @@ impl<S: SagaType> Replay<'_, S> {
             let requests = match body.poll() {
                 BodyState::Asks(requests) => requests,
                 BodyState::Stuck(why) | BodyState::Unfit(why) => return Err(why),
-                BodyState::Returned(_) | BodyState::Unknown => break,
+                BodyState::Returned(..) | BodyState::Unknown => break,
             };
             match answered(&run, &requests) {
                 Some(Next::Answer(call, answer)) => body.answer(call, answer),

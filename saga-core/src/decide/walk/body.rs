@@ -74,14 +74,14 @@ impl Body {
                 return BodyState::Asks(asks.into());
             }
             if self.failed {
-                return BodyState::Returned(Err((returned(), "a step failed".to_owned())));
+                return BodyState::Returned(Err((returned(), "a step failed".to_owned())), CallNumber(self.asked));
             }
             self.stages.pop_front();
         }
         if self.refuses {
-            BodyState::Returned(Err((returned(), "refused".to_owned())))
+            BodyState::Returned(Err((returned(), "refused".to_owned())), CallNumber(self.asked))
         } else {
-            BodyState::Returned(Ok(returned()))
+            BodyState::Returned(Ok(returned()), CallNumber(self.asked))
         }
     }
 

@@ -38,12 +38,12 @@ impl BodyDriver {
     pub(super) fn poll(&mut self, begin: impl FnOnce() -> Body, seal: &Seal) {
         self.state = self.body.get_or_insert_with(begin).poll();
         match &mut self.state {
-            BodyState::Returned(Ok(payload)) => {
+            BodyState::Returned(Ok(payload), _) => {
                 if let Err(error) = seal.seal("the value", payload) {
                     self.is_stuck(format!("what the body returned: {error}"));
                 }
             }
-            BodyState::Returned(Err((payload, words))) => {
+            BodyState::Returned(Err((payload, words)), _) => {
                 if let Err(error) = seal.seal("the error", payload) {
                     *payload = Payload::from_bytes(NO_ERROR);
                     *words = cut(&format!("{words} (the error itself cannot be journaled: {error})"));
