@@ -90,6 +90,10 @@ async fn back(operator: &Operator, run: RunId, to: &str, why: &str, screen: Scre
         [] => "There is nothing to undo.".to_owned(),
         plan => format!("In this order:{}", text_of_undos(plan)),
     };
+    if !way.amounts.is_empty() {
+        let amounts: Vec<String> = way.amounts.iter().map(ToString::to_string).collect();
+        text.push_str(&format!("\nUndone in all, with its children: {}.", amounts.join(", ")));
+    }
     text.push_str(&format!("\nThen the run goes on with `{}`, under new keys.", way.step));
     let mut refused = way.refused.clone();
     match &way.proposed {

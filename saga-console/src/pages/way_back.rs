@@ -100,6 +100,9 @@ fn preview(
             h2 { "Preview: back to " (way.step) }
             @if way.plan.is_empty() { p { "There is nothing to undo." } }
             @else { ol.plan { @for planned in &way.plan { li { (effect(planned)) @if let Some(amount) = amount(planned.call) { ": " (amount) } } } } }
+            @if !way.amounts.is_empty() {
+                p { "Undone in all, with its children: " @for (place, sum) in way.amounts.iter().enumerate() { @if place > 0 { ", " } (sum) } "." }
+            }
             p { "Then the run goes on with " b { (way.step) } "." }
             @if let Some(first) = &way.proposed {
                 div.proposal { b { (first.by) } " proposed this " (words::age(first.at, now)) " ago: " (components::said(&first.why)) }

@@ -67,6 +67,12 @@ fn heard(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next>
 
 /// What belongs to an entry that was just folded into `run`.
 pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
+    let mut effects = super::pauses::spread(run, entry);
+    effects.extend(starts_and_ends(run, entry));
+    effects
+}
+
+fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     match entry {
         Entry::StepIntended { call, step, inputs, pivot, child: Some(child), .. } => vec![ChildEffect::Begin {
             child: *child,
@@ -81,8 +87,8 @@ pub(crate) fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
         }
         Entry::ChildRecalled { call } => {
-            let went_back = run.withdrawn().iter().any(|calls| calls.contains(&call.0));
-            let lost = if went_back { "it goes back to an earlier step" } else { "another branch was first" };
+            let lost =
+                if run.is_rewound(*call) { "it goes back to an earlier step" } else { "another branch was first" };
             let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::words);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()

@@ -1,7 +1,7 @@
 //! What arrives for a run from outside: signals, cancels and decisions, and what taking them up writes.
 
 use super::directive::{self, DIRECTIVE, Directive};
-use super::{Next, Situation, answers};
+use super::{Next, Situation, answers, pauses};
 use crate::exchange::StepErrorRecord;
 use crate::journal::{Action, By, Cause, ChildReport, Decision, End, Entry, Review, Run, side};
 use crate::payload::{Payload, PayloadError};
@@ -96,9 +96,7 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
         }
         Command::Signal { .. } | Command::ChildReported { .. } => None,
         Command::Release => Some(Next::Write(vec![Entry::Released { request: item.number }])),
-        Command::Cancel { by, reason } => {
-            Some(Next::Write(vec![Entry::CancelTaken { request: item.number, by: by.clone(), reason: reason.clone() }]))
-        }
+        Command::Cancel { by, reason } => Some(Next::Write(pauses::cancel(at.run, item.number, by, reason))),
         Command::Decide { .. } if answers::is_left_to_its_wait(at, item) => None,
         Command::Decide { review, .. } if let Some(call) = side::asked_by(*review) => {
             Some(Next::Write(answers::take(at, call, item)))

@@ -1,12 +1,14 @@
-//! What operators and the other side ask of a run besides cancels and decisions: a pause, the way back to a step, a report of an effect.
+//! Requests to a run other than cancels and decisions: pauses, rewinds, and reports of effects.
 //!
-//! A directive travels as a signal with a name of its own, because a new kind of [`Command`](super::Command) would break programs that match all of them.
+//! A directive travels as a signal with a reserved name, because a new variant of [`Command`](super::Command) would
+//! break programs that match all of them.
 
-use super::Situation;
 use super::reported::{self, EffectReport};
-use crate::journal::{Entry, Run};
+use super::rewind::{self, UndoRules};
+use super::{Situation, pauses};
+use crate::journal::{Entry, PauseCause};
 use crate::payload::Payload;
-use crate::run::CallNumber;
+use crate::run::{CallNumber, RunId};
 use serde::{Deserialize, Serialize};
 
 /// The name of that signal.
@@ -19,8 +21,26 @@ pub(crate) enum Directive {
         by: String,
         why: String,
     },
+    /// Ends the pauses that operators requested for this very run.
     Resume {
         by: String,
+    },
+    /// `from` is the relative that has this pause already.
+    PauseWithFamily {
+        cause: PauseCause,
+        by: String,
+        why: String,
+        from: Option<RunId>,
+    },
+    EndPauses {
+        causes: Vec<PauseCause>,
+        by: String,
+        from: Option<RunId>,
+    },
+    /// A cancel of a paused run that is unwinding. Stores refuse an ordinary cancel then.
+    CancelPaused {
+        by: String,
+        reason: String,
     },
     /// `calls` is how many calls the run had in the preview.
     GoBack {
@@ -30,35 +50,37 @@ pub(crate) enum Directive {
         why: String,
     },
     Report(EffectReport),
+    /// A version that continues the run's own was deployed. Its worker has to load the run once.
+    Continued {
+        version: u32,
+    },
     /// The run that had the key of `alone` has ended.
     Wake,
 }
 
-/// The entries that take a directive up; none while it has to wait.
+/// The entries that take a directive; `None` while it has to wait.
 pub(super) fn take(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
-    let has_undo = |step: &str| at.definition.step(step).is_some_and(|step| step.is_compensable());
-    let moved = |calls: u32| (at.run.calls.len() != calls as usize).then_some("it has moved on since the preview");
+    let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
     Some(vec![match serde_json::from_slice(payload.bytes()) {
         Ok(Directive::Pause { by, why }) => Entry::Paused { item, by, why },
         Ok(Directive::Resume { by }) => Entry::Resumed { item, by },
-        Ok(Directive::GoBack { to, calls, by, why }) => match hinders_going_back(at.run, to, has_undo).or(moved(calls))
-        {
-            Some(hindrance) => {
-                dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {hindrance}"))
-            }
-            None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
+        Ok(Directive::PauseWithFamily { cause, by, why, from }) => pauses::join(at.run, item, cause, &by, &why, from)
+            .unwrap_or_else(|| dismissed(format!("the pause by {by} changes nothing more in this run"))),
+        Ok(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
+            ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
+            ends => return Some(ends),
         },
+        Ok(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
+        Ok(Directive::GoBack { to, calls, by, why }) => {
+            match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
+                Some(reason) => dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {reason}")),
+                None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
+            }
+        }
         Ok(Directive::Report(report)) => return reported::take(at, item, report),
+        Ok(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
         Ok(Directive::Wake) => dismissed("the run before this one has ended".to_owned()),
         Err(_) => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
     }])
-}
-
-/// Why a run cannot go back to this call, if it cannot.
-pub(crate) fn hinders_going_back(run: &Run, to: CallNumber, has_undo: impl Fn(&str) -> bool) -> Option<&'static str> {
-    let consumed = || {
-        run.keeps_earlier_effects(to, has_undo).then_some("a later step without an undo has consumed an earlier effect")
-    };
-    run.hinders_going_back(to).or_else(consumed)
 }

@@ -13,11 +13,13 @@ mod command;
 pub(crate) mod directive;
 mod forward;
 mod outcome;
+mod pauses;
 mod preview;
 mod races;
 pub(crate) mod reported;
 mod reports;
 mod requests;
+pub(crate) mod rewind;
 mod settle;
 mod summary;
 #[cfg(test)]
@@ -136,10 +138,8 @@ pub(crate) fn next(at: &Situation<'_>) -> Next {
     if run.open_review().is_some() {
         return Next::Rest { until: None };
     }
-    // A cancel or the deadline ends a pause: what the run holds must not stay because somebody forgot it.
-    if run.paused().is_some() && (run.phase != RunPhase::Forward || at.stop_wanted().is_none()) {
-        let has_a_deadline = run.phase == RunPhase::Forward && !run.past_pivot() && run.held.is_none();
-        return Next::Rest { until: run.deadline.filter(|_| has_a_deadline) };
+    if let Some(next) = pauses::next(at) {
+        return next;
     }
     match &run.phase {
         RunPhase::Forward => forward::next(at),

@@ -1,9 +1,13 @@
-//! What the other side's report of an effect means for a run: it agrees with the journal, settles a doubt, or contradicts.
+//! Decides what the other side's report of an effect means for a run: it agrees with the journal, settles a doubt, or
+//! contradicts the journal.
+//!
+//! All attempts of a step share one key, so a report does not name its attempt. It speaks only for the attempts that
+//! began before its time. If that cannot be told, it settles nothing, and a person decides.
 
-use super::Situation;
+use super::{Situation, pauses};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
-use crate::journal::{Action, By, Decision, Discrepancy, Entry, Run, StepState, StepStatus};
+use crate::journal::{Action, By, Decision, Discrepancy, Entry, PauseCause, Run, StepState, StepStatus};
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -13,87 +17,168 @@ pub(crate) struct EffectReport {
     pub(crate) call: CallNumber,
     /// The output of the step, if the effect is there. A list, because an output may be `null`.
     pub(crate) applied: Option<[Payload; 1]>,
-    /// When the other side made the effect.
+    /// When the other side made the effect, or gave up: the earliest instant.
     pub(crate) at: Option<Timestamp>,
+    /// The latest instant, if the provider's time is less exact than ours.
+    #[serde(default)]
+    pub(crate) at_latest: Option<Timestamp>,
+    #[serde(default)]
+    pub(crate) evidence: String,
     pub(crate) by: String,
+}
+
+impl EffectReport {
+    /// Whether the reported event came after `instant`; `None` if that cannot be told.
+    fn is_after(&self, instant: Timestamp) -> Option<bool> {
+        let earliest = self.at?;
+        let is_before = self.at_latest.unwrap_or(earliest) < instant;
+        (earliest > instant || is_before).then_some(!is_before)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Agrees,
     Settles,
+    /// A failure of an earlier attempt of an open step. It says nothing about the latest one.
+    Outdated,
+    /// A failure that may belong to any attempt of a step in doubt.
+    Inconclusive,
     Contradicts(Discrepancy),
 }
 
-pub(crate) fn judge(run: &Run, step: &StepState, report: &EffectReport) -> Verdict {
+/// The attempts that a report is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    Latest,
+    Earlier,
+    Unknown,
+}
+
+fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
+    let Some(retried) = run.last_retry(report.call) else { return Scope::Latest };
+    // A repetition is recognised without comparing two clocks.
+    if report.applied.is_none() && run.has_taken_failure(report.call, report.at, &report.evidence) {
+        return Scope::Earlier;
+    }
+    match report.is_after(retried) {
+        Some(true) => Scope::Latest,
+        // A time before the first attempt only shows that the clocks differ.
+        Some(false) if report.is_after(step.intended) != Some(false) => Scope::Earlier,
+        _ => Scope::Unknown,
+    }
+}
+
+/// `is_idempotent` says whether the other side makes at most one effect of all attempts of the step.
+pub(crate) fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: bool) -> Verdict {
+    let scope = scope(run, step, report);
     let is_open = step.status == StepStatus::Open && !step.is_being_neutralised() && run.ended().is_none();
+    let (is_confirmed, is_undone) = (step.output().is_some(), step.undone.is_some());
+    let Some([output]) = &report.applied else {
+        return match scope {
+            Scope::Earlier if is_open => Verdict::Outdated,
+            Scope::Unknown if is_open && step.may_have_an_effect() => Verdict::Inconclusive,
+            _ if is_open => Verdict::Settles,
+            Scope::Latest | Scope::Unknown if is_confirmed && !is_undone => Verdict::Contradicts(Discrepancy::OnlyHere),
+            _ => Verdict::Agrees,
+        };
+    };
     if is_open {
         return Verdict::Settles;
     }
-    let (is_confirmed, is_undone) = (step.output().is_some(), step.undone.is_some());
-    let contradicts = match (&report.applied, report.at.zip(run.undo_began(report.call))) {
-        (None, _) => {
-            return if is_confirmed && !is_undone {
-                Verdict::Contradicts(Discrepancy::OnlyHere)
-            } else {
-                Verdict::Agrees
-            };
-        }
-        (Some(_), Some((made, undo))) if is_undone => made > undo,
+    let is_only_there = match run.undo_began(report.call).and_then(|undo| report.is_after(undo)) {
+        Some(is_after_undo) if is_undone => is_after_undo,
         // Reports come late. One of an effect that the journal knew before its undo says nothing new.
-        (Some(_), None) if is_undone => !is_confirmed,
-        (Some(_), _) => matches!(step.status, StepStatus::Failed { .. }),
+        None if is_undone => !is_confirmed,
+        _ => matches!(step.status, StepStatus::Failed { .. }),
     };
-    if contradicts { Verdict::Contradicts(Discrepancy::OnlyThere) } else { Verdict::Agrees }
+    let is_second_effect = match &step.status {
+        StepStatus::Done { output: known, by } => {
+            let differs = known.plain().is_ok() && !known.same_value(output);
+            differs || !is_idempotent && scope == Scope::Earlier && *by == By::Reply
+        }
+        _ => false,
+    };
+    match (is_only_there, is_second_effect) {
+        (true, _) => Verdict::Contradicts(Discrepancy::OnlyThere),
+        (false, true) => Verdict::Contradicts(Discrepancy::AmountDiffers),
+        (false, false) => Verdict::Agrees,
+    }
 }
 
-/// What the owner of the review is told.
+/// The message of the review about a contradiction.
 pub(crate) fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
-    let words = match kind {
+    let claim = match kind {
         Discrepancy::OnlyThere => "is there, and the journal says that it is undone or never took place",
-        _ => "is not there, and the journal says that it is",
+        Discrepancy::OnlyHere => "is not there, and the journal says that it is",
+        Discrepancy::AmountDiffers => {
+            "has another output, or comes from another attempt, than the journal says: it may be there twice"
+        }
     };
-    FailureReport::seen(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {words}"))
+    FailureReport::seen(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {claim}"))
 }
 
-/// Why a run is paused that would go on with an effect that the other side does not have.
-pub(crate) const CONTRADICTED: &str =
-    "the other side does not have one of its effects: settle the review, then resume or cancel the run";
+/// The reason for a pause with the cause [`PauseCause::MissingEffect`].
+pub(crate) fn missing_effect(run: &Run, call: CallNumber) -> String {
+    let step = run.step(call).map_or("", |step| &step.step);
+    let (review, id) = (Discrepancy::OnlyHere.review(call), run.id);
+    format!(
+        "the other side does not have the effect of `{step}`: settle review {review} of run {id}, then resume or \
+         cancel the run"
+    )
+}
 
-/// The entries that take a report up; none while a review about another call keeps the run from going on.
-pub(super) fn take(at: &Situation<'_>, item: u64, report: EffectReport) -> Option<Vec<Entry>> {
-    let call = report.call;
-    let Some(step) = at.run.step(call).filter(|step| step.child.is_none()) else {
-        return Some(vec![Entry::Dismissed { item, why: format!("a report is about call {call}, which is no step") }]);
+/// The entries that take a report; `None` while a review about another call keeps the run from going on.
+pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> Option<Vec<Entry>> {
+    let (run, call) = (at.run, report.call);
+    let dismissed = |why: String| Some(vec![Entry::Dismissed { item, why }]);
+    let Some(step) = run.step(call).filter(|step| step.child.is_none()) else {
+        return dismissed(format!("a report is about call {call}, which is no step"));
     };
-    let verdict = judge(at.run, step, &report);
-    let (output, by) = (report.applied.map(|[output]| output), report.by);
+    let contract = at.definition.step(&step.step);
+    let is_idempotent = contract.is_some_and(|contract| contract.may_be_sent_again());
+    let verdict = judge(run, step, &report, is_idempotent);
+    // The effect of an earlier attempt exists, and the latest attempt may have made another one.
+    let is_doubled = !is_idempotent && step.doubt.is_some() && scope(run, step, &report) == Scope::Earlier;
+    let (output, by) = (report.applied.take().map(|[output]| output), &report.by);
     let heard =
         |contradicts| Entry::EffectReported { call, item, applied: output.is_some(), by: by.clone(), contradicts };
     match verdict {
         Verdict::Agrees => return Some(vec![heard(None)]),
+        Verdict::Outdated => {
+            return dismissed(format!("{by} reports that an earlier attempt of `{}` failed", step.step));
+        }
+        Verdict::Inconclusive => {
+            return dismissed(format!(
+                "{by} reports that `{}` failed, without a time that tells which of its {} attempts is meant",
+                step.step, step.forward.started
+            ));
+        }
         Verdict::Contradicts(kind) => {
-            let stops = kind == Discrepancy::OnlyHere && at.run.goes_forward(call);
-            let paused = stops.then(|| Entry::Paused { item, by: by.clone(), why: CONTRADICTED.to_owned() });
-            return Some([heard(Some(kind))].into_iter().chain(paused).collect());
+            let cause = PauseCause::MissingEffect { run: run.id, call };
+            let is_relied_on = kind == Discrepancy::OnlyHere && run.goes_forward(call);
+            let pause = is_relied_on.then(|| pauses::join(run, item, cause, by, &missing_effect(run, call), None));
+            return Some([heard(Some(kind))].into_iter().chain(pause.flatten()).collect());
         }
         Verdict::Settles => {}
     }
     let decision = output.clone().map_or(Decision::MarkNotApplied, |output| Decision::MarkApplied { output });
     let mut entries = Vec::new();
-    if let Some(review) = at.run.open_review() {
+    if let Some(review) = run.open_review() {
         if review.call != Some(call) || !review.actions.contains(&decision.action()) {
             return None;
         }
-        // Without a doubt, the review is about a step that keeps failing, and stays so.
-        if decision.action() == Action::MarkNotApplied && step.doubt.is_none() {
-            return Some(vec![heard(None)]);
+        // Without a doubt, the review is about a step that keeps failing, and stays open.
+        if decision.action() == Action::MarkApplied || step.doubt.is_some() {
+            let note = "the other side reported it".to_owned();
+            entries.push(Entry::ReviewSettled { review: review.number, request: item, decision, by: by.clone(), note });
         }
-        let note = "the other side reported it".to_owned();
-        entries.push(Entry::ReviewSettled { review: review.number, request: item, decision, by: by.clone(), note });
     }
-    entries.push(heard(None));
-    let must_go_on = at.run.goes_forward(call) && at.definition.step(&step.step).is_none_or(|step| step.retriable);
+    entries.push(heard((is_doubled && output.is_some()).then_some(Discrepancy::AmountDiffers)));
+    if output.is_none() && (report.at.is_some() || !report.evidence.is_empty()) {
+        entries.push(Entry::FailureIdentified { call, at: report.at, evidence: report.evidence.clone() });
+    }
+    let must_go_on = run.goes_forward(call) && contract.is_none_or(|contract| contract.retriable);
     entries.extend(match output {
         Some(output) => Some(Entry::StepDone { call, output, by: By::Check }),
         None if must_go_on || step.doubt.is_none() => None,

@@ -63,6 +63,20 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             let Some(contract) = at.definition.step(name) else {
                 return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
             };
+            if let Some(gone) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
+                let message =
+                    format!("`{name}` is given the result of `{}`, whose effect is undone or used up", gone.step);
+                return at.review(
+                    None,
+                    Reason::ForwardExhausted,
+                    FailureReport::seen(Class::Unknown, "body_stuck", message),
+                );
+            }
+            if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {
+                return Next::Diverged(format!(
+                    "`{name}` is irreversible, and the parent was compiled with a version of this saga that it can undo"
+                ));
+            }
             let child = at.definition.child(name).map(|_| RunId(at.fresh));
             Next::Write(vec![Entry::StepIntended {
                 call,

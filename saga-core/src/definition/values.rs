@@ -3,11 +3,11 @@
 //!
 //! Unlike a blueprint they may change while the fingerprint stays, so they are read again before anything is refused.
 
-use super::Blueprint;
+use super::{Blueprint, Lasting};
 use crate::contract::KeyMemory;
 use crate::shape::JsonShape;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The shapes of the values of a saga.
@@ -41,6 +41,12 @@ pub(crate) struct Values {
     /// By the name of the step, for those that have any.
     #[serde(default)]
     pub(crate) step_notes: BTreeMap<String, StepNotes>,
+    /// The steps and children that may have an effect which nothing undoes.
+    #[serde(default)]
+    pub(crate) lasting: BTreeMap<String, Lasting<String>>,
+    /// The steps that declare `approval`, and the children in whose family one does.
+    #[serde(default)]
+    pub(crate) approvals: BTreeSet<String>,
 }
 
 /// What the type of a signal says for people.

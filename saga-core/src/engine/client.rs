@@ -155,7 +155,7 @@ impl Client {
     }
 
     /// Returns the number of the item in the inbox.
-    pub(super) async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
+    pub(crate) async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
         let run = post.run;
         match self.writer.write(Write::Post(post)).await?? {
             Written::Posted { number, .. } => {

@@ -251,13 +251,17 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::EffectReported { item, .. }
         | Entry::Paused { item, .. }
         | Entry::Resumed { item, .. }
+        | Entry::PausedWithFamily { item, .. }
         | Entry::WentBack { item, .. }
         | Entry::Dismissed { item, .. }
         | Entry::CancelTaken { request: item, .. }
         | Entry::Released { request: item }
         | Entry::ReviewSettled { request: item, .. }
         | Entry::DecisionRefused { request: item, .. } => Some(*item),
+        Entry::PauseEnded { item, .. } => *item,
         Entry::Started { .. }
+        | Entry::FailureIdentified { .. }
+        | Entry::DeadlineSet { .. }
         | Entry::StepIntended { .. }
         | Entry::AttemptStarted { .. }
         | Entry::AttemptFailed { .. }

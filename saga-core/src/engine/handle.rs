@@ -332,6 +332,9 @@ impl<S: SagaType> Handle<S> {
     pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelAnswer, ClientError> {
         // A head in review does not say what was under way before it; the journal does, and it cannot change its mind.
         let row = self.row().await?;
+        if let Some(item) = self.client.cancel_of_a_paused_unwind(&row, by, reason).await? {
+            return CancelAnswer::of(self.client.post(item).await.map(drop));
+        }
         if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
             return Ok(CancelAnswer::AlreadyUnwinding);
         }

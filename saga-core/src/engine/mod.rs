@@ -14,6 +14,7 @@ mod client;
 pub(crate) mod codec;
 mod completion;
 mod decisions;
+mod directives;
 mod driver;
 mod error;
 mod expected;

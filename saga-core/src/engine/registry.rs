@@ -217,12 +217,15 @@ impl<P> Registry<P> {
             let (has_worth, link) = (extras.worth.is_some(), extras.link.map(str::to_owned));
             ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
         };
+        let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
         Values {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),
+            lasting: saga.definition.lasting_by_call(),
+            approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),

@@ -9,12 +9,17 @@ use super::terms::{By, ChildReport, End, Parent};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
-use crate::run::{CallNumber, Timestamp};
+use crate::run::{CallNumber, RunId, Timestamp};
 
 impl Run {
     /// Whether it waits, completed, until its parent needs it no more.
     pub fn waits_for_parent(&self) -> Option<Parent> {
         self.parent.filter(|_| self.held.is_some() && self.phase == RunPhase::Forward)
+    }
+
+    /// The children that have not ended, as far as this run knows, each with the call that began it.
+    pub(crate) fn live_children(&self) -> impl Iterator<Item = (CallNumber, RunId)> {
+        self.steps().filter_map(|(call, step)| Some((call, step.child.filter(|child| !child.gone)?.run)))
     }
 
     /// A child is neither attempted nor looked up, and only a person says what became of one that says nothing more.
@@ -110,6 +115,6 @@ impl Run {
 }
 
 /// What is known of a child that a person gave up.
-fn abandoned(by: &str, child: crate::run::RunId) -> FailureReport {
+fn abandoned(by: &str, child: RunId) -> FailureReport {
     FailureReport::seen(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
 }

@@ -6,6 +6,7 @@
 use super::amount::Amount;
 use super::label::LabelValue;
 use super::micros;
+use super::pauses::PauseCause;
 use super::review::{Action, Decision, Reason};
 use super::side::Discrepancy;
 use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
@@ -417,6 +418,52 @@ pub enum Entry {
         /// What it was, and why it changes nothing.
         why: String,
     },
+    /// The run is paused for a cause that it shares with its family. Since journal format 4.
+    #[non_exhaustive]
+    PausedWithFamily {
+        /// The number of the request in the run's inbox.
+        item: u64,
+        /// The cause, which identifies the pause.
+        cause: PauseCause,
+        /// The operator who paused a run, or the program that reported an effect.
+        by: String,
+        /// The reason, for people.
+        why: String,
+        /// The parent or child that passed the pause on.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<RunId>,
+    },
+    /// One pause is over. The run goes on if it has no other. Since journal format 4.
+    #[non_exhaustive]
+    PauseEnded {
+        /// The number of the request in the run's inbox, if a request ended it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        item: Option<u64>,
+        /// The cause, which identifies the pause.
+        cause: PauseCause,
+        /// Who or what ended it.
+        by: String,
+        /// The parent or child that passed the end on.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        from: Option<RunId>,
+    },
+    /// Identifies the failure that was just reported, so that a repetition is recognised. Since journal format 4.
+    #[non_exhaustive]
+    FailureIdentified {
+        /// The call that failed.
+        call: CallNumber,
+        /// The time of the failure, by the other side's clock.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        at: Option<Timestamp>,
+        /// The evidence in the report, such as the ID of an event.
+        evidence: String,
+    },
+    /// Newer code gives the run a deadline, or an earlier one. Since journal format 4.
+    #[non_exhaustive]
+    DeadlineSet {
+        /// The new deadline.
+        until: Timestamp,
+    },
 }
 
 impl Entry {
@@ -465,6 +512,10 @@ impl Entry {
             Entry::Resumed { .. } => "resumed",
             Entry::WentBack { .. } => "went_back",
             Entry::Dismissed { .. } => "dismissed",
+            Entry::PausedWithFamily { .. } => "paused_with_family",
+            Entry::PauseEnded { .. } => "pause_ended",
+            Entry::FailureIdentified { .. } => "failure_identified",
+            Entry::DeadlineSet { .. } => "deadline_set",
         }
     }
 
@@ -498,6 +549,7 @@ impl Entry {
             | Entry::WentBack { call, .. }
             | Entry::Valued { call, .. }
             | Entry::EffectReported { call, .. }
+            | Entry::FailureIdentified { call, .. }
             | Entry::StateShown { call, .. }
             | Entry::RequestAnswered { call, .. }
             | Entry::SignalReceived { call, .. }

@@ -3,7 +3,8 @@
 
 use super::broken::Broken;
 use super::entry::Entry;
-use super::review::{Action, Decision, Review, SET_ASIDE};
+use super::pauses::PauseCause;
+use super::review::{Action, Review};
 use super::state::{
     Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState,
 };
@@ -91,6 +92,9 @@ impl Run {
         {
             state.until = wait.until(at);
         }
+        if let Entry::AttemptStarted { call, phase: Phase::Forward, attempt: 2.., .. } = entry {
+            self.rare().retries.insert(*call, at);
+        }
     }
 
     pub(super) fn call(&mut self, call: CallState) {
@@ -114,6 +118,9 @@ impl Run {
                 | Entry::EffectReported { .. }
                 | Entry::Paused { .. }
                 | Entry::Resumed { .. }
+                | Entry::PausedWithFamily { .. }
+                | Entry::PauseEnded { .. }
+                | Entry::FailureIdentified { .. }
                 | Entry::Dismissed { .. }
         );
         if !answers && self.open_review().is_some() {
@@ -171,8 +178,10 @@ impl Run {
             }
             Entry::AttemptStarted { call, phase, attempt, .. } => {
                 self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))?;
-                if *phase == Phase::Undo {
-                    self.rare().undos.push((*call, at));
+                match phase {
+                    Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
+                    Phase::Undo => self.rare().undos.push((*call, at)),
+                    Phase::Forward | Phase::Check => {}
                 }
                 Ok(())
             }
@@ -239,12 +248,7 @@ impl Run {
                 Ok(())
             }
             Entry::Undone { call, by } => {
-                let step = self.step_mut(*call)?;
-                step.can_be_undone()?;
-                step.undo.running = false;
-                step.undone = Some(*by);
-                step.doubt = None;
-                self.give_back(*call)?;
+                self.step_undone(*call, *by)?;
                 if *by == By::Person {
                     self.rare().undos.push((*call, at));
                 }
@@ -279,17 +283,38 @@ impl Run {
             }
             Entry::Valued { call, amount } => self.value(*call, amount),
             Entry::EffectReported { call, item, applied, .. } => {
-                self.hear(*call, *applied).map(|()| self.inbox_taken.push(*item))
+                self.take_report(*call, *applied).map(|()| self.inbox_taken.push(*item))
             }
             Entry::WentBack { call, to, item, .. } => self.go_back(*call, *to).map(|()| self.inbox_taken.push(*item)),
+            Entry::FailureIdentified { call, at, evidence } => {
+                self.rare().reported_failures.push((*call, *at, evidence.clone()));
+                Ok(())
+            }
             Entry::Paused { item, by, why } => {
-                self.rare().paused.get_or_insert_with(|| (by.clone(), why.clone()));
+                self.begin_pause(PauseCause::Operator { run: self.id, item: *item }, by, why, at);
+                self.inbox_taken.push(*item);
+                Ok(())
+            }
+            Entry::PausedWithFamily { item, cause, by, why, .. } => {
+                self.begin_pause(*cause, by, why, at);
                 self.inbox_taken.push(*item);
                 Ok(())
             }
             Entry::Resumed { item, .. } => {
-                self.rare().paused = None;
+                let id = self.id;
+                self.end_pauses(|cause| cause.is_request_for(id));
                 self.inbox_taken.push(*item);
+                Ok(())
+            }
+            Entry::PauseEnded { item, cause, by, .. } => {
+                // The start of the pause may still be on its way.
+                self.begin_pause(*cause, by, "", at);
+                self.end_pauses(|known| known == *cause);
+                self.inbox_taken.extend(item);
+                Ok(())
+            }
+            Entry::DeadlineSet { until } => {
+                self.deadline = Some(*until);
                 Ok(())
             }
             Entry::StateShown { call, state } => self.show(*call, state),
@@ -327,7 +352,7 @@ impl Run {
                 }
                 self.cause = Some(Box::new(cause.clone()));
                 self.phase = RunPhase::Unwinding(cause.clone());
-                self.rare.iter_mut().for_each(|rare| rare.paused = None);
+                self.end_pauses(|_| true);
                 Ok(())
             }
             Entry::ReviewOpened { review, call, reason, owner, last, first, actions } => {
@@ -424,78 +449,6 @@ impl Run {
             self.reindex(consumed);
         }
         Ok(())
-    }
-
-    fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
-        if number == SET_ASIDE || super::side::is_side(number) {
-            // That review is the store's; here stands only who decided what, and on what evidence.
-            self.inbox_taken.push(request);
-            return Ok(());
-        }
-        let Some(index) = self.reviews.iter().position(|review| review.number == number && review.open) else {
-            return Err("that review is not open");
-        };
-        if !self.reviews[index].actions.contains(&decision.action()) {
-            return Err("that review does not offer this decision");
-        }
-        self.inbox_taken.push(request);
-        if let Decision::Escalate { owner } = decision {
-            self.reviews[index].owner.clone_from(owner);
-            return Ok(());
-        }
-        self.reviews[index].open = false;
-        let call = self.reviews[index].call;
-        let Some(call) = call else { return Ok(()) };
-        let step = self.step_mut(call)?;
-        match decision {
-            Decision::Retry => {
-                let phase = if step.neutralise || step.undo.started > 0 { Phase::Undo } else { Phase::Forward };
-                let attempts = step.attempts_mut(phase);
-                *attempts = Attempts {
-                    started: attempts.started,
-                    last: attempts.last.take(),
-                    urge: Urge::Asked,
-                    ..Attempts::default()
-                };
-            }
-            Decision::Verify => {
-                (step.forward.urge, step.forward.lost) = (Urge::None, 0);
-                step.check = Attempts { started: step.check.started, urge: Urge::Asked, ..Attempts::default() };
-            }
-            Decision::Compensate => {
-                step.neutralise = true;
-                step.undo = Attempts { started: step.undo.started, urge: Urge::Asked, ..Attempts::default() };
-            }
-            Decision::MarkNotApplied => {
-                step.doubt = None;
-                step.forward.urge = Urge::Asked;
-                step.forward.failed = 0;
-            }
-            _ => {}
-        }
-        Ok(())
-    }
-
-    /// A mark is about a call, and says of it what is not known yet.
-    fn can_be_answered(&mut self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
-        let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
-        let of_effects = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
-        let Some(call) = call else {
-            let marks = of_effects || offers(&[Action::MarkUndone]);
-            return if marks { Err("it offers a mark, and is about no step") } else { Ok(()) };
-        };
-        let step = self.step_mut(call)?;
-        if let Some(child) = step.child {
-            let never = offers(&[Action::Retry, Action::Verify, Action::Compensate]);
-            let undone = offers(&[Action::MarkUndone]) && step.status == StepStatus::Open;
-            if !child.gone || never || undone {
-                return Err("that cannot be decided of a child");
-            }
-        }
-        if of_effects && step.status != StepStatus::Open {
-            return Err("it offers to say what is known already");
-        }
-        if offers(&[Action::MarkUndone]) { step.can_be_undone() } else { Ok(()) }
     }
 
     /// Without success, but with an answer.

@@ -46,6 +46,10 @@ impl Entry {
             | Entry::EffectReported { .. }
             | Entry::Paused { .. }
             | Entry::Resumed { .. }
+            | Entry::PausedWithFamily { .. }
+            | Entry::PauseEnded { .. }
+            | Entry::FailureIdentified { .. }
+            | Entry::DeadlineSet { .. }
             | Entry::WentBack { .. }
             | Entry::Dismissed { .. }
             | Entry::ChildRecalled { .. }

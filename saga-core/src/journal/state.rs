@@ -2,6 +2,8 @@
 
 use super::amount::Amount;
 use super::label::LabelValue;
+use super::pauses::Pause;
+use super::reports::ReportId;
 use super::review::Review;
 use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
 use super::trace::TraceContext;
@@ -9,6 +11,7 @@ use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The rules under which runs begin now. 0: the key of a request is counted on for ever, unless its step says for how long. 1: for
@@ -379,8 +382,14 @@ impl StepState {
 /// What few runs have.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(super) struct Rare {
-    /// Who paused the run, and why.
-    pub(super) paused: Option<(String, String)>,
+    pub(super) pauses: Vec<Pause>,
+    /// When the latest forward attempt began, for the calls that have had more than one.
+    pub(super) retries: BTreeMap<CallNumber, Timestamp>,
+    pub(super) reported_failures: Vec<ReportId>,
+    /// The steps that were undone before an unwind, each with the number that the next call had at that time.
+    pub(super) undone: Vec<(CallNumber, CallNumber)>,
+    /// The shown states that a rewind can restore, each with the call that replaced it.
+    pub(super) replaced_states: Vec<(CallNumber, Option<Box<Payload>>)>,
     /// The calls that were taken back. The last one of each range waits until the others are undone.
     pub(super) withdrawn: Vec<Range<u32>>,
     /// For each race that is decided: the first call that lost, and the call that says so.
@@ -392,6 +401,10 @@ pub(super) struct Rare {
 }
 
 impl Run {
+    pub(super) fn rare(&mut self) -> &mut Rare {
+        self.rare.get_or_insert_default()
+    }
+
     /// The step of a call.
     pub fn step(&self, call: CallNumber) -> Option<&StepState> {
         match self.calls.get(call.0 as usize) {

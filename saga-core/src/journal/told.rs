@@ -15,8 +15,22 @@ pub(crate) fn answer_to(request: CallNumber) -> String {
 impl Run {
     pub(super) fn show(&mut self, call: CallNumber, state: &Payload) -> Result<(), &'static str> {
         self.tell(call, SHOWN.to_owned())?;
-        self.shown = Some(Box::new(state.clone()));
+        let replaced = self.shown.replace(Box::new(state.clone()));
+        // A rewind goes to a step, so it can only restore a state that was shown while a step began.
+        let since = self.rare.iter().flat_map(|rare| rare.replaced_states.last()).next().map_or(0, |(call, _)| call.0);
+        if (since..call.0).rev().any(|earlier| self.step(CallNumber(earlier)).is_some()) {
+            self.rare().replaced_states.push((call, replaced));
+        }
         Ok(())
+    }
+
+    /// Shows the state again that was shown when the step `to` began.
+    pub(super) fn restore_shown_state(&mut self, to: CallNumber) {
+        let replaced = &mut self.rare().replaced_states;
+        let first = replaced.partition_point(|(call, _)| *call < to);
+        if let Some((_, state)) = replaced.split_off(first).into_iter().next() {
+            self.shown = state;
+        }
     }
 
     pub(super) fn answer(&mut self, call: CallNumber, request: CallNumber) -> Result<(), &'static str> {

@@ -3,6 +3,7 @@
 //! Decides how the journal names them, and what an undo settles besides its own call.
 
 use super::state::{CallState, Run, RunPhase, StepState, ValueState};
+use super::terms::By;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
@@ -39,6 +40,12 @@ impl Run {
     /// Whether the body still wants the outcome of this call.
     pub(crate) fn goes_forward(&self, call: CallNumber) -> bool {
         self.phase == RunPhase::Forward && !self.has_lost(call)
+    }
+
+    /// The first of these calls whose effect is gone, so that no step may be given its evidence.
+    pub(crate) fn undone_evidence<'a>(&self, calls: impl IntoIterator<Item = &'a CallNumber>) -> Option<&StepState> {
+        let mut steps = calls.into_iter().filter_map(|call| self.step(*call));
+        steps.find(|step| step.undone.is_some() || step.undo.started > 0 || step.consumed_by.is_some())
     }
 
     pub(super) fn lose(&mut self, call: CallNumber, lost: &[CallNumber]) -> Result<(), &'static str> {
@@ -106,8 +113,15 @@ impl Run {
         }
     }
 
-    /// A step that was undone no longer stands in for what it consumed: that has to be undone too.
-    pub(super) fn give_back(&mut self, call: CallNumber) -> Result<(), &'static str> {
+    /// A step that is undone no longer stands in for what it consumed: that has to be undone too.
+    pub(super) fn step_undone(&mut self, call: CallNumber, by: By) -> Result<(), &'static str> {
+        let step = self.step_mut(call)?;
+        step.can_be_undone()?;
+        (step.undo.running, step.undone, step.doubt) = (false, Some(by), None);
+        if self.phase == RunPhase::Forward {
+            let next = CallNumber(u32::try_from(self.calls.len()).unwrap_or(u32::MAX));
+            self.rare().undone.push((call, next));
+        }
         for consumed in self.step_mut(call)?.consumes.clone() {
             let step = self.step_mut(consumed)?;
             if step.consumed_by == Some(call) {

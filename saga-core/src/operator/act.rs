@@ -1,12 +1,13 @@
 //! The actions of operators. Each function writes exactly one audit record, whether the action succeeds or not.
 
 use super::answer::{Answer, CarriedOut};
+use super::family::Member;
 use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
 use crate::decide::{Command, State};
 use crate::engine::{ClientError, codec, quarantine};
-use crate::journal::{Action, Decision, Entry, SET_ASIDE, side};
+use crate::journal::{Action, Decision, Entry, Run, SET_ASIDE, side};
 use crate::run::{RunId, Timestamp};
 use crate::store::audit::AuditRecord;
 use crate::store::{
@@ -56,6 +57,9 @@ impl Operator {
         }
         let row = self.desk.store.run(run).await?;
         if let Some(row) = &row {
+            if let Some(post) = self.desk.client.cancel_of_a_paused_unwind(row, &self.id(), why).await? {
+                return self.act(Change::Post(post), deed).await;
+            }
             if row.cancel_requested && !row.state.is_terminal() {
                 let (by, at) = self.desk.first_to("cancel", run).await?.unwrap_or(("somebody".to_owned(), row.updated));
                 self.refuse(deed, format!("{by} cancelled it at {at}")).await?;
@@ -507,9 +511,16 @@ impl OperatorClient {
     async fn left(&self, run: RunId) -> Result<String, ClientError> {
         Ok(match self.client.inspect(run).await {
             Ok(folded) => {
-                let left = crate::decide::left(&folded).into_iter();
-                let named = left.filter_map(|call| Some(format!("{call} {}", folded.step(call)?.step)));
-                let named: Vec<String> = named.take(100).collect();
+                let left = crate::decide::left(&folded);
+                let descendants = self.descendants(&folded, |call| left.contains(&call)).await?;
+                let name = |run: &Run, call| Some(format!("{call} {}", run.step(call)?.step));
+                let below = descendants.members.iter().flat_map(|(_, Member { run, .. })| {
+                    let left = crate::decide::left(run).into_iter();
+                    left.filter_map(move |call| Some(format!("{} of run {}", name(run, call)?, run.id)))
+                });
+                let own = left.iter().filter_map(|call| name(&folded, *call));
+                // An audit record has room for these.
+                let named: Vec<String> = own.take(100).chain(below.take(40)).collect();
                 let words = if named.is_empty() { "none".to_owned() } else { named.join(", ") };
                 format!("; effects left: {words}")
             }

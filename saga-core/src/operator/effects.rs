@@ -185,7 +185,8 @@ impl Operator {
     }
 
     /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say what the books have. Each
-    /// discrepancy gets one review: the answer to a second request is [`Answer::Already`].
+    /// discrepancy gets one review: the answer to a second request is [`Answer::Already`]. [`Discrepancy::OnlyHere`]
+    /// also pauses the open runs that rely on the effect.
     ///
     /// # Errors
     /// When the store does not answer, or the run cannot be read; then nothing was done.
@@ -201,16 +202,13 @@ impl Operator {
         if let Some(why) = self.hindrance(Right::Act, why) {
             return self.refuse(deed, why).await;
         }
-        if let Some(there) = self.desk.question(effect.run, kind.review(effect.call)).await? {
-            let (what, by, at) =
-                there.review.settled.unwrap_or(("a review".to_owned(), "somebody".to_owned(), there.review.opened));
-            return Ok(Answer::Already { by, at, what });
-        }
         let run = self.desk.client.inspect(effect.run).await?;
         self.open_discrepancy(&run, effect.call, kind, FailureReport::seen(Class::Unknown, kind.name(), words), deed)
             .await
     }
 
+    /// Opens the review about a discrepancy unless it exists. Until a missing effect is settled, it pauses the runs that
+    /// rely on it.
     pub(super) async fn open_discrepancy(
         &self,
         run: &Run,
@@ -219,6 +217,16 @@ impl Operator {
         last: FailureReport,
         deed: AuditRecord,
     ) -> Result<Answer, ClientError> {
+        let existing = self.desk.question(run.id, kind.review(call)).await?.map(|question| question.review);
+        // The pause comes first: if this process is lost in between, the repeated request finds no review.
+        if kind == Discrepancy::OnlyHere && existing.as_ref().is_none_or(|review| review.settled.is_none()) {
+            self.pause_for_missing_effect(run, call, &deed).await?;
+        }
+        if let Some(review) = existing {
+            let (what, by, at) =
+                review.settled.unwrap_or(("a review".to_owned(), "somebody".to_owned(), review.opened));
+            return Ok(Answer::Already { by, at, what });
+        }
         let blueprint = self.desk.blueprint_of(run.id).await?;
         let promise = blueprint.as_ref().zip(run.step(call)).and_then(|(known, step)| known.step(&step.step));
         let owner = promise.and_then(|promise| promise.owner.as_ref()).or(blueprint.as_ref().map(|known| &known.owner));

@@ -7,7 +7,7 @@ use crate::engine::codec;
 use crate::engine::seal::Seal;
 use crate::engine::view::{MASK, inputs};
 use crate::journal::{
-    Cause, ChildReport, Decision, Delay, End, Entry, Look, NEVER_BEGAN, Phase, WaitKind, side, undone_by,
+    Cause, ChildReport, Decision, Delay, End, Entry, Look, NEVER_BEGAN, PauseCause, Phase, WaitKind, side, undone_by,
 };
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
@@ -271,6 +271,17 @@ fn words(entry: &Entry) -> String {
         }
         Entry::Paused { by, why, .. } => format!("{by} pauses the run: {why}"),
         Entry::Resumed { by, .. } => format!("{by} resumes the run"),
+        Entry::PausedWithFamily { cause: PauseCause::Operator { run, .. }, by, why, .. } => {
+            format!("{by} pauses run {run} and its descendants: {why}")
+        }
+        Entry::PausedWithFamily { by, why, .. } => format!("{by} pauses the family: {why}"),
+        Entry::PauseEnded { by, .. } => format!("{by} ends a pause"),
+        Entry::FailureIdentified { at, evidence, .. } => {
+            let time = at.map(|at| format!("time {at}"));
+            let evidence = (!evidence.is_empty()).then(|| format!("evidence {evidence}"));
+            format!("the reported failure has {}", Vec::from_iter(time.into_iter().chain(evidence)).join(" and "))
+        }
+        Entry::DeadlineSet { until } => format!("newer code sets the deadline to {until}"),
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
         Entry::Dismissed { why, .. } => why.clone(),
         Entry::StateShown { .. } => "shows its state".to_owned(),

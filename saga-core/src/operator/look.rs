@@ -5,7 +5,7 @@ use super::history::{MOST_SHOWN, Shown, readable};
 use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
-use crate::decide::{Command, Planned, State, preview};
+use crate::decide::{Command, Plan, Planned, State};
 use crate::definition::Blueprint;
 use crate::engine::{ClientError, Status, view::MASK};
 use crate::journal::{Action, Decision, Reason, Run, side};
@@ -155,15 +155,17 @@ impl Operator {
         Ok(self.desk.store.count(filter).await?)
     }
 
-    /// Returns what an undo of the whole run would do, in its order, and what it could not undo.
+    /// Returns what an undo of the whole run would do, in its order, and what it could not undo. An effect that
+    /// would stay in a child is listed under the call of that child.
     ///
     /// # Errors
     /// When the store does not answer, there is no such run, or its journal is broken.
     pub async fn preview(&self, run: RunId) -> Result<Vec<Planned>, ClientError> {
-        let blueprint = self.desk.blueprint_of(run).await?;
-        let folded = self.desk.client.inspect(run).await?;
-        let class = |step: &str| blueprint.as_ref()?.step(step).map(|promise| promise.reversibility);
-        Ok(preview(&folded, class))
+        let member = self.desk.member(run).await?;
+        let mut plan = member.plan();
+        let is_undone = |call| plan.iter().any(|planned| planned.call == call && planned.plan != Plan::CannotUndo);
+        self.desk.descendants(&member.run, is_undone).await?.add_what_stays(&mut plan);
+        Ok(plan)
     }
 
     /// Lists the definitions that workers have registered.

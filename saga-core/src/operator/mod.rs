@@ -28,6 +28,7 @@ mod answer;
 mod batch;
 mod effects;
 mod export;
+mod family;
 mod find;
 mod history;
 mod look;
@@ -35,14 +36,15 @@ mod messages;
 mod offers;
 mod page;
 mod pages;
+mod pauses;
 mod report;
+mod rewind;
 mod role;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod second_person;
 mod signals;
 mod start;
-mod steer;
 mod typed;
 
 pub use crate::engine::amounts::{Amounts, Sums};
@@ -62,11 +64,11 @@ pub use look::{Consequences, Offer, Overview, Proposed, Question};
 pub use messages::UndeliveredPlace;
 pub use page::{RunPage, StepPage};
 pub use report::{Report, Reported};
+pub use rewind::{ProposedWayBack, WayBack};
 #[allow(deprecated, reason = "former names stay")]
 pub use role::Who;
 pub use role::{Principal, Right, Role, is_sensitive, open_states};
 pub use start::NewStart;
-pub use steer::{ProposedWayBack, WayBack};
 pub use typed::Expected;
 
 use crate::definition::Blueprint;

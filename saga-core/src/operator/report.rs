@@ -4,8 +4,9 @@
 use super::act::NO_CODEC;
 use super::effects::place_of;
 use super::{Answer, Operator, Right};
+use crate::contract::Idempotency;
 use crate::decide::directive::Directive;
-use crate::decide::reported::{CONTRADICTED, EffectReport, Verdict, contradiction, judge};
+use crate::decide::reported::{EffectReport, Verdict, contradiction, judge};
 use crate::engine::ClientError;
 use crate::exchange::cut;
 use crate::journal::{Discrepancy, Run};
@@ -41,14 +42,16 @@ impl Report {
         Report { step: S::CONTRACT.name, key: key.into(), applied: None, at: None, evidence: String::new() }
     }
 
-    /// When the other side made the effect. It tells a report that comes late from an effect that came after its undo.
+    /// Sets the time of the event at the other side. A report speaks only for the attempts that began before it, and
+    /// it tells a late report from an effect that came after its undo. Without a time, a failure settles no step that
+    /// was attempted more than once.
     pub fn at(self, instant: impl Into<Timestamp>) -> Report {
         let instant = instant.into();
         Report { at: Some(instant..=instant), ..self }
     }
 
-    /// As [`Report::at`], for a time in whole seconds since 1970, as most providers give it. If the undo began within that second, the time proves
-    /// nothing, and the report counts as one without a time.
+    /// As [`Report::at`], for a time in whole seconds since 1970, as most providers give it. If an attempt or the undo began
+    /// within that second, the time proves nothing about their order.
     pub fn at_second(self, second: u64) -> Report {
         let first = Timestamp(0).plus(Duration::from_secs(second));
         Report { at: Some(first..=first.plus(Duration::from_micros(999_999))), ..self }
@@ -65,10 +68,17 @@ impl Report {
 #[serde(rename_all = "snake_case", tag = "reported")]
 #[non_exhaustive]
 pub enum Reported {
-    /// The journal says the same. Nothing was written.
+    /// The journal says the same, or the report is about an attempt that is known to be over. Nothing was written.
     Agrees,
     /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it.
     Settles {
+        /// The run.
+        run: RunId,
+    },
+    /// The step is in doubt after several attempts, and the report does not show which of them failed. The run's
+    /// history has the report. The engine finds out as the step declares, or a person decides.
+    #[non_exhaustive]
+    Inconclusive {
         /// The run.
         run: RunId,
     },
@@ -101,6 +111,7 @@ impl Operator {
         let outcome = match reported {
             Reported::Agrees => "agrees",
             Reported::Settles { .. } => "settles",
+            Reported::Inconclusive { .. } => "inconclusive",
             Reported::Contradicts { .. } => "contradicts",
             Reported::UnknownKey => "unknown_key",
             Reported::Refused { .. } => "refused",
@@ -142,10 +153,21 @@ impl Operator {
                 self.refuse(deed, "no run has sent this step under this key".to_owned()).await?;
                 return Ok(Reported::UnknownKey);
             };
-            let is_decisive = |at: &RangeInclusive<_>| run.undo_began(call).is_none_or(|undo| !at.contains(&undo));
-            let at = at.clone().filter(is_decisive).map(|at| *at.start());
-            let report = EffectReport { call, applied: applied.clone(), at, by: self.id() };
-            match judge(run, state, &report) {
+            let report = EffectReport {
+                call,
+                applied: applied.clone(),
+                at: at.as_ref().map(|at| *at.start()),
+                at_latest: at.as_ref().map(|at| *at.end()),
+                evidence: cut(&evidence),
+                by: self.id(),
+            };
+            // It only matters for a step with several attempts.
+            let blueprint = if state.forward.started > 1 { self.desk.blueprint_of(run.id).await? } else { None };
+            let promise = blueprint.as_ref().and_then(|blueprint| blueprint.step(step));
+            let is_idempotent = promise.is_some_and(|promise| promise.idempotency != Idempotency::NotIdempotent);
+            let verdict = judge(run, state, &report, is_idempotent);
+            match verdict {
+                Verdict::Outdated => return Ok(Reported::Agrees),
                 // An undo that is under way may still come too early for the effect.
                 Verdict::Agrees if !state.is_being_neutralised() || state.undone.is_some() || run.ended().is_some() => {
                     return Ok(Reported::Agrees);
@@ -156,9 +178,10 @@ impl Operator {
                 }
                 _ => {}
             }
-            let once = format!("report {call} {} {}", applied.is_some(), state.forward.started);
-            match self.direct(run.id, &Directive::Report(report), Some(once), deed.clone()).await? {
+            // No deduplication ID: the worker judges each report anew, so a repetition changes nothing.
+            match self.direct(run.id, &Directive::Report(report), deed.clone()).await? {
                 Answer::Refused { why } => refused = why,
+                _ if verdict == Verdict::Inconclusive => return Ok(Reported::Inconclusive { run: run.id }),
                 _ => return Ok(Reported::Settles { run: run.id }),
             }
         }
@@ -173,20 +196,12 @@ impl Operator {
         deed: AuditRecord,
     ) -> Result<Reported, ClientError> {
         let (call, review) = (report.call, kind.review(report.call));
-        if self.desk.question(run.id, review).await?.is_none() {
-            // The pause first: if this process is lost in between, the report comes again and finds no review.
-            if kind == Discrepancy::OnlyHere && run.goes_forward(call) {
-                let pause = Directive::Pause { by: self.id(), why: CONTRADICTED.to_owned() };
-                let deed = AuditRecord { action: "pause_run".to_owned(), ..deed.clone() };
-                self.direct(run.id, &pause, Some(format!("contradicted {call}")), deed).await?;
-            }
-            let step = run.step(call).map_or("", |step| &step.step);
-            let opened = self.open_discrepancy(run, call, kind, contradiction(step, kind, &report.by), deed).await?;
-            if let Answer::Refused { why } = opened
-                && self.desk.question(run.id, review).await?.is_none()
-            {
-                return Ok(Reported::Refused { why });
-            }
+        let message = contradiction(run.step(call).map_or("", |step| &step.step), kind, &report.by);
+        // Another copy of the report may have opened the review at the same time.
+        if let Answer::Refused { why } = self.open_discrepancy(run, call, kind, message, deed).await?
+            && self.desk.question(run.id, review).await?.is_none()
+        {
+            return Ok(Reported::Refused { why });
         }
         Ok(Reported::Contradicts { run: run.id, review })
     }

@@ -4,10 +4,13 @@ mod alone;
 mod amounts;
 mod answers;
 mod continued;
+mod family_pauses;
 mod going_back;
 mod late_answers;
 mod limits;
+mod reported_attempts;
 mod reports;
+mod safe_rewinds;
 mod storm;
 
 use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
@@ -21,6 +24,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 type Failed = StepError<RemoteError>;
+
+/// One error type for the failures of steps and children.
+fn plain(error: impl std::fmt::Display) -> saga_core::PlainFailure {
+    saga_core::PlainFailure::refused(error.to_string())
+}
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Go;

@@ -1,17 +1,19 @@
-//! Pauses and resumes one run, and takes it back to a step. The run's worker carries these out between two attempts.
+//! Previews and requests a rewind of a run to a step. The run's worker carries it out between two attempts.
 //!
-//! Decides how two people take a run back: the first one's request stands in the audit records, and the same request of an approver carries it out.
+//! If two people are needed, the first request is kept in the audit records, and the same request of an approver
+//! carries it out.
 
-use super::second_person::is_grave;
+use super::family::{Descendants, Member};
+use super::second_person::{may_need_approval, needs_two_for};
 use super::{Answer, Operator, Right};
-use crate::contract::Reversibility;
-use crate::decide::directive::{DIRECTIVE, Directive, hinders_going_back};
-use crate::decide::{Planned, preview};
-use crate::engine::{ClientError, codec};
-use crate::journal::{Discrepancy, Reason};
+use crate::decide::directive::Directive;
+use crate::decide::rewind::{self, UndoRules};
+use crate::decide::{Plan, Planned};
+use crate::engine::ClientError;
+use crate::journal::Amount;
 use crate::run::{CallNumber, RunId, Timestamp};
+use crate::store::Change;
 use crate::store::audit::{AuditFilter, AuditRecord, Recorded};
-use crate::store::{Change, InboxKind, InboxPost, Page, QuestionFilter, Refused, limits};
 use serde::Serialize;
 
 /// What going back to a step would do.
@@ -26,8 +28,11 @@ pub struct WayBack {
     pub step: String,
     /// How many calls the run has made. It goes back only if it has made no more by then.
     pub calls: u32,
-    /// What happens to the effects from that call on, in its order.
+    /// What happens to the effects from that call on, in its order. An effect that stays in a child, and that the new
+    /// child will repeat, is listed under the call of that child.
     pub plan: Vec<Planned>,
+    /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
+    pub amounts: Vec<Amount>,
     /// Whether a second person has to agree.
     pub two_people: bool,
     /// The request that waits for a second person.
@@ -62,96 +67,37 @@ impl WayBack {
     }
 }
 
-impl Operator {
-    /// Pauses a run: attempts that are under way end, and no other begins until somebody resumes it. A cancel or the saga's deadline ends the pause.
-    ///
-    /// # Errors
-    /// When the store does not answer; then nothing was done.
-    pub async fn pause_run(&self, run: RunId, why: &str) -> Result<Answer, ClientError> {
-        let pause = Directive::Pause { by: self.id(), why: why.to_owned() };
-        self.switch(run, self.deed("pause_run", Some(run), why), why, pause).await
-    }
+/// The reason why a family cannot be rewound to this call of its topmost run, if there is one.
+fn refusal(top: &Member, to: CallNumber, descendants: &Descendants) -> Option<String> {
+    let rules = |member: &Member| Some(UndoRules::described(member.blueprint.as_deref()?, &member.values));
+    let unknown = |member: &Member| format!("no worker has registered the definition of `{}`", member.run.saga);
+    let Some(own) = rules(top) else {
+        return Some("no worker has registered the definition of its saga".to_owned());
+    };
+    rewind::refusal(&top.run, to, &own).or_else(|| {
+        descendants.members.iter().find_map(|(_, child)| {
+            rules(child).map_or_else(|| Some(unknown(child)), |rules| rewind::refusal_for_child(&child.run, &rules))
+        })
+    })
+}
 
-    /// Resumes a run that is paused.
-    ///
-    /// # Errors
-    /// When the store does not answer; then nothing was done.
-    pub async fn resume_run(&self, run: RunId, why: &str) -> Result<Answer, ClientError> {
-        self.switch(run, self.deed("resume_run", Some(run), why), "none needed", Directive::Resume { by: self.id() })
-            .await
-    }
-
-    /// Whether a run is paused, or will be when its worker has read its inbox.
-    ///
-    /// # Errors
-    /// When there is no such run, its journal cannot be read, or the store does not answer.
-    pub async fn is_paused(&self, run: RunId) -> Result<bool, ClientError> {
-        // In this order: what a worker takes up in between is then seen twice, and not missed.
-        let inbox = self.desk.store.inbox(run, 0, limits::LONGEST_BATCH).await?;
-        let folded = self.desk.client.inspect(run).await?;
-        let last = inbox.iter().rev().find_map(|stored| {
-            match codec::item(stored, &self.desk.client.seal).ok()?.directive()? {
-                Directive::Pause { .. } => Some(true),
-                Directive::Resume { .. } => Some(false),
-                _ => None,
+/// Adds up what the plan of a run, and the plans of these descendants, undo.
+fn undone_amounts(top: &Member, plan: &[Planned], descendants: &Descendants) -> Vec<Amount> {
+    let below = descendants.members.iter().map(|(_, member)| (member, member.plan()));
+    let mut sums: Vec<Amount> = Vec::new();
+    for (member, plan) in std::iter::once((top, plan.to_vec())).chain(below) {
+        let undone = plan.iter().filter(|planned| planned.plan != Plan::Keep);
+        for amount in undone.filter_map(|planned| member.run.amount(planned.call)) {
+            match sums.iter_mut().find(|sum| sum.currency == amount.currency) {
+                Some(sum) => sum.units = sum.units.saturating_add(amount.units),
+                None => sums.push(amount.clone()),
             }
-        });
-        Ok(folded.ended().is_none() && last.unwrap_or(folded.paused().is_some()))
-    }
-
-    /// Returns why a paused run may not be resumed yet: a review is open about an effect that the other side does not have.
-    ///
-    /// # Errors
-    /// When the store does not answer.
-    pub async fn hinders_resuming(&self, run: RunId) -> Result<Option<String>, ClientError> {
-        let open = QuestionFilter { run: Some(run), reason: Some(Reason::Discrepancy), ..QuestionFilter::default() };
-        let rows = self.desk.store.questions(open, Page::first(limits::LONGEST_BATCH)).await?;
-        let missing = rows.iter().find(|row| row.review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
-        Ok(missing.map(|row| {
-            let review = row.review.review;
-            format!("the other side does not have one of its effects: settle review {review} first, or cancel the run")
-        }))
-    }
-
-    async fn switch(
-        &self,
-        run: RunId,
-        deed: AuditRecord,
-        why: &str,
-        directive: Directive,
-    ) -> Result<Answer, ClientError> {
-        let pauses = matches!(directive, Directive::Pause { .. });
-        let refused = match (self.hindrance(Right::Act, why), self.desk.store.run(run).await?) {
-            (Some(why), _) => Some(why),
-            (None, None) => Some(Refused::NoSuchRun(run).to_string()),
-            (None, Some(row)) if row.state.is_terminal() => {
-                Some(Refused::AlreadyEnded { run, state: row.state }.to_string())
-            }
-            (None, Some(_)) if self.is_paused(run).await? == pauses => {
-                Some(format!("the run is {}", if pauses { "paused already" } else { "not paused" }))
-            }
-            (None, Some(_)) if pauses => None,
-            (None, Some(_)) => self.hinders_resuming(run).await?,
-        };
-        match refused {
-            Some(why) => self.refuse(deed, why).await,
-            None => self.direct(run, &directive, None, deed).await,
         }
     }
+    sums
+}
 
-    /// Puts a directive into the inbox of a run.
-    pub(super) async fn direct(
-        &self,
-        run: RunId,
-        directive: &Directive,
-        once: Option<String>,
-        deed: AuditRecord,
-    ) -> Result<Answer, ClientError> {
-        let kind = InboxKind::Signal { name: DIRECTIVE.to_owned() };
-        let post = InboxPost { once, ..self.post(run, kind, &mut directive.command()?, &deed.why, None)? };
-        self.act(Change::Post(post), deed).await
-    }
-
+impl Operator {
     /// Returns the calls of steps that still count, each with its name: those to which somebody may want to go back.
     ///
     /// # Errors
@@ -170,24 +116,29 @@ impl Operator {
     /// # Errors
     /// When there is no such run, its journal cannot be read, or the store does not answer.
     pub async fn way_back(&self, run: RunId, to: CallNumber) -> Result<WayBack, ClientError> {
-        let (folded, blueprint) = (self.desk.client.inspect(run).await?, self.desk.blueprint_of(run).await?);
-        let class = |step: &str| blueprint.as_ref()?.step(step).map(|promise| promise.reversibility);
-        let mut plan = preview(&folded, class);
+        let member = self.desk.member(run).await?;
+        let folded = &member.run;
+        let descendants = self.desk.descendants(folded, |call| call >= to).await?;
+        let mut plan = member.plan();
         plan.retain(|planned| planned.call >= to);
         let affected: Vec<CallNumber> = plan.iter().map(|planned| planned.call).collect();
-        let values = self.desk.values_of(run).await?;
+        let amounts = undone_amounts(&member, &plan, &descendants);
+        descendants.add_what_stays(&mut plan);
         let is_cancelled = self.desk.store.run(run).await?.is_some_and(|row| row.cancel_requested);
-        let has_undo = |step: &str| matches!(class(step), Some(Reversibility::Compensable { .. }));
-        let refused = hinders_going_back(&folded, to, has_undo)
-            .or(is_cancelled.then_some("a cancel was accepted"))
-            .or(blueprint.is_none().then_some("no worker has registered the definition of its saga"));
+        let refused =
+            refusal(&member, to, &descendants).or_else(|| is_cancelled.then(|| "a cancel was accepted".into()));
+        // A child that is still running may reach its step before it is recalled.
+        let may_grow = folded
+            .open_steps()
+            .any(|(call, step)| call >= to && step.child.is_some() && may_need_approval(&member, call));
         let mut way = WayBack {
             run,
             to,
             step: folded.step(to).map(|step| step.step.clone()).unwrap_or_default(),
             calls: u32::try_from(folded.calls.len()).unwrap_or(u32::MAX),
             plan,
-            two_people: blueprint.is_some_and(|known| is_grave(&folded, &affected, &known, &values)),
+            amounts,
+            two_people: may_grow || needs_two_for(&member, &affected, &descendants),
             proposed: None,
             refused: refused.map(|why| format!("the run cannot go back there: {why}")),
         };
@@ -237,7 +188,7 @@ impl Operator {
                 (format!("{} and {}", first.by, self.id()), first.why)
             }
         };
-        self.direct(run, &Directive::GoBack { to: way.to, calls: way.calls, by, why }, None, deed).await
+        self.direct(run, &Directive::GoBack { to: way.to, calls: way.calls, by, why }, deed).await
     }
 
     /// Withdraws one's own proposal to go back, or, as an approver, turns down that of another.

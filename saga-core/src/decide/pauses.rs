@@ -1,0 +1,97 @@
+//! Pauses: what a paused run does, what ends a pause, and how a pause spreads through a family.
+//!
+//! An operator's pause holds the run and its descendants. A pause for a missing effect holds the whole family. Each run
+//! passes the start and the end of a pause on to its relatives, in the commit that records it. Detached runs are not
+//! part of the family.
+
+use super::children::ChildEffect;
+use super::directive::Directive;
+use super::{Next, Situation};
+use crate::journal::{End, Entry, PauseCause, Run, RunPhase};
+use crate::run::RunId;
+
+/// The decision for a paused run; `None` if the run may go on.
+///
+/// A cancel or the deadline ends a pause, so that effects are not left in place because somebody forgot the run.
+pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
+    let run = at.run;
+    run.paused()?;
+    let deadline = run.deadline.filter(|_| !run.past_pivot() && run.held.is_none());
+    if run.phase == RunPhase::Forward {
+        let only_ends = run.held.is_some() && run.released;
+        return (!only_ends && at.stop_wanted().is_none()).then_some(Next::Rest { until: deadline });
+    }
+    // An operator may still pause an unwind that the deadline has caused.
+    let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
+    let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, "the deadline")).collect();
+    Some(match deadline.filter(|_| !ends.is_empty()) {
+        Some(deadline) if deadline <= at.now => Next::Write(ends),
+        until => Next::Rest { until },
+    })
+}
+
+/// The entries that take a cancel. The start of an unwind ends all pauses; during one, the cancel does.
+pub(super) fn cancel(run: &Run, request: u64, by: &str, reason: &str) -> Vec<Entry> {
+    let taken = Entry::CancelTaken { request, by: by.to_owned(), reason: reason.to_owned() };
+    let pauses = run.active_pauses().filter(|_| run.phase != RunPhase::Forward);
+    std::iter::once(taken).chain(pauses.map(|pause| ended(None, pause.cause, by))).collect()
+}
+
+fn ended(item: Option<u64>, cause: PauseCause, by: &str) -> Entry {
+    Entry::PauseEnded { item, cause, by: by.to_owned(), from: None }
+}
+
+/// The entry that pauses a run for a cause in its family; `None` if that changes nothing.
+pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str, from: Option<RunId>) -> Option<Entry> {
+    // An unwind does not rely on any effect.
+    let is_moot = matches!(cause, PauseCause::MissingEffect { .. }) && run.phase != RunPhase::Forward;
+    (!is_moot && run.pause(cause).is_none()).then(|| Entry::PausedWithFamily {
+        item,
+        cause,
+        by: by.to_owned(),
+        why: why.to_owned(),
+        from,
+    })
+}
+
+/// The entries that end these pauses. The end of a pause may arrive before its start, and is recorded all the same.
+pub(super) fn end(run: &Run, item: u64, causes: &[PauseCause], by: &str, from: Option<RunId>) -> Vec<Entry> {
+    let open = causes.iter().filter(|cause| run.pause(**cause).is_none_or(|pause| pause.ended.is_none()));
+    open.map(|&cause| Entry::PauseEnded { item: Some(item), cause, by: by.to_owned(), from }).collect()
+}
+
+/// The messages to relatives that belong to an entry which was just folded into `run`.
+pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
+    let sender = Some(run.id);
+    let start = |cause, by: &str, why: &str| Directive::PauseWithFamily {
+        cause,
+        by: by.to_owned(),
+        why: why.to_owned(),
+        from: sender,
+    };
+    let end = |causes, by: &str| Directive::EndPauses { causes, by: by.to_owned(), from: sender };
+    let (directive, cause, from) = match entry {
+        Entry::Paused { item, by, why } => {
+            (start(PauseCause::Operator { run: run.id, item: *item }, by, why), None, None)
+        }
+        Entry::PausedWithFamily { cause, by, why, from, .. } => (start(*cause, by, why), Some(*cause), *from),
+        Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
+        Entry::Resumed { by, .. } => {
+            let ended = run.pauses().iter().filter(|pause| pause.ended == Some(run.length));
+            (end(ended.map(|pause| pause.cause).collect(), by), None, None)
+        }
+        // The children of an abandoned run go on by themselves, and nobody could resume them through it.
+        Entry::Ended { end: End::Abandoned { by, .. } } => {
+            let causes = run.pauses().iter().map(|pause| pause.cause);
+            (end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by), None, None)
+        }
+        _ => return Vec::new(),
+    };
+    let is_empty = matches!(&directive, Directive::EndPauses { causes, .. } if causes.is_empty());
+    let Some(command) = directive.command().ok().filter(|_| !is_empty) else { return Vec::new() };
+    let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
+    let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
+    let children = run.live_children().map(|(_, child)| child).filter(|child| Some(*child) != from);
+    let children = children.map(|child| ChildEffect::TellChild(child, command.clone()));
+    children.chain(parent.map(|parent| ChildEffect::TellParent(parent, command.clone()))).collect()
+}

@@ -1,0 +1,80 @@
+//! Folds the decisions of reviews, and checks that a review offers only decisions that the fold could follow.
+
+use super::review::{Action, Decision, SET_ASIDE};
+use super::state::{Attempts, Run, StepStatus, Urge};
+use super::terms::Phase;
+use crate::run::CallNumber;
+
+impl Run {
+    pub(super) fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
+        if number == SET_ASIDE || super::side::is_side(number) {
+            // That review is the store's; here stands only who decided what, and on what evidence.
+            self.inbox_taken.push(request);
+            return Ok(());
+        }
+        let Some(index) = self.reviews.iter().position(|review| review.number == number && review.open) else {
+            return Err("that review is not open");
+        };
+        if !self.reviews[index].actions.contains(&decision.action()) {
+            return Err("that review does not offer this decision");
+        }
+        self.inbox_taken.push(request);
+        if let Decision::Escalate { owner } = decision {
+            self.reviews[index].owner.clone_from(owner);
+            return Ok(());
+        }
+        self.reviews[index].open = false;
+        let call = self.reviews[index].call;
+        let Some(call) = call else { return Ok(()) };
+        let step = self.step_mut(call)?;
+        match decision {
+            Decision::Retry => {
+                let phase = if step.neutralise || step.undo.started > 0 { Phase::Undo } else { Phase::Forward };
+                let attempts = step.attempts_mut(phase);
+                *attempts = Attempts {
+                    started: attempts.started,
+                    last: attempts.last.take(),
+                    urge: Urge::Asked,
+                    ..Attempts::default()
+                };
+            }
+            Decision::Verify => {
+                (step.forward.urge, step.forward.lost) = (Urge::None, 0);
+                step.check = Attempts { started: step.check.started, urge: Urge::Asked, ..Attempts::default() };
+            }
+            Decision::Compensate => {
+                step.neutralise = true;
+                step.undo = Attempts { started: step.undo.started, urge: Urge::Asked, ..Attempts::default() };
+            }
+            Decision::MarkNotApplied => {
+                step.doubt = None;
+                step.forward.urge = Urge::Asked;
+                step.forward.failed = 0;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A mark is about a call, and says of it what is not known yet.
+    pub(super) fn can_be_answered(&mut self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
+        let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
+        let of_effects = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
+        let Some(call) = call else {
+            let marks = of_effects || offers(&[Action::MarkUndone]);
+            return if marks { Err("it offers a mark, and is about no step") } else { Ok(()) };
+        };
+        let step = self.step_mut(call)?;
+        if let Some(child) = step.child {
+            let never = offers(&[Action::Retry, Action::Verify, Action::Compensate]);
+            let undone = offers(&[Action::MarkUndone]) && step.status == StepStatus::Open;
+            if !child.gone || never || undone {
+                return Err("that cannot be decided of a child");
+            }
+        }
+        if of_effects && step.status != StepStatus::Open {
+            return Err("it offers to say what is known already");
+        }
+        if offers(&[Action::MarkUndone]) { step.can_be_undone() } else { Ok(()) }
+    }
+}

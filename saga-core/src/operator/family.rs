@@ -1,0 +1,88 @@
+//! Reads the family of a run, so that previews and the second-person rule see the effects of its descendants too.
+
+use super::OperatorClient;
+use crate::decide::{Plan, Planned, preview};
+use crate::definition::{Blueprint, Values};
+use crate::engine::ClientError;
+use crate::journal::Run;
+use crate::run::{CallNumber, RunId};
+use crate::store::Refused;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// A run, with what a worker has stored about its definition.
+pub(super) struct Member {
+    pub(super) run: Run,
+    pub(super) blueprint: Option<Arc<Blueprint>>,
+    pub(super) values: Values,
+}
+
+/// The descendants that some calls of a run have begun, each with the call under which it stands.
+#[derive(Default)]
+pub(super) struct Descendants {
+    pub(super) members: Vec<(CallNumber, Member)>,
+    /// The calls with a descendant that was removed from the store, or cannot be read.
+    pub(super) unknown: Vec<CallNumber>,
+}
+
+impl Member {
+    /// What an undo of this run would do about its own calls.
+    pub(super) fn plan(&self) -> Vec<Planned> {
+        preview(&self.run, |step| self.blueprint.as_ref()?.step(step).map(|promise| promise.reversibility))
+    }
+}
+
+impl Descendants {
+    /// Adds the effects that would stay in descendants to the plan of their ancestor, each after the call of its child.
+    pub(super) fn add_what_stays(&self, plan: &mut Vec<Planned>) {
+        for (call, member) in &self.members {
+            let stays = member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep);
+            let place = plan.iter().rposition(|planned| planned.call == *call).map_or(plan.len(), |last| last + 1);
+            plan.splice(place..place, stays.map(|planned| Planned { call: *call, ..planned }));
+        }
+    }
+}
+
+impl OperatorClient {
+    pub(super) async fn member(&self, run: RunId) -> Result<Member, ClientError> {
+        let definition = self.definition_of(run).await?;
+        Ok(Member {
+            run: self.client.inspect(run).await?,
+            blueprint: self.blueprint(&definition).await?,
+            values: self.values(&definition).await?.unwrap_or_default(),
+        })
+    }
+
+    /// Reads the children that the `wanted` calls of a run have begun, and all their descendants.
+    pub(super) async fn descendants(
+        &self,
+        run: &Run,
+        wanted: impl Fn(CallNumber) -> bool,
+    ) -> Result<Descendants, ClientError> {
+        let children = |run: &Run| -> Vec<(CallNumber, RunId)> {
+            let steps = run.steps().filter(|(call, _)| !run.is_rewound(*call));
+            steps.filter_map(|(call, step)| Some((call, step.child?.run))).collect()
+        };
+        let mut unread: VecDeque<_> = children(run).into_iter().filter(|(call, _)| wanted(*call)).collect();
+        let mut found = Descendants::default();
+        while let Some((call, child)) = unread.pop_front() {
+            match self.member(child).await {
+                Ok(member) => {
+                    unread.extend(children(&member.run).into_iter().map(|(_, grandchild)| (call, grandchild)));
+                    found.members.push((call, member));
+                }
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                Err(_) => found.unknown.push(call),
+            }
+        }
+        Ok(found)
+    }
+
+    /// Reads a run; `None` if it was removed from the store.
+    pub(super) async fn inspect_if_stored(&self, run: RunId) -> Result<Option<Run>, ClientError> {
+        match self.client.inspect(run).await {
+            Err(ClientError::Refused(Refused::NoSuchRun(_))) => Ok(None),
+            other => other.map(Some),
+        }
+    }
+}
