@@ -10,6 +10,7 @@ mod actions;
 mod answers;
 mod children;
 mod command;
+mod deadline;
 pub(crate) mod directive;
 mod forward;
 mod outcome;
@@ -138,7 +139,7 @@ pub(crate) fn next(at: &Situation<'_>) -> Next {
     if run.open_review().is_some() {
         return Next::Rest { until: None };
     }
-    if let Some(next) = pauses::next(at) {
+    if let Some(next) = deadline::shorten(at).or_else(|| pauses::next(at)) {
         return next;
     }
     match &run.phase {

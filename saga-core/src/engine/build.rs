@@ -12,7 +12,9 @@ use super::settings::Settings;
 use super::shared::{Paused, Shared};
 use super::slots::Slots;
 use super::suspects::Suspects;
-use super::worker::{Worker, amounts_loop, claim_loop, clean_loop, drained, limit_loop, renew_loop, sweep_loop};
+use super::worker::{
+    Worker, amounts_loop, claim_loop, clean_loop, drained, limit_loop, renew_loop, sweep_loop, wake_continued,
+};
 use super::writer::Writer;
 use crate::blobs::Blobs;
 use crate::contract::duration::LONGEST;
@@ -67,6 +69,22 @@ pub enum BuildError {
         child: &'static str,
         /// Its version.
         version: u32,
+    },
+    /// The version that continues a child breaks what its parent was checked against.
+    #[error(
+        "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
+         `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
+    )]
+    #[non_exhaustive]
+    ChildUnfit {
+        /// The saga that starts an earlier version of the child.
+        parent: &'static str,
+        /// The child.
+        child: &'static str,
+        /// The version that continues the earlier one.
+        version: u32,
+        /// The difference that the parent cannot cope with.
+        why: &'static str,
     },
     /// A setting is out of its range.
     #[error("{setting} must be {range}")]
@@ -166,6 +184,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         if let Some((parent, child)) = self.registry.missing_child() {
             return Err(BuildError::ChildMissing { parent: parent.name, child: child.name, version: child.version });
         }
+        if let Some((parent, child, why)) = self.registry.unfit_child() {
+            return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
+        }
         let wrong = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
             self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
@@ -235,6 +256,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         }
         // In a simulation, every definition is there.
         loops.extend((!shared.random.is_counted()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
+        let to_wake = shared.registry.to_wake().into_iter();
+        loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
         loops.extend(self.notifier.map(|notifier| tokio::spawn(notify_loop(shared.clone(), notifier))));
         Ok(Engine { worker, client, loops: Mutex::new(loops) })
     }

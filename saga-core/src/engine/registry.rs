@@ -189,6 +189,25 @@ impl<P> Registry<P> {
         })
     }
 
+    /// A parent whose child is run by a later version that the parent cannot rely on: both, and the reason.
+    pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
+        let serving = |child| self.sagas.get(&super::children::row_of(child)).filter(|saga| saga.is_continued());
+        self.rows().iter().filter_map(|row| self.sagas.get(row)).find_map(|parent| {
+            let (child, why) = parent.definition.broken_by_a_child(|child| Some(serving(child)?.definition))?;
+            Some((parent.definition, child, why))
+        })
+    }
+
+    /// The earlier versions whose waiting runs need to be loaded after a deploy, each with the version that continues it.
+    pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
+        let is_affected = |saga: &&Arc<Registered<P>>| {
+            saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
+        };
+        let rows = self.rows();
+        let affected = rows.iter().filter_map(|row| self.sagas.get(row)).filter(is_affected);
+        affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
+    }
+
     /// The machines, for people and programs that do not have this code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         let text = |saga: &Registered<P>| {

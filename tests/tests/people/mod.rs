@@ -4,6 +4,7 @@ mod alone;
 mod amounts;
 mod answers;
 mod continued;
+mod deploys;
 mod family_pauses;
 mod going_back;
 mod late_answers;

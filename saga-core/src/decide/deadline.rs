@@ -1,0 +1,28 @@
+//! Gives an open run the deadline of the code that runs it now, if that code needs an earlier one.
+//!
+//! This applies to a version that continues the run's own, and to any code with a step that can be undone only for a
+//! time (`until`), whose safety depends on the deadline. The new deadline counts from now, so that a deploy does not
+//! cancel all old runs at once. It is earlier if an existing effect could otherwise no longer be undone.
+
+use super::{Next, Situation};
+use crate::journal::{Entry, RunPhase};
+use crate::run::Timestamp;
+
+pub(super) fn shorten(at: &Situation<'_>) -> Option<Next> {
+    let (run, declared) = (at.run, at.definition.deadline?);
+    let began = run.delayed_until.unwrap_or(run.started);
+    if run.deadline.is_some_and(|deadline| deadline <= began.plus(declared)) {
+        return None;
+    }
+    let applies = run.version != at.definition.version || at.definition.undone_within().is_some();
+    if !applies || run.phase != RunPhase::Forward || run.past_pivot() || run.held.is_some() {
+        return None;
+    }
+    let last_undos = run.unsettled_steps().filter_map(|(_, step)| {
+        let mut nodes = at.definition.nodes.iter().map(|node| node.kind);
+        let call = nodes.find(|kind| kind.contract().is_some_and(|contract| contract.name == step.step))?;
+        Some(step.intended.plus(call.undone_within()?))
+    });
+    let until = last_undos.fold(at.now.max(began).plus(declared), Timestamp::min);
+    run.deadline.is_none_or(|deadline| until < deadline).then(|| Next::Write(vec![Entry::DeadlineSet { until }]))
+}
