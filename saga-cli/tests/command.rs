@@ -1,25 +1,14 @@
 //! The `saga` command as a process: on a SQLite file and on a PostgreSQL database, beside a worker that has the saga.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-#[path = "command/audit.rs"]
 mod audit;
-#[path = "command/batch.rs"]
 mod batch;
-#[path = "command/labels.rs"]
 mod labels;
-#[path = "command/lists.rs"]
 mod lists;
-#[path = "command/people.rs"]
 mod people;
-#[path = "command/retention.rs"]
 mod retention;
-#[path = "command/schedules.rs"]
 mod schedules;
-#[path = "command/shards.rs"]
 mod shards;
-#[path = "command/shop.rs"]
 mod shop;
-#[path = "command/typed.rs"]
 mod typed;
 
 use saga_cluster::Cluster;

@@ -1,5 +1,4 @@
 //! Messages that could not be delivered, looked after with the `saga` command.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_core::outbox::{AfterFailure, Outbox};
 use saga_core::store::TransactionalStore;

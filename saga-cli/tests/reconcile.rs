@@ -1,5 +1,4 @@
 //! `saga reconcile` as a process, on a SQLite file with the runs of a real worker.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_core::store::Page;
 use saga_core::{Engine, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};

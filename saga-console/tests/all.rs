@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod answers;
+mod browser;
 mod checks;
 mod daily;
 mod events;
@@ -10,6 +11,7 @@ mod known;
 mod labels;
 mod login;
 mod once;
+mod scene;
 mod schedules;
 mod search;
 mod shop;

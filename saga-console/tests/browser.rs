@@ -1,19 +1,15 @@
 //! The console in a browser, as people have it: somebody logs in, settles a question and sees what became of it; what they write is not lost
 //! when the run moves on. With `SAGA_CONSOLE_PICTURES` set to a folder, the pictures of the book are taken into it.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod events;
-mod scene;
-mod shop;
-
+use crate::scene;
+use crate::scene::Scene;
+use crate::shop::path;
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
 use saga_core::operator::Role;
 use saga_faults::wait_until;
-use scene::Scene;
 use serde_json::{Value, json};
-use shop::path;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;

@@ -1,15 +1,13 @@
 //! Connections that are encrypted, where the address asks for it: all of them, to a server that is the right one.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
+use crate::common;
 use saga_cluster::Cluster;
 use saga_postgres::PgStore;
 
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
-    use common::{claim, leased, number, worker};
+    use crate::common::{claim, leased, number, worker};
     use saga_core::store::Store;
 
     let mut cluster = Cluster::start().unwrap();

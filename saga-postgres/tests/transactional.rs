@@ -1,9 +1,6 @@
 //! Steps whose effect and whose outcome are one commit: they take place exactly once, however their workers and their server die.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod common;
-
-use common::number;
+use crate::common::number;
 use saga_cluster::Cluster;
 use saga_core::store::{MemoryStore, Page, RunFilter, Store};
 use saga_core::{Client, Engine, Failure, RunOutcome, Saga, StepCx, StepError, saga, step};
@@ -221,14 +218,15 @@ async fn kills_of_workers_and_a_crash_of_the_server_lose_and_repeat_nothing() {
         runs.push(client.start(order("pen".to_owned(), 1, number % 2 == 0)).await.unwrap());
     }
     for round in 0..8 {
-        let workers = [WorkerProcess::on(&url), WorkerProcess::on(&url)];
+        let workers =
+            [WorkerProcess::start("transactional::worker", &url), WorkerProcess::start("transactional::worker", &url)];
         tokio::time::sleep(Duration::from_millis(400 + 60 * round)).await;
         if round == 4 {
             tokio::task::block_in_place(|| cluster.crash().unwrap());
         }
         drop(workers);
     }
-    let last = WorkerProcess::on(&url);
+    let last = WorkerProcess::start("transactional::worker", &url);
     let operator = tokio::spawn(retry_crash_loops(client.clone()));
     let mut bought = 0;
     for run in &runs {

@@ -1,9 +1,7 @@
 //! What the file promises: it outlives the store and the process, and a process that dies mid-way leaves whole runs.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
-mod common;
-
-use common::{Sagas, append, claim, new_run, process};
+use crate::common;
+use crate::common::{Sagas, append, claim, new_run, process};
 use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::store::{Append, Clock, NewRun, Store, StoreError, WorkerId, Write};
@@ -51,8 +49,11 @@ async fn a_process_that_is_killed_leaves_all_that_it_acknowledged_and_no_half_ru
     for round in 1..=5 {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("sagas.db");
-        let mut child =
-            process("writes_until_it_is_killed", &path).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+        let mut child = process("durable::writes_until_it_is_killed", &path)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut acknowledged = Vec::new();
         while acknowledged.len() < 17 * round {

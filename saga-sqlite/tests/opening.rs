@@ -1,5 +1,4 @@
 //! What is opened: a new file, ours, and nothing else.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test that ends is a test that says so")]
 
 use rusqlite::Connection;
 use saga_core::store::StoreError;
@@ -102,7 +101,7 @@ async fn a_file_that_can_only_be_read_is_refused() {
         assert!(std::env::var_os("SAGA_UNPRIVILEGED").is_none(), "the file can still be written");
         let mut again = Command::new("setpriv");
         again.args(["--bounding-set=-dac_override", "--inh-caps=-dac_override"]).arg(std::env::current_exe().unwrap());
-        again.args(["--exact", "a_file_that_can_only_be_read_is_refused"]).env("SAGA_UNPRIVILEGED", "1");
+        again.args(["--exact", "opening::a_file_that_can_only_be_read_is_refused"]).env("SAGA_UNPRIVILEGED", "1");
         let output = again.output().unwrap();
         assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
         return;

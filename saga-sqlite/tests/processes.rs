@@ -1,9 +1,8 @@
 //! Several processes on one file: no run is claimed twice, and a lock that somebody holds shows nowhere.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "test code")]
+#![allow(clippy::print_stdout, reason = "test code")]
 
-mod common;
-
-use common::{Sagas, append, claim, new_run, process};
+use crate::common;
+use crate::common::{Sagas, append, claim, new_run, process};
 use rusqlite::Connection;
 use saga_core::RunId;
 use saga_core::store::{Append, Store, StoreError, Write};
@@ -103,8 +102,13 @@ async fn two_processes_and_a_third_that_locks_claim_each_run_once() {
     let sagas = Sagas::open();
     let creates = (0..RUNS).map(|number| Write::Create(new_run(&format!("order-{number}")))).collect();
     assert!(sagas.store.commit(creates).await.unwrap().iter().all(Result::is_ok));
-    let start =
-        || process("claims_and_writes", &sagas.path).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let start = || {
+        process("processes::claims_and_writes", &sagas.path)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap()
+    };
     let children = [start(), start()];
     let locker = sagas.path.clone();
     let locks = std::thread::spawn(move || {

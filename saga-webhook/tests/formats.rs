@@ -1,5 +1,4 @@
 //! What each receiver gets has the form that its documentation names, and the texts of users are texts there.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_core::contract::Class;
 use saga_core::journal::{Action, Reason};

@@ -1,5 +1,4 @@
 //! What a receiver asks for beside its answer is done: nothing is sent to one that is gone, or before the time that it names.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, Saga, Settings, StepCx, StepError, saga, step};

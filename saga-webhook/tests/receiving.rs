@@ -1,5 +1,4 @@
 //! A provider's webhooks reach runs: over HTTP, with an engine and a SQLite file.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use axum::Router;
 use saga_core::decide::State;

@@ -1,5 +1,4 @@
 //! A question is told by a webhook, again and again until the other side has it.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, Saga, Settings, StepCx, StepError, saga, step};

@@ -12,6 +12,7 @@ pub mod counters;
 pub mod drawn_values;
 pub mod engine;
 pub mod fixtures;
+pub mod goldens;
 pub mod kept;
 pub mod large;
 pub mod news;

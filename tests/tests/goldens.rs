@@ -1,7 +1,5 @@
 //! The goldens stand for something: each belongs to a case, says its mistake once, and in the words that we claim.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
-
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -9,16 +9,10 @@ pub(crate) fn cluster(workspace: &Workspace, words: &[OsString]) -> Outcome<()> 
     tools::patroni()?;
     succeed(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
     if !words.iter().any(|word| word.to_string_lossy().starts_with("--only")) {
-        succeed(workspace.cargo(&[
-            "test",
-            "--locked",
-            "--package",
-            "saga-crash",
-            "--test",
-            "restore_cluster",
-            "--",
-            "--ignored",
-        ]))?;
+        let restore = ["test", "--locked", "--package", "saga-crash", "--test", "all", "restore_cluster::"];
+        let mut test = workspace.cargo(&restore);
+        test.args(["--", "--ignored"]);
+        succeed(test)?;
     }
     run(workspace, &["--package", "saga-crash", "--bin", "cluster-faults"], words)
 }

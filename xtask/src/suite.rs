@@ -22,9 +22,6 @@ use std::process::{Command, Stdio};
 const SLOW_PACKAGES: &[&str] =
     &["saga-tests", "saga-crash", "saga-faults", "saga-postgres", "saga-nats", "process-order"];
 
-/// The test program that needs a browser. The quick check leaves it out.
-const BROWSER: &str = "browser";
-
 /// A little fewer than the workspace has. If fewer pass, a filter or a feature has hidden some.
 const FEWEST_TESTS: u64 = 865;
 const FEWEST_QUICK_TESTS: u64 = 380;
@@ -92,7 +89,7 @@ const QUICK_TESTS: Stage = Stage {
 const WITHOUT_TLS: Stage = Stage {
     name: "without tls",
     about: "the PostgreSQL store without its feature `tls` refuses an encrypted address",
-    remedy: "run `cargo test -p saga-postgres --test encrypted`",
+    remedy: "run `cargo test -p saga-postgres encrypted`",
     prebuild: None,
     run: without_tls,
 };
@@ -277,11 +274,11 @@ fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
     command.args(["--all-features", "--workspace", "--lib", "--bins"]);
     let metadata = metadata(&workspace.root, &["--no-deps"])?;
     let fast = packages(&metadata).filter(|package| SLOW_PACKAGES.iter().all(|slow| package["name"] != *slow));
-    let tests = fast.flat_map(targets).filter(|target| target["kind"][0] == "test" && target["name"] != BROWSER);
+    let tests = fast.flat_map(targets).filter(|target| target["kind"][0] == "test");
     command.args(tests.filter_map(|test| test["name"].as_str()).flat_map(|name| ["--test", name]));
     // A slow package may have a test program of the same name.
     let slow: Vec<String> = SLOW_PACKAGES.iter().map(|package| format!("package({package})")).collect();
-    command.args(["-E", &format!("not (kind(test) & ({}))", slow.join(" | "))]);
+    command.args(["-E", &format!("not (kind(test) & ({})) & not test(/^browser::/)", slow.join(" | "))]);
     at_least(workspace, FEWEST_QUICK_TESTS, counted(&workspace.target, command)?)
 }
 
@@ -296,7 +293,7 @@ fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
         "--package",
         "saga-postgres",
         "--test",
-        "encrypted",
+        "postgres",
         "without_the_feature",
     ]);
     counted(&workspace.target, command)

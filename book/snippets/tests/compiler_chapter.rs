@@ -1,5 +1,4 @@
 //! The chapter on what the compiler says is complete: it shows every case that does not compile, once, with its message.
-#![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

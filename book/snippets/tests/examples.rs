@@ -1,6 +1,5 @@
 //! The programs that the book shows, as one: each has a test that runs it, so what the book shows has happened. Built by themselves, each would bring the
 //! library once more.
-#![allow(missing_docs, reason = "they are written as their readers would write them")]
 
 #[path = "../examples/amounts.rs"]
 pub mod amounts;

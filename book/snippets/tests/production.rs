@@ -1,5 +1,4 @@
 //! The chapter on production names every metric that the library counts, and no other.
-#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
 use std::collections::BTreeSet;
 use std::fs;

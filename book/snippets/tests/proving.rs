@@ -1,7 +1,5 @@
 //! The book's chapter on proving a saga: what it shows, run.
 
-#![allow(clippy::panic, reason = "test code")]
-
 // ANCHOR: walk
 use book_snippets::{Decision, Gateway, Publication, Slot, Submission, approval, publish, reserve_slot};
 use typed_sagas::{decide::State, simulate::explore};

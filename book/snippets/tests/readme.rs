@@ -1,5 +1,4 @@
 //! The README's two commands, and the picture of the approval example: each is what the page says.
-#![allow(clippy::unwrap_used, reason = "test code")]
 
 use approval_example::workflow::approval;
 use typed_sagas::SagaType;

@@ -1,5 +1,4 @@
 //! The recipes of the book, each with the tests that run it and explore it.
-#![allow(missing_docs, reason = "they are written as their readers would write them")]
 
 #[path = "../examples/recipes/dunning.rs"]
 pub mod dunning;

@@ -1,13 +1,8 @@
 //! An editor answers in the console, in a real browser: the form is made of the signal's type and its doc comments.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
 
-mod chromium;
-mod gateway_process;
-mod office;
-
+use crate::chromium::Browser;
+use crate::office::{Office, ended};
 use approval::workflow::Refusal;
-use chromium::Browser;
-use office::{Office, ended};
 use typed_sagas::operator::Role;
 use typed_sagas::{RunId, RunOutcome};
 

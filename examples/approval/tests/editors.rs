@@ -1,12 +1,8 @@
 //! Editors answer with the `saga` command and with the example's own, also for runs that began when the signal asked nobody.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
 
-mod gateway_process;
-mod office;
-
+use crate::gateway_process::submission;
+use crate::office::{Office, PATIENCE, ended};
 use approval::workflow::Refusal;
-use gateway_process::submission;
-use office::{Office, PATIENCE, ended};
 use saga_faults::wait_until;
 use std::ffi::OsString;
 use std::process::ExitCode;

@@ -1,13 +1,9 @@
 //! Every way in which the gateway can be told to fail, and what its client then knows, on a real process.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
-
-mod gateway_process;
-
+use crate::gateway_process::{GatewayProcess, always, submission, times};
 use approval::gateway::GatewayError;
 use approval::gateway::faults::{Fault, FaultKind};
 use approval::gateway::wire::{Lookup, Operation, Outcome, ReservationState};
-use gateway_process::{GatewayProcess, always, submission, times};
 use std::time::Duration;
 
 const SHORT: Duration = Duration::from_millis(300);

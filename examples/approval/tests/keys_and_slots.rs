@@ -1,13 +1,9 @@
 //! What the gateway promises when nothing goes wrong: keys, slots, releases and their barrier, on a real process.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
-
-mod gateway_process;
-
+use crate::gateway_process::{GatewayProcess, submission};
 use approval::gateway::GatewayError;
 use approval::gateway::wire::{Lookup, Outcome, ReservationState};
 use approval::model::Slot;
-use gateway_process::{GatewayProcess, submission};
 use std::collections::BTreeSet;
 
 fn refusal(error: GatewayError) -> (String, Option<String>) {

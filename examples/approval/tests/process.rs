@@ -1,13 +1,9 @@
 //! The gateway as a process: it survives a kill, says where it listens, and says what was wrong with its input.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test ends where it fails")]
-
-mod gateway_process;
-
+use crate::gateway_process::{GatewayProcess, command, submission, times};
 use approval::gateway::GatewayError;
 use approval::gateway::faults::FaultKind;
 use approval::gateway::wire::{Lookup, Operation, Outcome};
-use gateway_process::{GatewayProcess, command, submission, times};
 use std::time::Duration;
 
 #[tokio::test]

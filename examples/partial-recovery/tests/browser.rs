@@ -1,5 +1,4 @@
 //! The invoices of the morning, settled in the console in a real browser: every form that it takes, and a statement that agrees at the end.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "test code")]
 
 #[path = "../../approval/tests/chromium/mod.rs"]
 mod chromium;

@@ -1,5 +1,4 @@
 //! The whole show, as `cargo run -p partial-recovery` plays it: every command ends as its script says, and the books agree.
-#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
 use std::process::Command;
 

@@ -1,6 +1,6 @@
 //! The messages of a transactional step reach their target if, and only if, the step took place.
 
-use crate::{Shop, number, shop};
+use super::{Shop, number, shop};
 use saga_core::outbox::{Message, Publish, PublishError, Relay, RelaySettings};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};
 use saga_faults::kills::ended;

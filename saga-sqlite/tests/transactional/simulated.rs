@@ -1,6 +1,6 @@
 //! The simulator plays transactional steps.
 
-use crate::{deduct, order, record};
+use super::{deduct, order, record};
 use saga_core::simulate::explore;
 use saga_sqlite::SqliteStore;
 

@@ -1,12 +1,9 @@
 //! An undo that does not get through is tried again, and then a person is asked. A kill in between forgets no failure, asks
 //! nobody twice, and leaves the effect known.
-#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
-mod support;
-
+use crate::support::{Files, journal, review, settled, was_killed};
 use saga_crash::sagas::{Plan, begin};
 use std::time::Duration;
-use support::{Files, journal, review, settled, was_killed};
 
 /// As the step `reserve` declares it. A lost attempt is none of them: it is repeated at once, and counted as lost.
 const TRIES: usize = 8;

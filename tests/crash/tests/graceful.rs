@@ -1,16 +1,13 @@
 //! A worker that is asked to stop (SIGTERM) is not a worker that failed: nothing is undone for it, no attempt is counted, and
 //! the next worker goes on at once.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-mod support;
-
+use crate::support::{Files, Journal, journal, settled};
 use saga_core::CallNumber;
 use saga_core::journal::Phase;
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{Plan, begin};
 use saga_faults::wait_until;
 use std::time::Duration;
-use support::{Files, Journal, journal, settled};
 
 /// So long that a test which waits for it to end has failed.
 const LEASE: &str = "30000";

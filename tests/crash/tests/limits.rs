@@ -1,7 +1,6 @@
 //! Limits and `alone` hold over worker processes on a real store, also when one of them is killed with its share.
 //!
 //! The other side is a folder. A request locks one of its counters while it is served, and the system frees the locks of a killed process.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_cluster::Cluster;
 use saga_core::store::Store;
@@ -82,9 +81,9 @@ async fn limits_hold(address: &str) {
     tokio::spawn(retry_crash_loops(client.clone()));
 
     // The first worker has all of the limit when it is killed.
-    let first = WorkerProcess::on(address);
+    let first = WorkerProcess::start("limits::worker", address);
     wait_until!(log().lines().count() >= COUNTERS as usize);
-    let _others = [WorkerProcess::on(address), WorkerProcess::on(address)];
+    let _others = [WorkerProcess::start("limits::worker", address), WorkerProcess::start("limits::worker", address)];
     wait_until!(client.store().workers().await.unwrap().len() == 3);
     drop(first);
     fs::remove_file(closed).unwrap();

@@ -1,5 +1,4 @@
 //! Three servers without Patroni, three workers under load, and one promotion. `cargo xtask cluster` plays the other faults.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_cluster::{Cluster, Proxy, Replicated, url_of};
 use saga_crash::load::{Load, Verdict};

@@ -1,5 +1,4 @@
 //! The book's restore of a Patroni cluster, step by step.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 use saga_cluster::{Node, Patroni};
 use saga_core::store::conformance::requests::new_run;

@@ -1,13 +1,10 @@
 //! Whoever starts a run is killed around the commit that creates it, and somebody starts it again with the same key: there is
 //! one run, and it is done once.
-#![allow(clippy::unwrap_used, missing_docs, reason = "test code")]
 
-mod support;
-
+use crate::support::{Files, journal, settled, was_killed};
 use saga_core::store::{Page, RunFilter};
 use saga_crash::sagas::{Plan, begin};
 use std::time::Duration;
-use support::{Files, journal, settled, was_killed};
 
 #[tokio::test]
 async fn a_start_that_was_killed_is_started_again_with_its_key() {

@@ -4,10 +4,9 @@
 //!
 //! The seed is printed; `SAGA_CRASH_SEED=n` repeats its kills, `SAGA_CRASH_SECONDS=n` makes the storm longer. The interleaving
 //! is the machine's.
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, missing_docs, reason = "test code")]
+#![allow(clippy::print_stdout, reason = "test code")]
 
-mod support;
-
+use crate::support::{Files, Worker, journal, set_clock, settled};
 use saga_cluster::Proxy;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::Page;
@@ -17,7 +16,6 @@ use saga_crash::sagas::child_of;
 use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
-use support::{Files, Worker, journal, set_clock, settled};
 
 const RUNS: u64 = 500;
 /// Slow on both sides of an effect, so that a kill finds attempts with it and without.

@@ -11,15 +11,15 @@ use std::time::Duration;
 /// The variable that tells a worker process the address of its store.
 pub const WORKER_STORE: &str = "SAGA_WORKER_STORE";
 
-/// This test program once more, which runs its ignored test `worker`. It is killed when this is dropped.
+/// This test program once more, which runs one of its ignored tests. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct WorkerProcess(Child);
 
 impl WorkerProcess {
-    /// Starts one on the store with this address.
-    pub fn on(store: impl AsRef<OsStr>) -> WorkerProcess {
+    /// Runs the test with this full name on the store with this address.
+    pub fn start(test: &str, store: impl AsRef<OsStr>) -> WorkerProcess {
         let mut worker = Command::new(std::env::current_exe().unwrap());
-        worker.args(["--exact", "worker", "--ignored", "--nocapture"]).env(WORKER_STORE, store);
+        worker.args(["--exact", test, "--ignored", "--nocapture"]).env(WORKER_STORE, store);
         WorkerProcess(worker.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
     }
 }

@@ -27,8 +27,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         seen: "A crash between submitting a payment and confirming it could pay twice.",
         right: "The intent is durable before the call; an intent without an outcome is looked up before anything is sent.",
         tests: &[elsewhere![
-            "tests/crash/tests/boundaries/main.rs": a_kill_around_a_step_leaves_what_its_class_promises,
-            "tests/crash/tests/boundaries/main.rs": a_kill_in_a_check_leaves_the_effect_once,
+            "tests/crash/tests/boundaries/mod.rs": a_kill_around_a_step_leaves_what_its_class_promises,
+            "tests/crash/tests/boundaries/mod.rs": a_kill_in_a_check_leaves_the_effect_once,
         ]],
         waits: None,
     },
@@ -69,7 +69,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![attempts_are_counted_over_a_kill],
             elsewhere![
-                "tests/crash/tests/boundaries/main.rs": a_worker_that_is_lost_again_and_again_is_brought_before_a_person
+                "tests/crash/tests/boundaries/mod.rs": a_worker_that_is_lost_again_and_again_is_brought_before_a_person
             ],
         ],
         waits: None,

@@ -1,18 +1,15 @@
 //! For every class of step and every boundary: a worker is killed there, a fresh one goes on, and the ledger and the run's
 //! end are held against what the class promises.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
-#[path = "../support/mod.rs"]
-mod support;
 mod tables;
 
+use crate::support::{Files, journal, settled, waits_kept, was_killed};
 use saga_cluster::Cluster;
 use saga_core::{CancelAnswer, Client, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{CLASSES, Go, Plan, begin, cancel, child_of, waiting};
 use std::sync::Arc;
 use std::time::Duration;
-use support::{Files, journal, settled, waits_kept, was_killed};
 use tables::*;
 use tokio::sync::Semaphore;
 

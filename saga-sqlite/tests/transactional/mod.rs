@@ -1,5 +1,4 @@
 //! Steps whose effect and whose outcome are one commit of the file: they take place exactly once, however their workers die.
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod messages;
 mod simulated;
@@ -207,11 +206,14 @@ async fn kills_of_workers_lose_and_repeat_nothing() {
         runs.push(client.start(order("pen".to_owned(), 1, number % 2 == 0)).await.unwrap());
     }
     for round in 0..10 {
-        let workers = [WorkerProcess::on(&path), WorkerProcess::on(&path)];
+        let workers = [
+            WorkerProcess::start("transactional::worker", &path),
+            WorkerProcess::start("transactional::worker", &path),
+        ];
         tokio::time::sleep(Duration::from_millis(150 + 40 * round)).await;
         drop(workers);
     }
-    let last = WorkerProcess::on(&path);
+    let last = WorkerProcess::start("transactional::worker", &path);
     let operator = tokio::spawn(retry_crash_loops(client.clone()));
     let mut bought = 0;
     for run in &runs {
