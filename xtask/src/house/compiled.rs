@@ -1,6 +1,7 @@
 //! Every Rust file belongs to a target of cargo. A test or a snippet of the book that no `mod` line names would pass without being compiled.
 
 use crate::workspace::{metadata, packages, root, targets};
+use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -31,18 +32,41 @@ fn with_folder(file: &Path) -> (PathBuf, PathBuf) {
     (file.to_owned(), file.parent().unwrap().to_owned())
 }
 
+/// The files of the module trees of these targets.
+fn files_of<'a>(targets: impl Iterator<Item = &'a Value>) -> BTreeSet<PathBuf> {
+    let mut open: Vec<_> = targets.map(|target| with_folder(Path::new(target["src_path"].as_str().unwrap()))).collect();
+    let mut files = BTreeSet::new();
+    while let Some((file, folder)) = open.pop() {
+        if file.canonicalize().is_ok_and(|file| files.insert(file)) {
+            open.extend(modules(&file, &folder, &std::fs::read_to_string(&file).unwrap()));
+        }
+    }
+    files
+}
+
+/// Targets without tests say so in `Cargo.toml`, which saves a build of each. A test that is added to one later would never run.
+#[test]
+fn no_test_is_in_a_target_that_is_not_tested() {
+    let metadata = metadata(&root().unwrap(), &["--no-deps"]).unwrap();
+    let all = || packages(&metadata).flat_map(targets);
+    let containing = |files: BTreeSet<PathBuf>, texts: &[&str]| -> Vec<PathBuf> {
+        let has_one = |text: String| texts.iter().any(|wanted| text.contains(wanted));
+        files.into_iter().filter(|file| has_one(std::fs::read_to_string(file).unwrap())).collect()
+    };
+    let untested = files_of(all().filter(|target| target["test"] == false));
+    let skipped = containing(untested, &["#[test]", "#[tokio::test"]);
+    assert!(skipped.is_empty(), "remove `test = false` from the targets of these files: {skipped:#?}");
+    let is_library = |target: &&Value| target["kind"][0] == "lib" || target["kind"][0] == "proc-macro";
+    let untested = files_of(all().filter(is_library).filter(|target| target["doctest"] == false));
+    let skipped = containing(untested, &["/// ```", "//! ```"]);
+    assert!(skipped.is_empty(), "remove `doctest = false` from the targets of these files: {skipped:#?}");
+}
+
 #[test]
 fn every_rust_file_is_compiled() {
     let root = root().unwrap().canonicalize().unwrap();
     let metadata = metadata(&root, &["--no-deps"]).unwrap();
-    let roots = packages(&metadata).flat_map(targets).map(|target| target["src_path"].as_str().unwrap());
-    let mut open: Vec<_> = roots.map(Path::new).map(with_folder).collect();
-    let mut compiled = BTreeSet::new();
-    while let Some((file, folder)) = open.pop() {
-        if file.canonicalize().is_ok_and(|file| compiled.insert(file)) {
-            open.extend(modules(&file, &folder, &std::fs::read_to_string(&file).unwrap()));
-        }
-    }
+    let compiled = files_of(packages(&metadata).flat_map(targets));
     let mut files = super::files_below(&root);
     files.retain(|file| file.extension().is_some_and(|extension| extension == "rs") && !compiled.contains(file));
     files.retain(|file| !ELSEWHERE.iter().any(|folder| file.starts_with(root.join(folder))));
