@@ -287,15 +287,7 @@ fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
     tools::postgres()?;
     let mut command = nextest(workspace)?;
     // The profile `dev` optimises nothing. The filter makes nextest fail if the feature is on after all.
-    command.args([
-        "--cargo-profile",
-        "dev",
-        "--package",
-        "saga-postgres",
-        "--test",
-        "postgres",
-        "without_the_feature",
-    ]);
+    command.args(["--cargo-profile", "dev", "--package", "saga-postgres", "--test", "postgres", "without_the_feature"]);
     counted(&workspace.target, command)
 }
 

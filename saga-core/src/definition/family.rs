@@ -64,7 +64,7 @@ impl Definition {
     pub(crate) const fn family(&self) -> Family {
         let (mut all, mut node) = (Family::NOTHING, 0);
         while node < self.nodes.len() {
-            let call = self.nodes[node].kind.family();
+            let call = if self.is_after_undo(node) { Family::NOTHING } else { self.nodes[node].kind.family() };
             all.has_pivot |= call.has_pivot;
             all.has_approval |= call.has_approval;
             if all.lasting.is_none() {
@@ -73,6 +73,12 @@ impl Definition {
             node += 1;
         }
         all
+    }
+
+    /// Whether the node starts the saga of `after_undo`, which is a declared part of the undo and no leftover. It is the
+    /// only detached start from which the body does not go on.
+    const fn is_after_undo(&self, node: usize) -> bool {
+        self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
     }
 
     /// The name and the summary of each step and child.

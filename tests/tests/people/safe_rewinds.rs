@@ -5,9 +5,10 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use saga_core::decide::Plan;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role, WayBack};
+use saga_core::time::hours;
 use saga_core::{
-    CallNumber, Done, Engine, Found, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, child, saga, show_state, signal,
-    start_detached, step, undo,
+    CallNumber, Done, Engine, Found, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, show_state,
+    signal, sleep, start_detached, step, undo,
 };
 
 #[step(compensable(undo = unwrap), idempotent(key))]
@@ -108,6 +109,29 @@ pub async fn prepaid(cx: &mut Saga, cents: u64) -> Result<(), PlainFailure> {
     Err(plain("sold out"))
 }
 
+#[saga(version = 1, owner = "shop")]
+pub async fn apology(cx: &mut Saga) -> Result<(), Failed> {
+    remind(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", after_undo = apology())]
+pub async fn seat(cx: &mut Saga) -> Result<(), Failed> {
+    reserve(cx, "a seat").await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn seat_in_time(cx: &mut Saga) -> Result<(), PlainFailure> {
+    first!(cx, { child(cx, seat()).await.map_err(plain) }, {
+        sleep(cx, hours(1)).await;
+        Err(plain("too late"))
+    })
+    .await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
 async fn engine(office: &Office) -> Engine<FakeRemote> {
     let worker = office.worker().saga::<parcel>().saga::<deposit>().saga::<with_commission>().saga::<agency>();
     worker.saga::<tour>().start().await.unwrap()
@@ -201,4 +225,15 @@ async fn abandoning_a_parent_needs_two_people_for_the_large_payment_of_its_child
         let records = ada.run(run.run(), false).await.unwrap().deeds;
         assert!(records[0].deed.detail.contains("0 charge of run "), "{records:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_saga_after_an_undo_keeps_a_child_out_of_neither_a_race_nor_a_rewind() {
+    let office = Office::new();
+    let engine = office.worker().saga::<seat_in_time>().saga::<seat>().saga::<apology>().start().await.unwrap();
+    let run = engine.start(seat_in_time()).await.unwrap();
+    let way = preview(&office, run.run(), "seat").await;
+    done(office.anna().go_back(&way, "the wrong seat").await.unwrap());
+    a_while().await;
+    assert_eq!((office.remote.made("reserve"), office.remote.count("remind")), (2, 1));
 }
