@@ -47,8 +47,19 @@ pub fn ask(
     under_way: &[CallNumber],
     now: Timestamp,
 ) -> Option<Vec<Entry>> {
-    let (body, fresh) = (&body.0, Uuid::nil());
-    match walk::ask(&Situation { run, definition, body, inbox, arrived: &[], now, under_way, fresh, worker: "w" }) {
+    let (body, fresh, permits) = (&body.0, Uuid::nil(), decide::Permits::default());
+    match walk::ask(&Situation {
+        run,
+        definition,
+        body,
+        inbox,
+        arrived: &[],
+        now,
+        under_way,
+        fresh,
+        worker: "w",
+        permits,
+    }) {
         Next::Write(entries) => Some(entries),
         _ => None,
     }

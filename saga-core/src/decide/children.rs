@@ -37,7 +37,9 @@ pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, chi
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
     }
-    if let Some(next) = heard(at, call, step) {
+    // Children that have completed are heard in the order of their calls, so that they are undone in the reverse order.
+    let mut earlier = at.run.open_steps().filter(|(other, _)| *other < call && step.status == StepStatus::Open);
+    if let Some(next) = earlier.find_map(|(other, step)| heard(at, other, step)).or_else(|| heard(at, call, step)) {
         return Some(next);
     }
     let open = step.status == StepStatus::Open;

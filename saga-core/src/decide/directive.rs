@@ -54,8 +54,17 @@ pub(crate) enum Directive {
     Continued {
         version: u32,
     },
-    /// The run that had the key of `alone` has ended.
+    /// The key of `alone` may be free.
     Wake,
+    /// A worker has a permit of the limit at which the run waits.
+    PermitGranted,
+}
+
+impl Directive {
+    /// Whether it only makes the run due, so that no work has to wait until it is taken up.
+    pub(super) fn only_wakes(&self) -> bool {
+        matches!(self, Directive::Wake | Directive::PermitGranted)
+    }
 }
 
 /// The entries that take a directive; `None` while it has to wait.
@@ -80,7 +89,8 @@ pub(super) fn take(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<V
         }
         Ok(Directive::Report(report)) => return reported::take(at, item, report),
         Ok(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
-        Ok(Directive::Wake) => dismissed("the run before this one has ended".to_owned()),
+        Ok(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
+        Ok(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
         Err(_) => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
     }])
 }

@@ -7,7 +7,7 @@ use super::reports::{crash_loop, forgotten, last, told};
 use super::requests::{self, journal_limit};
 use super::settle::{exhausted, is_forgotten, resolve_doubt};
 use super::undo::undo;
-use super::{BodyState, CRASH_LIMIT, Next, Situation, races, start, unwind, waits};
+use super::{Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, permits, races, start, unwind, waits};
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::exchange::FailureReport;
 use crate::journal::{Cause, Entry, Phase, Reason, StepState, Urge};
@@ -64,7 +64,7 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     if let Some(next) = lanes.next {
         return next;
     }
-    let rest = Next::Rest { until: lanes.soonest };
+    let rest = permits::wait(at, lanes.blocked, lanes.soonest);
     let idle = !attempting && lanes.resting == 0;
     match at.body {
         // A body that can only wait for what rests need not be there.
@@ -124,6 +124,8 @@ struct Lanes {
     question: Option<Next>,
     resting: usize,
     soonest: Option<Timestamp>,
+    /// The attempts that wait at their limits.
+    blocked: Vec<LimitedCall>,
 }
 
 impl Lanes {
@@ -132,6 +134,10 @@ impl Lanes {
             Next::Rest { until } => {
                 self.resting += 1;
                 self.soonest = self.soonest.into_iter().chain(until).min();
+            }
+            Next::Blocked { on: Blocker::Limits(attempts), until } => {
+                self.blocked.extend(attempts);
+                self.add(Next::Rest { until });
             }
             next if is_question(&next) => drop(self.question.get_or_insert(next)),
             next => drop(self.next.get_or_insert(next)),
@@ -153,6 +159,9 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     }
     if step.neutralise {
         return undo(at, call, step, contract);
+    }
+    if step.is_queued() {
+        return start(at, call, Phase::Forward, step);
     }
     if step.check.urge == Urge::Asked {
         return resolve_doubt(at, call, step, contract);

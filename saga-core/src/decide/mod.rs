@@ -15,6 +15,7 @@ pub(crate) mod directive;
 mod forward;
 mod outcome;
 mod pauses;
+mod permits;
 mod preview;
 mod races;
 pub(crate) mod reported;
@@ -37,6 +38,7 @@ pub(crate) use children::{ChildEffect, child_effects};
 pub(crate) use command::left;
 pub use command::{Command, Item};
 pub use outcome::{Outcome, outcome};
+pub(crate) use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub(crate) use requests::{answered, fits_open};
 pub(crate) use settle::has_forgotten;
@@ -87,6 +89,8 @@ pub struct Situation<'a> {
     pub fresh: Uuid,
     /// The worker that asks, and will make the attempts.
     pub worker: &'a str,
+    /// The permits of limits, and the exclusive key.
+    pub(crate) permits: Permits<'a>,
 }
 
 /// Where a body is, as whoever polls it sees.
@@ -115,6 +119,8 @@ pub(crate) enum Next {
     Answer(CallNumber, Answer),
     /// Nothing to do before `until`, or before something arrives or an attempt that is under way ends.
     Rest { until: Option<Timestamp> },
+    /// The same, and work is due as soon as the run gets a permit or its key.
+    Blocked { on: Blocker, until: Option<Timestamp> },
     /// The body asks for something else than the journal has: its code changed, or it is not deterministic.
     Diverged(String),
     /// The run is over.
@@ -123,6 +129,11 @@ pub(crate) enum Next {
 
 /// What follows from the situation.
 pub(crate) fn next(at: &Situation<'_>) -> Next {
+    permits::require_key(at, next_with_key(at))
+}
+
+/// What follows if the run holds its key, or needs none.
+fn next_with_key(at: &Situation<'_>) -> Next {
     let run = at.run;
     if run.ended().is_some() {
         return Next::Over;
@@ -152,6 +163,9 @@ pub(crate) fn next(at: &Situation<'_>) -> Next {
 
 /// Writes the start of an attempt; whoever writes it performs it: see [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
+    if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
+        return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
+    }
     let attempt = step.attempts(phase).started + 1;
     Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.other_worker() }])
 }
@@ -189,7 +203,7 @@ impl Situation<'_> {
         self.inbox.iter().any(|item| match item.command {
             Command::Cancel { .. } => !self.run.past_pivot(),
             Command::Decide { .. } => !answers::is_left_to_its_wait(self, item),
-            _ => item.is_directive(),
+            _ => item.is_directive() && !item.directive().is_some_and(|directive| directive.only_wakes()),
         })
     }
 

@@ -33,9 +33,12 @@ pub(crate) fn fits_open(request: &Request, known: &CallState) -> Result<(), Stri
     }
 }
 
-/// Begins the first request that the journal does not have.
+/// Begins the first request that the journal does not have, unless all new requests wait at limits. Call numbers have no
+/// gaps, so a step that waits is journaled as queued if a later request can begin.
 pub(super) fn new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
-    requests.iter().find(|request| is_new(at, request)).map(|request| begun(at, request))
+    let mut new = requests.iter().filter(|request| is_new(at, request));
+    let first = new.clone().next()?;
+    new.any(|request| at.permits.missing_for(request).is_none()).then(|| begun(at, first))
 }
 
 pub(super) fn is_new(at: &Situation<'_>, request: &Request) -> bool {
@@ -78,7 +81,8 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
                 ));
             }
             let child = at.definition.child(name).map(|_| RunId(at.fresh));
-            Next::Write(vec![Entry::StepIntended {
+            let is_queued = at.permits.missing_for(request).is_some();
+            let mut entries = vec![Entry::StepIntended {
                 call,
                 step: (*name).to_owned(),
                 inputs: inputs.payload.clone(),
@@ -89,8 +93,10 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
                 child,
                 key: None,
                 // A child is sent by nobody: it begins with this entry.
-                worker: if child.is_none() { at.other_worker() } else { None },
-            }])
+                worker: if child.is_none() && !is_queued { at.other_worker() } else { None },
+            }];
+            entries.extend(is_queued.then_some(Entry::StepQueued { call }));
+            Next::Write(entries)
         }
         RequestKind::Signal { name, matching, limit, .. } => {
             let name = waits::name_of(name, matching.as_deref()).into_owned();

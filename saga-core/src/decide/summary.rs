@@ -183,6 +183,10 @@ impl RunSummary {
     }
 
     fn attempting(&mut self, step: &crate::journal::StepState) {
+        if step.is_queued() {
+            self.why = Some(format!("waits at the limit of {}", step.step));
+            return;
+        }
         let (phase, doing) = match step.running() {
             Some(Phase::Forward) => (Phase::Forward, "is attempting"),
             Some(Phase::Check) => (Phase::Check, "is looking up"),

@@ -232,6 +232,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             paused,
             claims: Claims::new(),
             limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
+            parked_tickets: Arc::default(),
+            key_scans: Default::default(),
             settings: self.settings,
         });
         let client = Client {
@@ -341,7 +343,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
         EngineBuilder {
             store,
             environment: self.worker.shared.environment.clone(),
-            registry: self.worker.shared.registry.wrapped(wrap),
+            registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
             twice: None,
             settings: Settings::default(),
             notifier: None,
@@ -383,6 +385,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
         for task in loops {
             task.abort();
         }
+        super::worker::release_shares(&self.worker.shared).await;
         handed_over
     }
 }

@@ -263,6 +263,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::FailureIdentified { .. }
         | Entry::DeadlineSet { .. }
         | Entry::StepIntended { .. }
+        | Entry::StepQueued { .. }
         | Entry::AttemptStarted { .. }
         | Entry::AttemptFailed { .. }
         | Entry::AttemptDeferred { .. }

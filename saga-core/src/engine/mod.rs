@@ -20,6 +20,7 @@ mod error;
 mod expected;
 mod handle;
 pub(crate) mod inside;
+mod key_scans;
 mod large;
 mod leases;
 mod limits;
@@ -47,6 +48,7 @@ mod suspects;
 pub mod trace;
 mod unsent;
 pub(crate) mod view;
+mod wake;
 mod worker;
 mod writer;
 

@@ -1,5 +1,6 @@
 //! Where an engine takes chance from: the system, or a count, so that a simulated run can be run again.
 
+use crate::run::RunId;
 use std::sync::atomic::{AtomicU64, Ordering};
 use uuid::Uuid;
 
@@ -26,6 +27,11 @@ impl Random {
     /// Whether time is virtual, and passes by itself: then nobody looks at the clock who has nothing to do.
     pub(crate) fn is_counted(&self) -> bool {
         matches!(self, Random::Counted(_))
+    }
+
+    /// The ID of a run that another run starts. Runs that one commit creates sort in the order of their calls.
+    pub(crate) fn run_id(&self, drawn: RunId) -> RunId {
+        if self.is_counted() { drawn } else { RunId::fresh() }
     }
 
     /// A fresh identity.

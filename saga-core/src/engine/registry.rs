@@ -25,6 +25,10 @@ pub(crate) struct Registered<P> {
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
     pub(crate) alone: Option<Alone>,
+    /// Whether `alone` is that of a later version of the saga.
+    pub(crate) inherits_alone: bool,
+    /// The names of its steps that have a limit.
+    pub(crate) limited: Vec<&'static str>,
     /// The signals for which it asks people.
     pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
@@ -47,6 +51,7 @@ impl<P> Registered<P> {
         Registered {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
+            limited: steps.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect(),
             steps,
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
@@ -59,6 +64,7 @@ impl<P> Registered<P> {
             signals,
             label_names: S::LABEL_NAMES,
             alone: S::ALONE,
+            inherits_alone: false,
             saga: TypeId::of::<S>(),
         }
     }
@@ -130,7 +136,46 @@ impl<P> Registry<P> {
             .get(&registered.row)
             .is_some_and(|known| known.saga != registered.saga && !known.is_continued());
         self.sagas.insert(registered.row.clone(), Arc::new(registered));
+        self.inherit_alone(S::DEFINITION.name);
         !clashes
+    }
+
+    /// Gives the versions of a saga from before it had `alone` the key of a later version, so that their open runs count.
+    fn inherit_alone(&mut self, name: &str) {
+        let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
+        for row in rows {
+            let later = self.later_alone(&row);
+            // No engine shares the sagas while they are being added.
+            if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
+                && (saga.alone.is_none() || saga.inherits_alone)
+            {
+                (saga.alone, saga.inherits_alone) = (later, later.is_some());
+            }
+        }
+    }
+
+    /// The `alone` of the first version of this saga, from this one on, that declares it.
+    fn later_alone(&self, row: &DefinitionRow) -> Option<Alone> {
+        let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
+        let declaring = later.filter(|saga| saga.alone.is_some() && !saga.inherits_alone);
+        declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.alone
+    }
+
+    /// The `alone` that holds for the runs of a definition, also if this worker does not have that version.
+    pub(crate) fn alone_of(&self, row: &DefinitionRow) -> Option<Alone> {
+        self.get(row).map_or_else(|| self.later_alone(row), |saga| saga.alone)
+    }
+
+    /// The names of the sagas whose `alone` has this name.
+    pub(crate) fn with_key(&self, name: &str) -> BTreeSet<&'static str> {
+        let sagas = self.sagas.values().filter(|saga| saga.alone.is_some_and(|(key, _)| key == name));
+        sagas.map(|saga| saga.definition.name).collect()
+    }
+
+    /// The same sagas for an engine that sends nothing, so that no step has to wait at a limit.
+    pub(crate) fn without_limits(mut self) -> Self {
+        self.sagas.values_mut().filter_map(Arc::get_mut).for_each(|saga| saga.limited.clear());
+        self
     }
 
     /// The same sagas with another hand on each step.
@@ -151,6 +196,8 @@ impl<P> Registry<P> {
                 asked: saga.asked.clone(),
                 label_names: saga.label_names,
                 alone: saga.alone,
+                inherits_alone: saga.inherits_alone,
+                limited: saga.limited.clone(),
                 saga: saga.saga,
             })
         };

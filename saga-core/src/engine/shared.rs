@@ -2,8 +2,9 @@
 
 use super::claims::Claims;
 use super::completion::{Completion, CompletionWaiters};
+use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
-use super::limits::Queue;
+use super::limits::{ParkedTickets, Queue};
 use super::random::Random;
 use super::registry::Registry;
 use super::seal::Seal;
@@ -59,6 +60,8 @@ pub(crate) struct Shared<P> {
     pub(crate) claims: Claims,
     /// By the name of the limit.
     pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
+    pub(crate) parked_tickets: Arc<ParkedTickets>,
+    pub(crate) key_scans: KeyScans,
 }
 
 /// The sagas whose runs are not to be taken up, as the store had them a moment ago.

@@ -73,6 +73,12 @@ pub enum Entry {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
+    /// The step that was just intended, in the same commit, is not sent yet: it waits at its limit while later calls
+    /// begin. `attempt_started` records its first attempt. Since journal format 4.
+    StepQueued {
+        /// The call.
+        call: CallNumber,
+    },
     /// A further attempt, a check or an undo is about to be sent.
     AttemptStarted {
         /// The call.
@@ -472,6 +478,7 @@ impl Entry {
         match self {
             Entry::Started { .. } => "started",
             Entry::StepIntended { .. } => "step_intended",
+            Entry::StepQueued { .. } => "step_queued",
             Entry::AttemptStarted { .. } => "attempt_started",
             // As an earlier release reads it, whose workers may be there beside newer ones.
             Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => "attempt_failed",
@@ -531,6 +538,7 @@ impl Entry {
     pub fn call(&self) -> Option<CallNumber> {
         match self {
             Entry::StepIntended { call, .. }
+            | Entry::StepQueued { call }
             | Entry::AttemptStarted { call, .. }
             | Entry::AttemptFailed { call, .. }
             | Entry::AttemptDeferred { call, .. }

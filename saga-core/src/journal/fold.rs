@@ -176,12 +176,15 @@ impl Run {
                 })));
                 Ok(())
             }
+            Entry::StepQueued { call } => self.queue(*call),
             Entry::AttemptStarted { call, phase, attempt, .. } => {
                 self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))?;
                 match phase {
                     Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
+                    // The time in a queue does not count against `within`, `until` or the memory of its key.
+                    Phase::Forward => self.step_mut(*call)?.intended = at,
                     Phase::Undo => self.rare().undos.push((*call, at)),
-                    Phase::Forward | Phase::Check => {}
+                    Phase::Check => {}
                 }
                 Ok(())
             }

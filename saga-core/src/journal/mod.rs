@@ -13,6 +13,7 @@ mod label;
 mod micros;
 mod pauses;
 mod payloads;
+mod queued;
 mod reports;
 mod review;
 mod rewind;

@@ -33,6 +33,7 @@ impl Entry {
                 cause: Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. },
             }
             | Entry::Ended { end: End::Cancelled | End::Abandoned { .. } }
+            | Entry::StepQueued { .. }
             | Entry::AttemptStarted { .. }
             | Entry::AttemptLost { .. }
             | Entry::AttemptInterrupted { .. }

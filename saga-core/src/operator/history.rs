@@ -168,6 +168,7 @@ pub(super) fn attempts(page: &[StoredEntry], seal: &Seal) -> BTreeMap<CallNumber
         };
         match entry {
             Entry::StepIntended { child: None, .. } => of.push(begins(Phase::Forward, 1)),
+            Entry::StepQueued { .. } => of.clear(),
             Entry::AttemptStarted { phase, attempt, .. } => of.push(begins(phase, attempt)),
             Entry::AttemptFailed { report, again_in, .. } => {
                 ends("failed", Some(report), again_in.map(|span| at.plus(span)));
@@ -221,6 +222,7 @@ fn words(entry: &Entry) -> String {
         Entry::StartDelayed { delay: Delay::Until(until) } => format!("the start is delayed until {until}"),
         Entry::StepIntended { child: Some(child), .. } => format!("a child begins: run {child}"),
         Entry::StepIntended { .. } => format!("is sent for the first time{}", by_worker(entry)),
+        Entry::StepQueued { .. } => "is not sent yet: it waits at its limit".to_owned(),
         Entry::AttemptStarted { phase, attempt, .. } => {
             format!("{}, attempt {attempt}{}", phase_words(*phase), by_worker(entry))
         }

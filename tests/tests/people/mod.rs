@@ -1,8 +1,11 @@
 //! People and money: answers, reports of the other side, amounts, limits, ways back, and old runs under new code.
 
 mod alone;
+mod alone_families;
+mod alone_order;
 mod amounts;
 mod answers;
+mod blocked_branches;
 mod continued;
 mod deploys;
 mod family_pauses;

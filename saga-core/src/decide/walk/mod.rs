@@ -189,6 +189,7 @@ impl Walk {
             under_way: &under_way,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
+            permits: Permits::default(),
         };
         match ask(&situation) {
             Next::Over => return true,
@@ -221,6 +222,7 @@ impl Walk {
             Next::Rest { until: Some(until) } => self.now = until.max(self.now),
             Next::Rest { until: None } if self.run.open_review().is_some() => self.answer_review(),
             Next::Rest { until: None } => assert!(self.waits_for_relatives(), "rests for ever: {:?}", self.journal),
+            Next::Blocked { on, .. } => panic!("is blocked on {on:?}, although it needs no permit"),
             Next::Diverged(why) => panic!("{why}: {:?}", self.journal),
         }
         false

@@ -71,6 +71,10 @@ impl Attempts {
         self.due.iter().any(|start| start.call == call)
     }
 
+    pub(super) fn is_under_way(&self, call: CallNumber) -> bool {
+        self.under_way.iter().any(|attempt| attempt.began.call == call)
+    }
+
     pub(super) fn take_due(&mut self) -> Vec<Perform> {
         std::mem::take(&mut self.due)
     }

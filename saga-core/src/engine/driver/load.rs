@@ -1,10 +1,12 @@
 //! A run that comes into memory: as it is created, from a claim, again after a rest, or anew where memory and store differ.
 
+use super::alone::KeyState;
 use super::attempts::Attempts;
 use super::body::BodyDriver;
 use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};
+use crate::decide::directive::Directive;
 use crate::engine::codec::{self, LoadError};
 use crate::engine::leases::HeldLease;
 use crate::engine::registry::Registered;
@@ -25,8 +27,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             attempts: Attempts::default(),
             inherited_waits: Vec::new(),
             create: None,
-            tickets: Vec::new(),
-            has_its_turn: false,
+            tickets: None,
+            key: KeyState::default(),
         }
     }
 
@@ -112,6 +114,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 shared.seal.fill_item(self.run.id, stored).await?;
                 let item = codec::item(stored, &shared.seal)?;
                 if !self.run.inbox_taken.contains(&item.number) {
+                    if item.directive() == Some(Directive::PermitGranted) {
+                        self.was_woken_for_a_permit(stored.at);
+                    }
                     self.inbox.push(item, stored.at);
                 }
                 self.inbox.seen = stored.number;

@@ -20,17 +20,22 @@ mod readable;
 mod side_reviews;
 mod turns;
 
+pub(super) use self::alone::sweep_keys;
+
+use self::alone::KeyState;
 use self::attempts::Attempts;
 use self::body::BodyDriver;
 use self::inbox::Inbox;
 use self::journal_buffer::{JournalBuffer, asks, begins};
+use self::limits::Tickets;
 use super::codec::{self, LoadError};
 use super::leases::HeldLease;
-use super::limits::Ticket;
 use super::registry::Registered;
 use super::shared::Shared;
 use super::suspects;
-use crate::decide::{JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Situation, child_effects, next, to_perform};
+use crate::decide::{
+    Blocker, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next, to_perform,
+};
 use crate::journal::{CallState, Entry, Reason, Run};
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::store::{Due, LeaseAction, NewRun, Refused, RunRow, StoreError};
@@ -54,10 +59,9 @@ pub(crate) struct RunDriver<P> {
     inherited_waits: Vec<CallNumber>,
     /// Set until the run itself is durable.
     create: Option<Box<PendingCreate>>,
-    /// The places at limits of attempts that have not begun.
-    tickets: Vec<(CallNumber, Ticket)>,
-    /// Whether it is known to have the key of its saga's `alone`.
-    has_its_turn: bool,
+    /// Its places at limits. Most runs have none.
+    tickets: Option<Box<Tickets>>,
+    key: KeyState,
 }
 
 /// A run that is to be created together with its first intent.
@@ -88,10 +92,10 @@ enum Pause {
     Create,
     /// What is due or under way; or, if that is nothing, something to arrive.
     Until(Option<Timestamp>),
-    /// Its turn at the limit of this call.
-    Limit(CallNumber),
-    /// Its turn for the key of `alone`.
-    Alone,
+    /// The same, or a permit of a limit.
+    Permit(Option<Timestamp>),
+    /// The key of `alone`, at most until then.
+    Key(Option<Timestamp>),
     /// That its end is in the store.
     End,
 }
@@ -135,6 +139,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Drives the run until it rests, ends, or is no longer this worker's.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared<P>) -> Exit<P> {
+        self.resume_tickets(shared);
         let mut begun = self.record_notes(shared).and_then(|()| self.record_unsent(shared));
         loop {
             let turned = match std::mem::replace(&mut begun, Ok(())) {
@@ -143,7 +148,10 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             };
             let stop = match turned {
                 Ok(()) => continue,
-                Err(Stop::Parked) => return Exit::Parked(self),
+                Err(Stop::Parked) => {
+                    self.tickets = None;
+                    return Exit::Parked(self);
+                }
                 Err(Stop::Gone) => return Exit::Gone,
                 Err(stop) => stop,
             };
@@ -208,16 +216,18 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let Some(pause) = self.go_on(shared)? else { return Ok(()) };
         match pause {
             Pause::Create => self.persist(shared, LeaseAction::Keep, false).await,
-            Pause::Until(_) | Pause::Limit(_) if self.attempts.are_due() => self.begin(shared).await,
-            Pause::Limit(_) if self.attempts.are_there() => self.accompany(shared, None).await,
-            Pause::Limit(call) => Box::pin(self.wait_at_limit(shared, call)).await,
-            Pause::Alone => Box::pin(self.wait_for_its_turn(shared)).await,
-            Pause::Until(until) if self.attempts.are_there() => self.accompany(shared, until).await,
+            Pause::Until(_) | Pause::Permit(_) if self.attempts.are_due() => self.begin(shared).await,
+            Pause::Until(until) | Pause::Permit(until) if self.attempts.are_there() => {
+                self.accompany(shared, until).await
+            }
+            Pause::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
+            Pause::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
+            Pause::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
             Pause::Until(until) => self.rest(shared, until).await,
             Pause::End => {
-                self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
-                if self.registered.alone.is_some() {
-                    Box::pin(self.give_up_its_turn(shared)).await;
+                match self.registered.alone {
+                    Some(_) => Box::pin(self.end_with_key(shared)).await?,
+                    None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
                 }
                 shared.ended(&self.run, &self.lease);
                 Err(Stop::Gone)
@@ -229,10 +239,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     fn go_on(&mut self, shared: &Shared<P>) -> Result<Option<Pause>, Stop> {
         match self.decided(shared) {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
+                self.request_permits(shared, &[]);
                 return Ok(Some(Pause::Until(Some(shared.clock.now().plus(suspects::AGAIN)))));
-            }
-            Next::Write(entries) if let Some(call) = self.held_by_a_limit(shared, &entries) => {
-                return Ok(Some(Pause::Limit(call)));
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
@@ -241,6 +249,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 if self.create.is_some() && entries.iter().any(appends) {
                     return Ok(Some(Pause::Create));
                 }
+                let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
                 for entry in self.checked(shared, entries) {
                     let start = to_perform(&entry);
                     let not_sent = match &entry {
@@ -248,10 +257,13 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                         _ => None,
                     };
                     let is_first = matches!(entry, Entry::StepIntended { .. });
-                    if self.write(shared, entry)?
-                        && let Some(start) = start
-                    {
-                        self.attempts.will_begin(start);
+                    if !self.write(shared, entry)? {
+                        break;
+                    }
+                    if let Some(start) = start {
+                        if !is_queued {
+                            self.attempts.will_begin(start);
+                        }
                         if let Some(valued) = is_first.then(|| self.valued(start.call)).flatten() {
                             self.write(shared, valued)?;
                         }
@@ -261,16 +273,20 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                     }
                 }
             }
-            Next::Poll if self.needs_its_turn(shared) => return Ok(Some(Pause::Alone)),
             Next::Poll => self.poll(shared),
             Next::Answer(call, answer) => {
                 self.body.answer(call, answer);
                 self.poll(shared);
             }
             Next::Rest { until } => {
-                self.tickets.retain(|(call, _)| self.attempts.is_due(*call));
+                self.request_permits(shared, &[]);
                 return Ok(Some(Pause::Until(until)));
             }
+            Next::Blocked { on: Blocker::Limits(attempts), until } => {
+                self.request_permits(shared, &attempts);
+                return Ok(Some(Pause::Permit(until)));
+            }
+            Next::Blocked { on: Blocker::Key, until } => return Ok(Some(Pause::Key(until))),
             Next::Diverged(why) => {
                 let way_out = if self.run.past_pivot() { "" } else { ", or cancel the run, which undoes what it did" };
                 let why = format!("{why}: run the code that fits the journal{way_out}");
@@ -295,7 +311,11 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     /// What follows now.
     fn decided(&mut self, shared: &Shared<P>) -> Next {
         self.inbox.skip_unreadable(self.run.id, self.body.state());
+        let granted = self.granted(shared);
+        // A simulation that plays no limits has no queues.
+        let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
         let situation = Situation {
+            permits: Permits { limited, granted: &granted, lacks_key: self.lacks_key() },
             run: &self.run,
             definition: self.registered.definition,
             body: self.body.state(),
@@ -317,6 +337,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Folds an entry and keeps it for the next commit; `false` if it cannot be journaled and the body is stuck instead.
     fn write(&mut self, shared: &Shared<P>, mut entry: Entry) -> Result<bool, Stop> {
         let broken = |why: String| Stop::Broken(Reason::JournalBroken, why);
+        if let Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } = &mut entry {
+            *run = shared.random.run_id(*run);
+        }
         if let Some(problem) = self.cannot_be_journaled(shared, &mut entry) {
             self.body.is_stuck(problem);
             return Ok(false);

@@ -126,7 +126,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 performing.await
             }),
         };
-        let performing = self.with_ticket(call, performing);
+        let performing = self.with_ticket(shared, start, performing);
         let began = Began { call, phase, contract, asked, failures };
         self.attempts.began(UnderWay { began, cancelled, performing });
         Ok(())
@@ -184,6 +184,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
                 Attempted { outcome, .. } => self.record(shared, ended, outcome)?,
             }
         }
+        self.release_permits();
         self.journal.are_facts();
         Ok(in_transactions)
     }

@@ -121,6 +121,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             Ok(Ok(Written::Created { at })) => {
                 shared.clock.saw(at);
                 self.lease.is_known();
+                self.run.started = at;
                 self.journal.is_stored(&mut self.run, None);
                 metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))

@@ -13,7 +13,7 @@ mod sweep;
 pub(super) use amounts::amounts_loop;
 pub(super) use claim::claim_loop;
 pub(super) use continued::wake_continued;
-pub(super) use limits::limit_loop;
+pub(super) use limits::{limit_loop, release_shares};
 pub(super) use renew::renew_loop;
 pub(super) use sweep::{clean_loop, sweep_loop};
 

@@ -1,6 +1,7 @@
 //! Has the owners of runs asked whose saga no worker has, and removes the blobs of runs that are gone.
 
 use crate::blobs::Blobs;
+use crate::engine::driver::sweep_keys;
 use crate::engine::shared::Shared;
 use crate::journal::Reason;
 use crate::store::limits;
@@ -13,6 +14,7 @@ const LONGEST_SWEEP: Duration = Duration::from_secs(30);
 /// Has the owners of runs asked whose saga no worker has. The store opens each review once, whoever looks.
 pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
     let grace = shared.settings.missing_after;
+    let mut next_key = None;
     loop {
         let pause = (grace / 2).min(LONGEST_SWEEP.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.jitter());
         tokio::select! {
@@ -23,6 +25,12 @@ pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
             Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
             Err(error) => tracing::warn!(%error, "could not look for runs without a worker"),
+        }
+        if shared.registry.has_alone() {
+            match sweep_keys(&shared, next_key.as_deref()).await {
+                Ok(next) => next_key = next,
+                Err(error) => tracing::warn!(%error, "could not remove the `alone` registers of runs that have ended"),
+            }
         }
     }
 }

@@ -31,7 +31,8 @@ impl Runs {
 
     pub(super) fn list(&self, filter: &RunFilter, page: Page) -> Vec<RunRow> {
         let is_wanted = self.wanted(filter);
-        let newest_first = self.created.iter().rev().filter_map(|(_, run)| self.runs.get(run));
+        let recent = self.created.iter().rev().take_while(|(at, _)| filter.created_from.is_none_or(|from| *at >= from));
+        let newest_first = recent.filter_map(|(_, run)| self.runs.get(run));
         part(newest_first.filter(|held| is_wanted(held)), page).map(Held::read).collect()
     }
 

@@ -11,6 +11,9 @@ use std::time::Duration;
 /// A worker that waits says so again after this time. Nothing is kept free for one that has been silent three times as long.
 pub(super) const REPEAT: Duration = Duration::from_millis(400);
 
+/// Workers' views of the store's clock differ a little, so an attempt of another worker counts for this much longer.
+const CLOCK_MARGIN: Duration = Duration::from_millis(100);
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Ledger {
     /// By worker.
@@ -22,7 +25,7 @@ pub(super) struct Ledger {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Share {
     usage: Usage,
-    /// When it was written; of a worker that is lost, when somebody noticed.
+    /// When it was written; for a lost worker, the latest time at which it can have sent an attempt.
     at: Timestamp,
     /// The turn of its last grant.
     served: u64,
@@ -39,22 +42,36 @@ impl Ledger {
         self.shares.iter().any(|(worker, share)| worker != me && !share.is_lost && share.is_silent(now))
     }
 
-    /// Frees what lost workers had under way. What they sent counts for the span of the rate once more.
-    pub(super) fn take_back(&mut self, lives: impl Fn(&str) -> bool, now: Timestamp) {
+    pub(super) fn is_only_user(&self, me: &str) -> bool {
+        self.shares.keys().all(|worker| worker == me)
+    }
+
+    /// The time before which the rate admits nothing, if attempts with known times use all of it.
+    pub(super) fn exhausted_until(&self, limit: &Limit) -> Option<Timestamp> {
+        let expiries = || self.shares.values().flat_map(|share| &share.usage.expiries);
+        let is_exhausted = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add) >= limit.rate?.0;
+        expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
+    }
+
+    /// Frees what lost workers had under way. A worker with an unsent attempt keeps reporting, so such an attempt was sent
+    /// within a `lease` of its last report, if at all.
+    pub(super) fn take_back(&mut self, lives: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
         for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !lives(worker)) {
-            let usage = Usage { recent: share.usage.recent, ..Usage::default() };
-            *share = Share { usage, at: now, is_lost: true, ..*share };
+            (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
+            (share.at, share.is_lost) = (share.at.plus(lease).min(now), true);
         }
     }
 
     /// Enters what a worker has and wants, and returns how many of its waiting attempts may begin.
     pub(super) fn grant(&mut self, limit: &Limit, me: &str, usage: Usage, now: Timestamp) -> u32 {
         let span = limit.rate.map_or(Duration::ZERO, |(_, span)| span);
-        self.shares.retain(|_, share| !share.is_lost || now.since(share.at) < span);
+        self.shares.iter_mut().filter(|(worker, _)| *worker != me).for_each(|(_, share)| share.expire(now));
+        self.shares
+            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < span));
         let before = self.shares.get(me).cloned();
         // A newcomer stands behind those who wait already.
         let served = before.as_ref().map_or(self.turn + 1, |share| share.served);
-        self.shares.insert(me.to_owned(), Share { usage, at: now, served, is_lost: false });
+        self.shares.insert(me.to_owned(), Share { usage: usage.clone(), at: now, served, is_lost: false });
 
         let sum =
             |of: fn(&Usage) -> u32| self.shares.values().map(|share| of(&share.usage)).fold(0, u32::saturating_add);
@@ -83,9 +100,9 @@ impl Ledger {
             self.turn = turn;
         }
         // Without news, the register stays as it is.
-        let is_known = |before: &Share| {
-            granted == 0 && before.usage == usage && (usage.waiting == [0, 0] || now.since(before.at) < REPEAT)
-        };
+        let repeats = usage.is_waiting() || usage.has_unsent();
+        let is_known =
+            |before: &Share| granted == 0 && before.usage == usage && (!repeats || now.since(before.at) < REPEAT);
         mine = before.filter(is_known).unwrap_or(mine);
         if mine.usage == Usage::default() {
             self.shares.remove(me);
@@ -97,6 +114,13 @@ impl Ledger {
 }
 
 impl Share {
+    /// Forgets the attempts that no longer count against the rate. The worker may have stopped, and cannot do so itself.
+    fn expire(&mut self, now: Timestamp) {
+        for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| until.plus(CLOCK_MARGIN) <= now) {
+            self.usage.recent = self.usage.recent.saturating_sub(count);
+        }
+    }
+
     fn is_silent(&self, now: Timestamp) -> bool {
         now.since(self.at) > 3 * REPEAT
     }
@@ -110,7 +134,7 @@ mod tests {
     const NOW: Timestamp = Timestamp(0);
 
     fn usage(under_way: u32, undos: u32, others: u32) -> Usage {
-        Usage { under_way, recent: 0, waiting: [undos, others] }
+        Usage { under_way, waiting: [undos, others], ..Usage::default() }
     }
 
     #[test]
@@ -143,8 +167,19 @@ mod tests {
     fn what_a_lost_worker_sent_counts_for_one_more_span() {
         let (limit, mut ledger) = (ONE.rate(1, Duration::from_secs(1)), Ledger::default());
         assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 1), NOW), 1);
-        ledger.take_back(|worker| worker == "b", NOW);
+        ledger.take_back(|worker| worker == "b", Duration::from_secs(15), NOW);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 1), Timestamp(999_999)), 0);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 1), Timestamp(1_000_000)), 1);
+    }
+
+    #[test]
+    fn a_share_in_the_form_of_an_earlier_release_counts_until_a_lease_and_a_period_after_its_last_report() {
+        let stored = r#"{"shares":{"a":{"usage":{"under_way":0,"recent":1,"waiting":[0,0]},"at":0,"served":2,"is_lost":false}},"turn":2}"#;
+        let granted_at = |seconds: i64| {
+            let (mut ledger, now) = (serde_json::from_str::<Ledger>(stored).ok()?, Timestamp(seconds * 1_000_000));
+            ledger.take_back(|worker| worker == "b", Duration::from_secs(15), now);
+            Some(ledger.grant(&ONE.rate(1, Duration::from_secs(60)), "b", usage(0, 0, 1), now))
+        };
+        assert_eq!([granted_at(74), granted_at(75)], [Some(0), Some(1)]);
     }
 }
