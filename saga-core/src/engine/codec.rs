@@ -277,6 +277,8 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::TurnBegan { .. }
         | Entry::BeganAgain { .. }
         | Entry::Detached { .. }
+        | Entry::StateCarriedOver { .. }
+        | Entry::UsesBlobs { .. }
         | Entry::Labelled { .. }
         | Entry::Traced { .. }
         | Entry::Valued { .. }

@@ -355,6 +355,17 @@ pub enum Entry {
         /// The answer.
         answer: Payload,
     },
+    /// The run is a later turn, and shows the state of the turn before until it shows its own. Since journal format 4.
+    StateCarriedOver {
+        /// The value.
+        state: Payload,
+    },
+    /// The run was given blobs that other runs wrote. Stores keep those runs while this one is open. Since journal
+    /// format 4.
+    UsesBlobs {
+        /// The runs that wrote them.
+        owners: Vec<RunId>,
+    },
     /// The run has a label. Stores index these entries by their [`step`](crate::store::NewEntry::step). Since journal format 2.
     Labelled {
         /// The label's name.
@@ -511,6 +522,8 @@ impl Entry {
             Entry::Detached { .. } => "detached",
             Entry::StateShown { .. } => "state_shown",
             Entry::RequestAnswered { .. } => "request_answered",
+            Entry::StateCarriedOver { .. } => "state_carried_over",
+            Entry::UsesBlobs { .. } => "uses_blobs",
             Entry::Labelled { .. } => "labelled",
             Entry::Traced { .. } => "traced",
             Entry::Valued { .. } => "valued",

@@ -276,6 +276,11 @@ impl Run {
             }
             Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
             Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
+            Entry::StateCarriedOver { state } => self.carry_state_over(state),
+            Entry::UsesBlobs { owners } => {
+                self.rare().blob_owners.extend(owners);
+                Ok(())
+            }
             Entry::Labelled { name, value } => {
                 self.labels.push((name.clone(), value.clone()));
                 Ok(())

@@ -9,6 +9,7 @@ mod children;
 mod decisions;
 mod entry;
 mod fold;
+mod inherited;
 mod label;
 mod micros;
 mod pauses;

@@ -27,6 +27,7 @@ impl Entry {
             Entry::ChildReported { report, .. } => report.payload_mut(),
             Entry::TurnBegan { first_input: payload, .. } | Entry::BeganAgain { inputs: payload, .. } => Some(payload),
             Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } => Some(payload),
+            Entry::StateCarriedOver { state } => Some(state),
             Entry::Held { output } => Some(output),
             Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
             | Entry::UnwindStarted {
@@ -41,6 +42,7 @@ impl Entry {
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::StartDelayed { .. }
+            | Entry::UsesBlobs { .. }
             | Entry::Labelled { .. }
             | Entry::Traced { .. }
             | Entry::Valued { .. }

@@ -396,6 +396,10 @@ pub(super) struct Rare {
     pub(super) races: Vec<(CallNumber, CallNumber)>,
     /// When the last attempt to undo a step began, by call.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
+    /// The state that the turn before showed last.
+    pub(super) carried_state: Option<Payload>,
+    /// The other runs whose blobs this one was given.
+    pub(super) blob_owners: std::collections::BTreeSet<RunId>,
     /// What the effects are worth, by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
 }

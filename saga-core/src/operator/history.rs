@@ -287,6 +287,11 @@ fn words(entry: &Entry) -> String {
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
         Entry::Dismissed { why, .. } => why.clone(),
         Entry::StateShown { .. } => "shows its state".to_owned(),
+        Entry::StateCarriedOver { .. } => "shows the state of the previous turn".to_owned(),
+        Entry::UsesBlobs { owners } => match owners.as_slice() {
+            [owner] => format!("uses blobs of run {owner}"),
+            owners => format!("uses blobs of {} other runs", owners.len()),
+        },
         Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {
             let calls: Vec<String> = lost.iter().map(ToString::to_string).collect();
