@@ -19,6 +19,7 @@ mod blobs;
 mod claim;
 mod claim_cursor;
 mod dedicated_connection;
+mod deduplication;
 mod fast_path;
 mod fault;
 mod filter;

@@ -25,6 +25,14 @@ const MIGRATIONS: &[(&str, &str)] = &[
         ),
     ),
     ("registers", include_str!("migrations/007_registers.sql")),
+    (
+        "retention",
+        concat!(
+            include_str!("migrations/008/retention.sql"),
+            include_str!("migrations/008/deduplication.sql"),
+            include_str!("migrations/008/starts.sql"),
+        ),
+    ),
 ];
 
 /// The name of a schema, as an identifier.

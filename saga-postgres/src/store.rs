@@ -2,10 +2,11 @@
 
 use crate::claim_cursor::ClaimCursor;
 use crate::dedicated_connection::{DedicatedConnection, work};
+use crate::deduplication::sent_once;
 use crate::fault::Fault;
 use crate::judge::Judge;
 use crate::listen_notify::Hints;
-use crate::operator::act::{Task, act};
+use crate::operator::act::{Task, act, removable};
 use crate::operator::{messages, read as operator_read, record};
 use crate::options::PgOptions;
 use crate::servers::{Servers, warnings};
@@ -18,10 +19,10 @@ use saga_core::decide::State;
 use saga_core::outbox::Targets;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
-    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter,
-    QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
-    StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow, Health,
+    InboxItem, Lease, MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Page, PausedRow, Quarantined,
+    QuestionFilter, QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore,
+    SetAside, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use sqlx::PgPool;
@@ -273,6 +274,10 @@ impl Store for PgStore {
         ))
     }
 
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
+    }
+
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
         let statements = self.statements();
         Box::pin(self.read(work!(connection, [statements, run] read::run(connection, &statements, run))))
@@ -462,6 +467,13 @@ impl PgStore {
     }
 }
 
+impl DeduplicationStore for PgStore {
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        let (statements, once) = (self.statements(), once.to_owned());
+        Box::pin(self.read(work!(connection, [statements, run, once] sent_once(connection, &statements, run, &once))))
+    }
+}
+
 impl OperatorStore for PgStore {
     fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         self.carry_out(Task::Change(change), deed)
@@ -531,6 +543,11 @@ impl OperatorStore for PgStore {
         deed: AuditRecord,
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         self.carry_out(Task::Review(run, change), deed)
+    }
+
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        let (statements, runs) = (self.statements(), Arc::new(runs));
+        Box::pin(self.read(work!(connection, [statements, runs] removable(connection, &statements, &runs))))
     }
 
     fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {

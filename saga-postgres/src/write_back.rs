@@ -78,7 +78,12 @@ pub(crate) async fn write_back(
     }
     if !entries.is_empty() {
         let count = entries.len();
+        let rewinds = entries.iter().filter(|(_, entry)| entry.kind == "went_back");
+        let rewinds: Vec<(RunId, u64)> = rewinds.map(|(run, entry)| (*run, entry.sequence)).collect();
         exactly(count, add_entries(&mut *connection, statements, entries).await?)?;
+        for (run, rewind) in rewinds {
+            crate::deduplication::free_ids(&mut *connection, statements, run, rewind).await?;
+        }
     }
     if !items.is_empty() {
         let count = items.len();

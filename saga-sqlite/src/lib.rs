@@ -19,6 +19,7 @@ mod backup;
 mod blobs;
 mod columns;
 mod connection;
+mod deduplication;
 mod disk;
 mod due;
 mod fault;

@@ -24,6 +24,7 @@ const MIGRATIONS: Migrations = &[
     ("dead_letters", include_str!("migrations/007_dead_letters.sql")),
     ("ways_to_start", include_str!("migrations/008_ways_to_start.sql")),
     ("registers", include_str!("migrations/009_registers.sql")),
+    ("retention", include_str!("migrations/010_retention.sql")),
 ];
 
 /// The newest schema that this library knows.

@@ -11,11 +11,11 @@ use crate::{disk, log, notices, operator, read, schema, sweep, work, write};
 use saga_core::decide::State;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
-    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Pace, Page, PausedRow, Quarantined, QuestionFilter,
-    QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store,
-    StoreError, StoreFuture, StoredEntry, TransactionalStore, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
-    rules,
+    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow, Health,
+    InboxItem, Lease, MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Pace, Page, PausedRow,
+    Quarantined, QuestionFilter, QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow,
+    ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry, TransactionalStore, UndeliveredRow, WorkerId,
+    WorkerRow, Write, Written, rules,
 };
 use saga_core::{RunId, Timestamp};
 use std::fmt;
@@ -187,6 +187,10 @@ impl Store for SqliteStore {
         self.read(move |connection| read::inbox(connection, run, after, limit))
     }
 
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
+    }
+
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
         self.read(move |connection| read::run(connection, run))
     }
@@ -299,6 +303,13 @@ impl Store for SqliteStore {
     }
 }
 
+impl DeduplicationStore for SqliteStore {
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        let once = once.to_owned();
+        self.read(move |connection| crate::deduplication::sent_once(connection, run, &once))
+    }
+}
+
 impl OperatorStore for SqliteStore {
     fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         self.write_guarded(Urgency::Next, move |connection, now, guard| {
@@ -347,6 +358,10 @@ impl OperatorStore for SqliteStore {
         self.write_guarded(Urgency::Next, move |connection, now, guard| {
             operator::change_review(connection, run, &change, deed.clone(), now, guard)
         })
+    }
+
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        self.read(move |connection| operator::removable(connection, &runs))
     }
 
     fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {

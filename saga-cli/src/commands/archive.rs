@@ -30,6 +30,7 @@ struct Archived {
     kept_for_blobs: u64,
     kept_for_reviews: u64,
     kept_for_codec: u64,
+    kept_for_open_runs: u64,
     files: Vec<PathBuf>,
 }
 
@@ -39,6 +40,7 @@ pub(super) async fn perform(operator: &Operator, asked: &Archive, screen: Screen
     let what =
         format!("archive up to {count} runs that ended before {before} to {}, and remove them", asked.to.display());
     let mut text = "Their keys can then start new runs. Runs with blobs or with an open review stay.".to_owned();
+    text.push_str(" So do runs that an open run needs.");
     if let Some(every) = asked.every {
         text.push_str(&format!(" The command repeats this every {}.", humantime::format_duration(every)));
     }
@@ -107,6 +109,7 @@ async fn pass(operator: &Operator, asked: &Archive, before: Timestamp, screen: S
             (done.kept_for_blobs, "have blobs"),
             (done.kept_for_reviews, "have an open review"),
             (done.kept_for_codec, codec),
+            (done.kept_for_open_runs, "an open run needs"),
         ] {
             if count > 0 {
                 text.push_str(&format!("; kept {count} runs that {what}"));
@@ -130,9 +133,11 @@ async fn write(
         && let batch = export.next(asked.batch.into()).await?
         && !batch.is_empty()
     {
+        let removable = export.removable(&batch).await?;
         for mut run in batch {
             definitions.extend(run.machine.take().map(|machine| (run.row.definition.clone(), machine)));
-            if stays(&run, export.has_blobs(&run).or(asked.also_encoded.then_some(false)), done) {
+            let has_blobs = export.has_blobs(&run).or(asked.also_encoded.then_some(false));
+            if stays(&run, has_blobs, removable.contains(&run.row.run), done) {
                 continue;
             }
             run.machine = definitions.remove(&run.row.definition);
@@ -147,13 +152,14 @@ async fn write(
     file.map(|file| Ok((file.finish()?, runs))).transpose()
 }
 
-fn stays(run: &ExportedRun, has_blobs: Option<bool>, done: &mut Archived) -> bool {
+fn stays(run: &ExportedRun, has_blobs: Option<bool>, is_removable: bool, done: &mut Archived) -> bool {
     let is_disputed = run.reviews.iter().any(|review| review.reason == Reason::Discrepancy && review.settled.is_none());
     match has_blobs {
         _ if is_disputed => done.kept_for_reviews += 1,
         Some(true) => done.kept_for_blobs += 1,
         None => done.kept_for_codec += 1,
-        Some(false) => return false,
+        Some(false) if is_removable => return false,
+        Some(false) => done.kept_for_open_runs += 1,
     }
     true
 }

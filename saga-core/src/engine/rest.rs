@@ -11,7 +11,7 @@ use super::status::Status;
 use crate::decide::State;
 use crate::definition::Definition;
 use crate::saga::SagaType;
-use crate::store::{Refused, RunRow};
+use crate::store::RunRow;
 use std::pin::Pin;
 
 /// What a run came to: its end, or a review.
@@ -72,7 +72,8 @@ impl Client {
             let folded = self.inspect(row.run).await?;
             let children = folded.steps().filter_map(|(_, step)| Some((step.child?, definition.child(&step.step)?)));
             for (child, definition) in children.filter(|(child, _)| !child.gone) {
-                let row = self.store.run(child.run).await?.ok_or(Refused::NoSuchRun(child.run))?;
+                // Earlier releases removed the ended children of open runs.
+                let Some(row) = self.store.run(child.run).await? else { continue };
                 if let Some(row) = self.needs_a_person(row, definition).await? {
                     return Ok(Some(row));
                 }

@@ -91,6 +91,15 @@ impl Export<'_> {
         found
     }
 
+    /// Returns the IDs of those of these runs that [`Operator::remove`] would remove now.
+    ///
+    /// # Errors
+    /// When the store does not answer.
+    pub async fn removable(&self, runs: &[ExportedRun]) -> Result<HashSet<RunId>, ClientError> {
+        let runs = runs.iter().map(|run| run.row.run).collect();
+        Ok(self.operator.desk.store.removable(runs).await?.into_iter().collect())
+    }
+
     /// The next runs carry their definitions again. Call it where a new file begins.
     pub fn describe_again(&mut self) {
         self.described.clear();
@@ -120,8 +129,8 @@ impl Operator {
         })
     }
 
-    /// Removes those of these runs that have ended and have no open review of a discrepancy, with their journals and keys, and returns which. `archive` names the file that
-    /// has their copies, for the audit records.
+    /// Removes those of these runs that are [removable](crate::store::OperatorStore::removable), with their journals and
+    /// keys, and returns which. `archive` names the file that has their copies, for the audit records.
     ///
     /// # Errors
     /// When the store does not answer.

@@ -76,15 +76,24 @@ pub enum Refused {
     /// There is no such run.
     #[error("there is no run {0}")]
     NoSuchRun(RunId),
-    /// The key belongs to a run of another saga, another version, or with another input.
+    /// The key belongs to a run of another saga or with another input, or to a cancelled run with another start time.
     #[error("the key `{key}` belongs to run {run}, which has another {other}")]
     KeyTaken {
         /// The key.
         key: String,
         /// The run it belongs to.
         run: RunId,
-        /// What differs: `saga`, `version`, `input` or `beginning`.
+        /// What differs: `saga`, `input`, `start time` or `beginning`. A store also answers `version`; the client then
+        /// compares the inputs.
         other: &'static str,
+    },
+    /// A different message was sent under this deduplication ID before.
+    #[error("the deduplication ID `{id}` was used for a different message to run {run}: give each message its own ID")]
+    DeduplicationIdTaken {
+        /// The ID.
+        id: String,
+        /// The run.
+        run: RunId,
     },
     /// The run has ended.
     #[error("run {run} is already {state}")]

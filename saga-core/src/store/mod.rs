@@ -21,6 +21,7 @@
 mod after;
 pub mod audit;
 mod clock;
+mod deduplication;
 mod error;
 mod exported;
 mod fairness;
@@ -47,6 +48,7 @@ pub mod conformance;
 pub(crate) use after::after;
 pub use audit::Changed;
 pub use clock::{Clock, ManualClock, SystemClock, VirtualClock};
+pub use deduplication::DeduplicationStore;
 pub use error::{Refused, StoreError};
 pub use exported::ExportedRun;
 pub use fairness::{TenantLimits, in_turn};
@@ -281,6 +283,12 @@ pub trait Store: Any + Send + Sync {
 
     /// The part of the store that keeps registers, if it has one. Sagas with a `limit` or with `alone` need it.
     fn registers(&self) -> Option<&dyn RegisterStore> {
+        None
+    }
+
+    /// The part of the store that reads the message behind a deduplication ID, if it has one. Without it, a client
+    /// cannot tell a different message under a used ID from a duplicate.
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
         None
     }
 

@@ -57,7 +57,8 @@ impl News {
 }
 
 fn is_news(append: &Append) -> bool {
-    let settles_a_request = |kind: &str| matches!(kind, "request_answered" | "branches_lost" | "unwind_started");
+    let settles_a_request =
+        |kind: &str| matches!(kind, "request_answered" | "branches_lost" | "unwind_started" | "went_back" | "held");
     append.head.state.is_terminal()
         || !append.reviews.is_empty()
         || append.entries.iter().any(|entry| settles_a_request(entry.kind))

@@ -84,7 +84,19 @@ pub trait OperatorStore: Store {
         refuse(self, Refused::Rejected("this store has to implement `OperatorStore::change_review`".to_owned()), deed)
     }
 
-    /// As [`Change::Purge`], for those of these runs that have ended and have no open review about a discrepancy.
+    /// Returns those of these runs that nothing needs any more. A run is needed:
+    ///
+    /// - until it has ended, and while it has an open review about a discrepancy;
+    /// - while one of its ancestors or descendants is open;
+    /// - while an open run names it in a `uses_blobs` entry;
+    /// - while a later turn is open, if it has answered a request and has received a message with a deduplication ID.
+    ///
+    /// The answer is a forecast: [`OperatorStore::remove`] decides again. The default returns all runs.
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(std::future::ready(Ok(runs)))
+    }
+
+    /// As [`Change::Purge`], for those of these runs that are [removable](OperatorStore::removable).
     ///
     /// # Errors
     /// As for [`OperatorStore::act`].
@@ -194,7 +206,8 @@ pub enum Change {
     Freeze(NewBatch),
     /// What is left of a batch is not worked off.
     Stop(Uuid),
-    /// Runs that need nothing more are removed, whole: at most `limit` of those that ended longer than `ended_for` ago and have no open review about a discrepancy, oldest first.
+    /// Removes at most `limit` [removable](OperatorStore::removable) runs that ended longer than `ended_for` ago, oldest
+    /// first.
     Purge {
         /// How long ago they must have ended.
         ended_for: Duration,

@@ -67,6 +67,13 @@ pub struct RunRow {
     pub updated: Timestamp,
 }
 
+impl RunRow {
+    /// Whether the run has ended as cancelled, or has accepted a cancel.
+    pub fn is_cancelled(&self) -> bool {
+        self.cancel_requested || self.state == State::Cancelled
+    }
+}
+
 /// A claimed run. Its row could be read; its journal has not been looked at.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claimed {

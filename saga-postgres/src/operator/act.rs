@@ -196,9 +196,7 @@ fn deletion(which: &str) -> String {
     format!(
         "WITH gone AS MATERIALIZED (
             SELECT run FROM {{schema}}.saga_runs r
-            WHERE ended AND NOT EXISTS (SELECT FROM {{schema}}.saga_reviews v WHERE v.run = r.run AND v.settled_at IS NULL
-                    AND v.reason = 'discrepancy')
-                AND {which} FOR UPDATE SKIP LOCKED)
+            WHERE ended AND {{schema}}.saga_is_removable(r) AND {which} FOR UPDATE SKIP LOCKED)
         DELETE FROM {{schema}}.saga_runs r USING gone WHERE r.run = gone.run RETURNING r.run, r.created"
     )
 }
@@ -212,4 +210,16 @@ async fn delete(connection: &mut PgConnection, query: Query<'_, Postgres, PgArgu
     }
     gone.sort();
     Ok(Changed::Purged(gone.into_iter().map(|(_, run)| run).collect()))
+}
+
+const REMOVABLE: &str = "SELECT run FROM {schema}.saga_runs r WHERE run = ANY($1) AND {schema}.saga_is_removable(r)";
+
+pub(crate) async fn removable(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    runs: &[RunId],
+) -> Result<Vec<RunId>, Fault> {
+    let runs: Vec<uuid::Uuid> = runs.iter().map(|run| run.0).collect();
+    let found = sqlx::query_scalar(statements.get(REMOVABLE)).bind(runs).fetch_all(connection).await?;
+    Ok(found.into_iter().map(RunId).collect())
 }

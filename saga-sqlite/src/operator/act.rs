@@ -4,7 +4,7 @@ use super::{arranged, record};
 use crate::fault::{Fault, exactly_one};
 use crate::write::{standing, within};
 use crate::writer::{Guard, alone};
-use rusqlite::{Connection, params};
+use rusqlite::{Connection, Params, params};
 use saga_core::store::audit::AuditRecord;
 use saga_core::store::working::Touched;
 use saga_core::store::{Change, Changed, NewBatch, Refused, ReviewChange, Write, limits, rules};
@@ -50,20 +50,29 @@ pub(crate) fn remove(
     now: Timestamp,
     guard: Guard,
 ) -> Result<Result<Changed, Refused>, Fault> {
-    recorded(connection, deed, None, now, guard, |_| {
-        let mut delete = connection.prepare_cached(&format!("DELETE FROM saga_runs WHERE run = ?1 AND {UNNEEDED}"))?;
-        let mut gone = Vec::new();
-        for run in runs {
-            gone.extend((delete.execute([run.to_string()])? > 0).then_some(*run));
-        }
-        Ok(Changed::Purged(gone))
-    })
+    recorded(connection, deed, None, now, guard, |_| delete(connection, removable(connection, runs)?))
 }
 
-/// The condition for a run that nothing needs any more.
-const UNNEEDED: &str =
-    "ended = 1 AND NOT EXISTS (SELECT 1 FROM saga_reviews v WHERE v.run = saga_runs.run AND v.settled_at IS NULL
-    AND v.reason = 'discrepancy')";
+/// Those of these runs that nothing needs any more, in their order.
+pub(crate) fn removable(connection: &Connection, runs: &[RunId]) -> Result<Vec<RunId>, Fault> {
+    let sql = "SELECT r.run FROM json_each(?1) named CROSS JOIN saga_removable_runs r ON r.run = named.value
+               GROUP BY r.run ORDER BY min(named.key)";
+    ids(connection, sql, [serde_json::to_string(runs).map_err(record::unwritable)?])
+}
+
+fn ids(connection: &Connection, sql: &str, of: impl Params) -> Result<Vec<RunId>, Fault> {
+    let mut statement = connection.prepare_cached(sql)?;
+    let found = statement.query_map(of, |row| row.get(0))?.collect::<Result<Vec<String>, _>>()?;
+    Ok(found.iter().filter_map(|run| run.parse().ok()).collect())
+}
+
+/// Everything about a run goes with its row.
+fn delete(connection: &Connection, runs: Vec<RunId>) -> Result<Changed, Fault> {
+    for run in &runs {
+        exactly_one(connection.prepare_cached("DELETE FROM saga_runs WHERE run = ?1")?.execute([run.to_string()])?)?;
+    }
+    Ok(Changed::Purged(runs))
+}
 
 /// Does `work`, which may add to what is written down. `refusal`: why it was refused before it came here.
 pub(super) fn recorded(
@@ -126,7 +135,7 @@ fn carry_out(connection: &Connection, change: Change, deed: &AuditRecord, now: T
         }
         Change::Freeze(batch) => freeze(connection, &batch, by, &deed.why, now)?,
         Change::Stop(batch) => stop(connection, batch, by, now)?,
-        Change::Purge { ended_for, limit } => return Ok(Changed::Purged(purge(connection, ended_for, limit, now)?)),
+        Change::Purge { ended_for, limit } => return purge(connection, ended_for, limit, now),
     }
     Ok(Changed::Done { at: now })
 }
@@ -149,20 +158,12 @@ fn stop(connection: &Connection, batch: Uuid, by: &str, now: Timestamp) -> Resul
     if stopped == 0 { Err(rules::no_such_batch(batch).into()) } else { Ok(()) }
 }
 
-/// Removes runs that ended long ago, oldest first. Everything about them goes with their row.
-fn purge(connection: &Connection, ended_for: Duration, limit: u32, now: Timestamp) -> Result<Vec<RunId>, Fault> {
-    let before = now.minus(ended_for);
-    let mut statement = connection.prepare_cached(&format!(
-        "SELECT run FROM saga_runs INDEXED BY saga_runs_created
-         WHERE created < ?1 AND {UNNEEDED} AND updated < ?1
-             AND rowid NOT IN (SELECT row FROM saga_unreadable) ORDER BY created, run LIMIT ?2",
-    ))?;
+/// Removes runs that ended long ago, oldest first.
+fn purge(connection: &Connection, ended_for: Duration, limit: u32, now: Timestamp) -> Result<Changed, Fault> {
+    let sql =
+        "SELECT o.run FROM saga_runs o INDEXED BY saga_runs_created CROSS JOIN saga_removable_runs r ON r.run = o.run
+               WHERE o.created < ?1 AND o.updated < ?1 AND o.rowid NOT IN (SELECT row FROM saga_unreadable)
+               ORDER BY o.created, o.run LIMIT ?2";
     let most = i64::try_from(rules::page(limit)).unwrap_or(i64::MAX);
-    let found = statement.query_map(params![before.0, most], |row| row.get::<_, String>(0))?;
-    let mut gone = Vec::new();
-    for run in found.collect::<Result<Vec<_>, _>>()? {
-        exactly_one(connection.prepare_cached("DELETE FROM saga_runs WHERE run = ?1")?.execute([&run])?)?;
-        gone.extend(run.parse::<RunId>());
-    }
-    Ok(gone)
+    delete(connection, ids(connection, sql, [now.minus(ended_for).0, most])?)
 }

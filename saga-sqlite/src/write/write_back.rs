@@ -18,6 +18,9 @@ pub(super) fn write_back(connection: &Connection, changes: Changes) -> Result<()
     }
     for (run, entry) in &entries {
         add_entry(connection, *run, entry)?;
+        if entry.kind == "went_back" {
+            crate::deduplication::free_ids(connection, *run, entry)?;
+        }
     }
     for (run, item) in &items {
         add_item(connection, *run, item)?;

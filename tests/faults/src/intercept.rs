@@ -71,6 +71,9 @@ impl<B: Interceptor> InterceptedStore<B> {
 }
 
 impl<B: Interceptor> Store for InterceptedStore<B> {
+    fn deduplication(&self) -> Option<&dyn saga_core::store::DeduplicationStore> {
+        self.store.deduplication()
+    }
     fn registers(&self) -> Option<&dyn saga_core::store::RegisterStore> {
         self.store.registers()
     }

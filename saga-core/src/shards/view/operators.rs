@@ -100,6 +100,10 @@ impl OperatorStore for ShardedStore {
         )
     }
 
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(self.joined(move |store| store.removable(runs)))
+    }
+
     fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
         Box::pin(async move {
             let mut removed: Vec<RunId> = Vec::new();

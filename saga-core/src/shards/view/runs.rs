@@ -4,9 +4,9 @@ use super::ShardedStore;
 use crate::decide::State;
 use crate::run::{RunId, Timestamp};
 use crate::store::{
-    Claim, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow, Quarantined, Refused, ReviewRow,
-    RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow,
-    Write, Written,
+    Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow, Quarantined,
+    Refused, ReviewRow, RunFilter, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry,
+    WorkerId, WorkerRow, Write, Written,
 };
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -86,6 +86,10 @@ impl Store for ShardedStore {
 
     fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
         Box::pin(async move { self.read(self.place_of(run).await?, |store| store.inbox(run, after, limit)).await })
+    }
+
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
     }
 
     fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
@@ -182,5 +186,16 @@ impl Store for ShardedStore {
 
     fn sweep(&self, _: Duration, _: u32) -> StoreFuture<'_, Vec<RunId>> {
         no_workers()
+    }
+}
+
+impl DeduplicationStore for ShardedStore {
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        let once = once.to_owned();
+        Box::pin(async move {
+            let place = self.place_of(run).await?;
+            let Some(part) = self.shards.parts[place].deduplication() else { return Ok(None) };
+            self.read(place, |_| part.sent_once(run, &once)).await
+        })
     }
 }

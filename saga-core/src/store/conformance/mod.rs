@@ -37,6 +37,7 @@ mod operators;
 mod registers;
 mod relatives;
 pub mod requests;
+mod retention;
 mod schedules;
 mod tenants;
 mod time;
@@ -165,6 +166,10 @@ pub fn suite() -> Vec<Case> {
         registers::cases()
             .into_iter()
             .map(|case| Case { asks_operators: true, applies: |store| store.registers().is_some(), ..case })
+            .collect(),
+        retention::cases()
+            .into_iter()
+            .map(|case| Case { asks_operators: true, applies: |store| store.deduplication().is_some(), ..case })
             .collect(),
         operators::cases().into_iter().map(|case| Case { asks_operators: true, ..case }).collect(),
     ]

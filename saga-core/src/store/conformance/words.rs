@@ -20,6 +20,7 @@ pub(super) fn refusal(refused: &Refused) -> String {
         Refused::InboxMoved { last, .. } => format!("inbox moved to {last}"),
         Refused::NoSuchRun(_) => "no such run".to_owned(),
         Refused::KeyTaken { other, .. } => format!("key taken, other {other}"),
+        Refused::DeduplicationIdTaken { id, .. } => format!("{id} is taken"),
         Refused::AlreadyEnded { state, .. } => format!("already {state}"),
         Refused::AlreadyUnwinding(_) => "already unwinding".to_owned(),
         Refused::PastPivot(_) => "past the pivot".to_owned(),

@@ -2,10 +2,12 @@
 //!
 //! Decides how runs lie in memory. Everything that it answers follows from [`super::rules`], as in the stores with a database.
 
+mod deduplication;
 mod notices;
 mod operators;
 mod read;
 mod registers;
+mod retention;
 mod schedules;
 pub(super) mod state;
 mod turns;
@@ -151,6 +153,10 @@ impl Store for MemoryStore {
         Some(self)
     }
 
+    fn deduplication(&self) -> Option<&dyn super::DeduplicationStore> {
+        Some(self)
+    }
+
     fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         self.with(|runs, now| runs.quarantine(&aside, retry_in, now))
     }
@@ -209,6 +215,10 @@ impl OperatorStore for MemoryStore {
     ) -> StoreFuture<'_, Result<Changed, Refused>> {
         let changed = self.with(|runs, now| runs.act_on_review(run, change, deed, now));
         Box::pin(async { changed.await? })
+    }
+
+    fn removable(&self, named: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        self.with(|runs, _| runs.removable(named))
     }
 
     fn remove(&self, named: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {

@@ -9,9 +9,7 @@ use super::read::part;
 use super::state::{Arranged, Frozen, Held, Runs};
 use super::work::identity;
 use crate::decide::State;
-use crate::journal::Reason;
 use crate::run::{RunId, Timestamp};
-use std::time::Duration;
 use uuid::Uuid;
 
 impl Runs {
@@ -130,38 +128,6 @@ impl Runs {
             *arranged = fresh();
         }
         Ok(arranged)
-    }
-
-    fn purge(&mut self, ended_for: Duration, limit: u32, now: Timestamp) -> Changed {
-        let is_old = |run: &RunId| self.runs.get(run).is_some_and(|held| held.row.updated < now.minus(ended_for));
-        let oldest_first = self.created.iter().map(|(_, run)| *run).filter(is_old).collect();
-        self.remove(oldest_first, limit)
-    }
-
-    /// Removes the first of these runs that nothing needs any more.
-    pub(super) fn remove(&mut self, runs: Vec<RunId>, limit: u32) -> Changed {
-        let is_asked = |run| {
-            self.reviews
-                .range((run, 0)..=(run, u32::MAX))
-                .any(|(_, row)| row.settled.is_none() && row.reason == Reason::Discrepancy)
-        };
-        let gone: Vec<(RunId, Timestamp, String, String)> = runs
-            .iter()
-            .filter_map(|run| self.runs.get(run))
-            .filter(|held| held.row.state.is_terminal() && !is_asked(held.row.run))
-            .take(rules::page(limit))
-            .map(|held| (held.row.run, held.row.created, held.row.tenant.clone(), held.row.key.clone()))
-            .collect();
-        for (run, created, tenant, key) in &gone {
-            self.runs.remove(run);
-            self.created.remove(&(*created, *run));
-            self.keys.remove(&(tenant.clone(), key.clone()));
-            self.reviews.retain(|(of, _), _| of != run);
-            self.to_tell.retain(|(of, _), _| of != run);
-            self.desk.arranged.retain(|(of, _), _| of != run);
-        }
-        self.sent_once.retain(|_, run| self.runs.contains_key(run));
-        Changed::Purged(gone.into_iter().map(|(run, ..)| run).collect())
     }
 
     pub(super) fn audit(&self, filter: &AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry> {

@@ -8,7 +8,7 @@ use super::super::rows::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntr
 use super::super::rules::Standing;
 use super::super::schedules::ScheduleRow;
 use super::super::writes::NewEntry;
-use crate::journal::Reason;
+use crate::journal::{Entry, Reason};
 use crate::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -87,8 +87,30 @@ impl Held {
         RunRow { unconsumed_signals: waiting as u64, cancel_requested: self.cancel.is_some(), ..self.row.clone() }
     }
 
+    /// The readable entries of one kind.
+    pub(super) fn entries(&self, kind: &str) -> impl Iterator<Item = Entry> {
+        let of_kind = self.journal.iter().filter(move |stored| stored.kind == kind);
+        of_kind.filter_map(|stored| serde_json::from_slice(&stored.body).ok())
+    }
+
+    /// Frees the deduplication IDs of the signals whose receipt this `went_back` entry takes back.
+    fn free_ids(&mut self, rewind: &NewEntry) {
+        let Ok(Entry::WentBack { to, .. }) = serde_json::from_slice(&rewind.body) else { return };
+        let taken_back = |entry| match entry {
+            Entry::SignalReceived { call, signal, .. } if call >= to => Some(signal),
+            _ => None,
+        };
+        let numbers: Vec<u64> = self.entries("signal_received").filter_map(taken_back).collect();
+        for item in self.inbox.iter_mut().filter(|item| numbers.contains(&item.stored.number)) {
+            item.once = None;
+        }
+    }
+
     pub(in crate::store) fn push(&mut self, entries: Vec<NewEntry>, at: Timestamp) {
         for entry in entries {
+            if entry.kind == "went_back" {
+                self.free_ids(&entry);
+            }
             self.row.length += 1;
             self.journal.push(StoredEntry {
                 sequence: self.row.length,

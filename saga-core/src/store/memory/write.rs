@@ -222,18 +222,7 @@ impl Runs {
     fn post(&mut self, post: InboxPost, now: Timestamp) -> Result<Written, Refused> {
         let run = post.run;
         let held = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?;
-        let earlier = |once: &String| {
-            self.runs.get(self.sent_once.get(&(held.row.tenant.clone(), held.row.key.clone(), once.clone()))?)
-        };
-        if let Some(first) = post
-            .once
-            .as_ref()
-            .and_then(earlier)
-            .unwrap_or(held)
-            .inbox
-            .iter()
-            .find(|item| post.once.is_some() && item.once == post.once)
-        {
+        if let Some((_, first)) = post.once.as_deref().and_then(|once| self.item_with_id(run, once)) {
             return Ok(Written::Posted { number: first.stored.number, at: first.stored.at });
         }
         let standing = held.standing();
