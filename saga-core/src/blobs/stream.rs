@@ -12,7 +12,8 @@ use sha2::{Digest, Sha256};
 use std::fmt;
 use std::sync::Arc;
 
-/// Names data in the blob store. It is small, so it can be an input or an output. The data stays until the run that wrote it is purged.
+/// Names data in the blob store. It is small, so it can be an input or an output. The data stays until the run that
+/// wrote it is removed, which does not happen while an open run has the blob.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Blob {
     run: RunId,
@@ -26,6 +27,17 @@ impl Blob {
     /// How many bytes were written.
     pub fn size(&self) -> u64 {
         self.size
+    }
+
+    /// The runs that wrote the blobs within a value. `json` is its compact text, in which the fields of a blob have the
+    /// order of their declaration.
+    pub(crate) fn owners_in(json: &[u8]) -> impl Iterator<Item = RunId> {
+        const AFTER_OWNER: &str = "\",\"sha256\":\"";
+        let text = std::str::from_utf8(json).unwrap_or_default();
+        text.match_indices(AFTER_OWNER).filter_map(|(at, _)| {
+            let (before, owner) = text[..at].rsplit_once('"')?;
+            before.ends_with("\"run\":").then(|| owner.parse().ok())?
+        })
     }
 }
 

@@ -67,6 +67,25 @@ impl Beginning {
         Ok(self)
     }
 
+    /// The same without a trace, for a run that a worker starts outside of any caller's span.
+    pub(super) fn with_labels(mut self, labels: Option<Labels>, seal: &Seal) -> Result<Beginning, String> {
+        super::notes::from_inputs(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, seal))?;
+        Ok(self)
+    }
+
+    /// The same run as the turn after `previous`: its first commit has everything that others look for.
+    pub(super) fn following(
+        mut self,
+        previous: &Run,
+        labels: Option<Labels>,
+        seal: &Seal,
+    ) -> Result<Beginning, String> {
+        if let Some(state) = previous.shown_state() {
+            self.add(Entry::StateCarriedOver { state: state.clone() }, seal)?;
+        }
+        self.with_labels(labels, seal)
+    }
+
     /// Adds an entry that is stored together with the first.
     pub(super) fn add(&mut self, mut entry: Entry, seal: &Seal) -> Result<(), String> {
         self.run.apply(&entry, self.run.started).map_err(|broken| broken.to_string())?;
@@ -119,6 +138,7 @@ pub(super) fn relative(
     definition: &Definition,
     tenant: &str,
     effect: ChildEffect,
+    labels_of: impl FnOnce(&DefinitionRow) -> Option<Labels>,
     seal: &Seal,
 ) -> Result<Relative, String> {
     Ok(match effect {
@@ -126,7 +146,8 @@ pub(super) fn relative(
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             let known = Known { run: child, tenant: tenant.to_owned(), key };
             let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
-            Relative::Begin(Box::new(begun.with_notes(None, seal)?.new))
+            let labels = labels_of(&begun.new.definition);
+            Relative::Begin(Box::new(begun.with_notes(labels, seal)?.new))
         }
         ChildEffect::TellChild(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?)),
         ChildEffect::TellParent(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Child, command, seal)?)),

@@ -122,6 +122,7 @@ impl Run {
                 | Entry::PauseEnded { .. }
                 | Entry::FailureIdentified { .. }
                 | Entry::Dismissed { .. }
+                | Entry::UsesBlobs { .. }
         );
         if !answers && self.open_review().is_some() {
             return Err("a review is open: nothing goes on before it is settled");

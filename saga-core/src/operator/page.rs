@@ -59,7 +59,7 @@ impl RunPage {
 
     /// The state that its body showed last, as JSON text, as far as it may be shown.
     pub fn shown_state(&self) -> Option<&str> {
-        self.moments.iter().rfind(|entry| entry.kind == "state_shown")?.payload.as_deref()
+        self.moments.iter().rfind(|entry| sets_state(entry))?.payload.as_deref()
     }
 
     /// The runs that it follows or has started, other than its parent and its children, each with what it is to this run: `previous turn`, `next turn`,
@@ -77,6 +77,11 @@ impl RunPage {
         };
         self.moments.iter().filter_map(related).collect()
     }
+}
+
+/// Whether the shown state may be another one after this entry.
+fn sets_state(entry: &HistoryEntry) -> bool {
+    matches!(entry.kind.as_str(), "state_shown" | "state_carried_over" | "went_back")
 }
 
 /// One step of a run.
@@ -122,6 +127,12 @@ impl Operator {
         for question in &mut questions {
             self.desk.withdraw(question, &status, folded.as_ref()).await?;
         }
+        let mut moments = history(&entries, seal, shown);
+        // A rewind has no value of its own: it shows the state that it has restored.
+        if let Some(last) = moments.iter_mut().rfind(|entry| sets_state(entry)).filter(|last| last.kind == "went_back")
+        {
+            last.payload = folded.as_ref().and_then(Run::shown_state).map(value);
+        }
         Ok(RunPage {
             status,
             owner,
@@ -137,7 +148,7 @@ impl Operator {
             },
             steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, seal, shown)),
             questions,
-            moments: history(&entries, seal, shown),
+            moments,
             deeds: deeds.into_iter().map(|entry| entry.recorded).collect(),
             blueprint,
         })

@@ -344,12 +344,17 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             self.body.is_stuck(problem);
             return Ok(false);
         }
+        if let Some(note) = shared.seal.blobs().and_then(|_| super::notes::blobs_in(&self.run, &mut entry)) {
+            self.write(shared, note)?;
+        }
         let asking = self.asking();
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.seal).map_err(broken)?;
         let effects = child_effects(&self.run, &entry).into_iter();
-        let relative =
-            |effect| super::children::relative(self.registered.definition, &self.run.tenant, effect, &shared.seal);
+        let labels = |child: &_| shared.registry.get(child)?.labels;
+        let relative = |effect| {
+            super::children::relative(self.registered.definition, &self.run.tenant, effect, labels, &shared.seal)
+        };
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.tell(&entry);
         if self.may_ask() || matches!(entry, Entry::EffectReported { .. }) {

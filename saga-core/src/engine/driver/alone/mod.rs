@@ -112,7 +112,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         });
         let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
         for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
-            let recall = children::relative(self.registered.definition, &run.tenant, effect, &shared.seal);
+            let recall = children::relative(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
             if let Ok(Relative::Tell(post)) = recall {
                 let once = Some(format!("typed_sagas::recall {branch}"));
                 RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;
