@@ -66,3 +66,36 @@ async fn a_signal_before_a_delayed_start_is_kept_and_starts_nothing() {
     assert_eq!((remote.sent().len(), run.status().await.unwrap().why.as_deref()), (0, Some("starts later")));
     assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_old_worker_does_not_delay_a_schedule_that_a_new_one_can_serve() {
+    let store = virtual_store();
+    let _old = Engine::builder(store.clone(), ()).saga::<report>().start().await.unwrap();
+    let (client, input) = (Client::new(store.clone()), second::report(ScheduledTime::EACH, "north".to_owned()));
+    let schedule = client.schedule("r", EACH_MINUTE, input).await.unwrap();
+    while schedule.status().await.unwrap().problem.is_none() {
+        sleep(seconds(1)).await;
+    }
+    let _new = Engine::builder(store, ()).saga::<second::report>().start().await.unwrap();
+    for _ in 0..60 {
+        sleep(seconds(7)).await;
+        assert_eq!(schedule.status().await.unwrap().problem, None);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_older_declaration_replaces_a_newer_one_only_in_a_rollback() {
+    let store = virtual_store();
+    let client = Client::new(store.clone());
+    let old = || client.schedule("r", EACH_MINUTE, report(ScheduledTime::EACH));
+    let new = || client.schedule("r", EACH_MINUTE, second::report(ScheduledTime::EACH, "north".to_owned()));
+    let version =
+        async |declaration: saga_core::NewSchedule| declaration.await.unwrap().status().await.unwrap().version;
+    assert_eq!([version(new()).await, version(old()).await], [Some(2); 2], "the rollout is still to come");
+    let worker = Engine::builder(store, ()).saga::<second::report>().start().await.unwrap();
+    sleep(minutes(2)).await;
+    assert_eq!(version(old()).await, Some(2));
+    assert_eq!([version(old().rollback()).await, version(new()).await], [Some(1), Some(2)]);
+    assert!(worker.stop(seconds(1)).await);
+    assert_eq!(version(old()).await, Some(1), "the newer version has come and gone");
+}

@@ -136,6 +136,9 @@ pub(crate) struct Plan {
     pub(crate) skipped: Option<String>,
     /// Why the last worker could not start a run.
     pub(crate) problem: Option<String>,
+    /// No worker with the declared version has been seen yet: its rollout is still to come.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) awaits_rollout: bool,
 }
 
 /// The key of a time's run: no time can get two.
@@ -154,7 +157,21 @@ impl Plan {
             last_run: None,
             skipped: None,
             problem: None,
+            awaits_rollout: true,
         }
+    }
+
+    /// Whether a declaration of this version is outdated. `running` is the highest version of a live worker. A version
+    /// that has come and gone was rolled back, and gives way.
+    pub(crate) fn outranks(&self, version: u32, running: Option<u32>) -> bool {
+        version < self.declared.version && (self.awaits_rollout || running >= Some(self.declared.version))
+    }
+
+    /// Replaces the declaration, and keeps the backlog and a pause.
+    pub(crate) fn declare(&mut self, declared: Declaration, running: Option<u32>) {
+        let is_unseen = self.awaits_rollout || declared.version > self.declared.version;
+        self.awaits_rollout = is_unseen && running < Some(declared.version);
+        (self.declared, self.problem) = (declared, None);
     }
 
     fn cursor(&self) -> Timestamp {

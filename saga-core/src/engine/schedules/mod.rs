@@ -5,7 +5,7 @@ pub(crate) mod view;
 
 pub use view::ScheduleStatus;
 
-use self::stored::{Loaded, existing, find, refusal, replace, table};
+use self::stored::{Loaded, existing, find, refusal, replace, running_versions, table};
 use super::client::Client;
 use super::error::ClientError;
 use crate::exchange::EncodeError;
@@ -26,6 +26,9 @@ impl Client {
     ///
     /// The store keeps it until somebody deletes it. A second declaration with the same name replaces the first, and keeps its backlog and its pause. So
     /// every worker can declare its schedules when it starts.
+    ///
+    /// During a rollout, the declaration of an older version of the saga changes nothing, and logs a warning: see
+    /// [`NewSchedule::rollback`].
     pub fn schedule<S: SagaType>(&self, name: impl Into<String>, cron: Cron, start: Start<S>) -> NewSchedule {
         let name = name.into();
         let declared = || {
@@ -38,7 +41,7 @@ impl Client {
             self.seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
             Ok(Declaration::new(S::DEFINITION.name, S::DEFINITION.version, inputs, cron))
         };
-        NewSchedule { declared: declared(), schedule: Schedule { client: self.clone(), name } }
+        NewSchedule { declared: declared(), schedule: Schedule { client: self.clone(), name }, is_rollback: false }
     }
 
     /// Finds the schedule with this name.
@@ -94,6 +97,7 @@ impl Client {
 pub struct NewSchedule {
     schedule: Schedule,
     declared: Result<Declaration, ClientError>,
+    is_rollback: bool,
 }
 
 impl NewSchedule {
@@ -138,6 +142,12 @@ impl NewSchedule {
         self.with(|declared| declared.tenant = tenant)
     }
 
+    /// Replaces the stored declaration even if that is of a newer version of the saga. Without this, an older version
+    /// replaces a newer one only after the last worker with the newer one has stopped.
+    pub fn rollback(self) -> Self {
+        NewSchedule { is_rollback: true, ..self }
+    }
+
     async fn store(self) -> Result<Schedule, ClientError> {
         let (store, name, declared) = (&*self.schedule.client.store, &self.schedule.name, self.declared?);
         if declared.from > declared.until {
@@ -156,7 +166,13 @@ impl NewSchedule {
                     "the name belongs to another saga or tenant: choose another name, or delete that schedule first",
                 ));
             }
-            (loaded.plan.declared, loaded.plan.problem) = (declared.clone(), None);
+            let running = running_versions(store, &declared.saga).await?.into_iter().max();
+            if !self.is_rollback && loaded.plan.outranks(declared.version, running) {
+                let (kept, ignored) = (loaded.plan.declared.version, declared.version);
+                tracing::warn!(schedule = name, kept, ignored, "the schedule keeps the declaration of a newer version");
+                return Ok(self.schedule);
+            }
+            loaded.plan.declare(declared.clone(), running);
             if table(store, name)?.write_schedule(replace(name, before, Some(loaded.row(name, now)?))).await? {
                 loaded.report(name);
                 return Ok(self.schedule);

@@ -28,6 +28,12 @@ pub(crate) async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRo
     find(store, name).await?.ok_or_else(|| refusal(name, "there is none with this name"))
 }
 
+/// The versions of a saga that live workers have.
+pub(crate) async fn running_versions(store: &dyn Store, saga: &str) -> Result<Vec<u32>, ClientError> {
+    let definitions = store.workers().await?.into_iter().flat_map(|worker| worker.definitions);
+    Ok(definitions.filter(|definition| definition.saga == saga).map(|definition| definition.version).collect())
+}
+
 /// A plan that is advanced to the present.
 pub(crate) struct Loaded {
     pub(crate) plan: Plan,

@@ -19,6 +19,8 @@ pub struct ScheduleStatus {
     pub name: String,
     /// The saga that it starts.
     pub saga: String,
+    /// The declared version of the saga: no run starts with an older one. None if the schedule cannot be read.
+    pub version: Option<u32>,
     /// The tenant of its runs; empty if they have none.
     pub tenant: String,
     /// Its times; none if the schedule cannot be read.
@@ -62,6 +64,7 @@ impl ScheduleStatus {
             problem: due.filter(|due| due.plus(OVERDUE) <= now).map(overdue).or(plan.problem),
             name,
             saga,
+            version: Some(plan.declared.version),
             tenant: plan.declared.tenant,
             cron: Some(plan.declared.cron),
             missed: plan.declared.missed,

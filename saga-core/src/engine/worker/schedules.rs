@@ -2,12 +2,12 @@
 
 use crate::engine::children::{Known, beginning};
 use crate::engine::error::ClientError;
-use crate::engine::schedules::stored::{Loaded, replace};
+use crate::engine::schedules::stored::{Loaded, replace, running_versions};
 use crate::engine::shared::Shared;
 use crate::run::{RunId, Timestamp};
 use crate::schedule::ScheduledTime;
-use crate::schedule::plan::{Declaration, key};
-use crate::store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite};
+use crate::schedule::plan::{Declaration, Plan, key};
+use crate::store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,13 +21,14 @@ const POLLS: u32 = 5;
 const RETRY: Duration = Duration::from_secs(30);
 
 pub(in crate::engine) async fn schedule_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
-    let (mut pause, mut is_failing) = (shared.settings.poll, false);
+    let (mut pause, mut is_failing, mut is_new) = (shared.settings.poll, false, true);
     while shared.store.schedules().is_some() {
         tokio::select! {
             biased;
             () = shared.stop_asked() => return,
             () = tokio::time::sleep(pause) => {}
         }
+        is_new = is_new && resume_stuck(&shared).await.is_err();
         let longest = shared.skipping.instead_of(shared.settings.poll * POLLS, shared.clock.now());
         let looked = start_due(&shared, longest).await;
         if let Err(error) = &looked
@@ -39,6 +40,20 @@ pub(in crate::engine) async fn schedule_loop<P: Send + Sync + 'static>(shared: A
         // Soon after a start: the next time of a backlog may wait for a short run.
         pause = looked.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
     }
+}
+
+/// Starts the runs that other workers could not start, without waiting for their next try: this worker is new, and may
+/// have the version that they lacked.
+async fn resume_stuck<P>(shared: &Shared<P>) -> Result<(), ClientError> {
+    let Some(table) = shared.store.schedules() else { return Ok(()) };
+    let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
+    let now = shared.store.now().await?;
+    for row in table.due_schedules(Some(sagas), now.plus(RETRY), limits::LONGEST_BATCH).await? {
+        if serde_json::from_str::<Plan>(&row.plan).is_ok_and(|plan| plan.problem.is_some()) {
+            advance(shared, table, row, now).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Works on the schedules that are due. Returns when to look again, if that is within `ahead`.
@@ -59,12 +74,22 @@ pub(in crate::engine) async fn start_due<P>(
             left = Duration::ZERO;
         }
         if left.is_zero() {
-            // One schedule that fails does not hold up the others.
-            failure = advance(shared, table, row, now).await.err().or(failure);
+            match advance(shared, table, row, now).await {
+                Ok(Advanced::Here) => {}
+                Ok(Advanced::LeftToOthers) => continue,
+                // One schedule that fails does not hold up the others.
+                Err(error) => failure = Some(error),
+            }
         }
         again = again.into_iter().chain([left]).min();
     }
     failure.map_or(Ok(again), Err)
+}
+
+/// Which worker looks after a schedule that is due.
+enum Advanced {
+    Here,
+    LeftToOthers,
 }
 
 async fn advance<P>(
@@ -72,7 +97,7 @@ async fn advance<P>(
     table: &dyn ScheduleStore,
     before: ScheduleRow,
     now: Timestamp,
-) -> Result<(), ClientError> {
+) -> Result<Advanced, ClientError> {
     let name = &before.name.clone();
     let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
     let mut loaded = match Loaded::of(&*shared.store, &before, now).await {
@@ -83,6 +108,15 @@ async fn advance<P>(
         loaded => loaded?,
     };
     let starts = take_runs(shared, name, &mut loaded, now);
+    if let Some(why) = &loaded.plan.problem {
+        // The limit keeps two workers that both cannot start the run from waiting for each other.
+        let is_recent = before.due.is_none_or(|due| now < due.plus(RETRY));
+        if starts.is_empty() && is_recent && others_may_start(shared, &loaded.plan.declared).await? {
+            return Ok(Advanced::LeftToOthers);
+        }
+        tracing::warn!(schedule = name, why, "the worker cannot start the run of a schedule");
+    }
+    loaded.plan.awaits_rollout &= starts.is_empty();
     let row = loaded.row(name, now)?;
     let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
     if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
@@ -90,7 +124,15 @@ async fn advance<P>(
         metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
         shared.due.notify_one();
     }
-    Ok(())
+    Ok(Advanced::Here)
+}
+
+/// Whether a live worker has a version that the declaration allows, and that this worker lacks.
+async fn others_may_start<P>(shared: &Shared<P>, declared: &Declaration) -> Result<bool, ClientError> {
+    let own = shared.registry.rows();
+    let is_here = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
+    let running = running_versions(&*shared.store, &declared.saga).await?;
+    Ok(running.into_iter().any(|version| version >= declared.version && !is_here(version)))
 }
 
 /// The runs that start now. A time whose run cannot be made stays in the backlog.
@@ -107,7 +149,6 @@ fn take_runs<P>(shared: &Shared<P>, name: &str, loaded: &mut Loaded, now: Timest
                 starts.push(new);
             }
             Err(why) => {
-                tracing::warn!(schedule = name, why, "the worker cannot start the run of a schedule");
                 loaded.plan.problem = Some(why);
                 break;
             }
@@ -129,5 +170,7 @@ fn new_run<P>(
     shared.seal.seal("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
     let known = Known { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
-    Ok(beginning(saga.definition, saga.row.clone(), known, &inputs, None, &shared.seal, now)?.new)
+    Ok(beginning(saga.definition, saga.row.clone(), known, &inputs, None, &shared.seal, now)?
+        .with_labels(saga.labels, &shared.seal)?
+        .new)
 }
