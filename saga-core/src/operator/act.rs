@@ -497,16 +497,6 @@ impl OperatorClient {
         self.output_refused(question, decision).await
     }
 
-    /// Whether a run's payloads are encoded, and nobody here could encode another.
-    pub(super) async fn lacks_codec(&self, run: RunId) -> Result<bool, ClientError> {
-        if self.client.seal.has_codec() {
-            return Ok(false);
-        }
-        let stored = self.store.journal(run, 0, 1).await?;
-        let first = stored.first().and_then(|first| codec::decode(first, &self.client.seal).ok());
-        Ok(first.is_some_and(|mut first| first.payload_mut().is_some_and(|payload| payload.coded().is_some())))
-    }
-
     /// The effects that a run leaves if it is given up now, in words.
     async fn left(&self, run: RunId) -> Result<String, ClientError> {
         Ok(match self.client.inspect(run).await {

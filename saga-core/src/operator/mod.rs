@@ -26,6 +26,7 @@ mod again;
 mod amounts;
 mod answer;
 mod batch;
+mod codec_guard;
 mod effects;
 mod export;
 mod family;
