@@ -1,4 +1,5 @@
-//! Writes in a transaction of the caller's, through the functions of `migrations/006/transactions.sql`. Decides what their answers mean.
+//! Writes in a transaction of the caller's, through the functions of `migrations/006/transactions.sql` and
+//! `migrations/008/deduplication.sql`. Decides what their answers mean.
 
 use crate::PgStore;
 use crate::fault::{Fault, code};
@@ -12,7 +13,9 @@ use crate::write_back::{column, maybe};
 use saga_core::decide::State;
 use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
 use saga_core::store::working::ItemKind;
-use saga_core::store::{DefinitionRow, Due, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry};
+use saga_core::store::{
+    DefinitionRow, Due, InboxItem, InboxPost, LeaseAction, NewRun, Refused, StoreError, StoredEntry,
+};
 use saga_core::{ClientError, RunId, Timestamp};
 use sqlx::{Connection, PgConnection, Postgres, Row, Transaction};
 use std::pin::Pin;
@@ -28,6 +31,11 @@ const ADD_RUN: &str =
     "SELECT {schema}.saga_add_run(ROW($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, NULL))";
 
 const ADD_ITEM: &str = "SELECT {schema}.saga_add_item($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+const IS_CANCELLED: &str =
+    "SELECT EXISTS (SELECT FROM {schema}.saga_runs WHERE run = $1 AND (state = 'cancelled' OR cancel IS NOT NULL))";
+
+const SENT_ONCE: &str = "SELECT {schema}.saga_sent_once($1, $2, $3)";
 
 impl JoinsTransactions for PgStore {
     type Connection<'a> = &'a mut PgConnection;
@@ -155,5 +163,17 @@ impl OpenTransaction for Open<'_> {
             other => State::named(other).map_or(Refused::NoSuchRun(run), |state| Refused::AlreadyEnded { run, state }),
         };
         Err(refused.into())
+    }
+
+    async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
+        let query = sqlx::query_scalar(self.statements.get(IS_CANCELLED)).bind(run.0);
+        query.fetch_one(&mut *self.connection).await.map_err(failed)
+    }
+
+    async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
+        let query = sqlx::query_scalar(self.statements.get(SENT_ONCE)).bind(tenant).bind(key).bind(once);
+        let body: Option<Vec<u8>> = query.fetch_one(&mut *self.connection).await.map_err(failed)?;
+        // An item of this transaction has no number and no time yet.
+        Ok(body.map(|body| InboxItem { number: 0, at: Timestamp(0), body, by: String::new(), note: String::new() }))
     }
 }

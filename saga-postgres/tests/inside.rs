@@ -70,9 +70,11 @@ async fn the_row_the_run_and_the_signal_are_committed_together_or_not_at_all() {
     shop.place(&mut tx, "taken back").await;
     tx.execute("ROLLBACK TO first").await.unwrap();
     let run = shop.place(&mut tx, "a").await;
-    for cents in [5, 6] {
-        run.send_once(&mut tx, "payment 1", Paid::Card { cents }).await.unwrap();
+    for _ in 0..2 {
+        run.send_once(&mut tx, "payment 1", Paid::Card { cents: 5 }).await.unwrap();
     }
+    let other = run.send_once(&mut tx, "payment 1", Paid::Card { cents: 6 }).await;
+    assert!(matches!(other, Err(ClientError::Refused(Refused::DeduplicationIdTaken { .. }))), "{other:?}");
     let other = shop.engine.start(order(2, vec![])).key("a").inside(&shop.store, &mut tx).await;
     assert!(matches!(other, Err(ClientError::Refused(Refused::KeyTaken { other: "input", .. }))), "{other:?}");
     assert_eq!(shop.count("saga.saga_runs").await, 0);

@@ -3,7 +3,7 @@
 use crate::inside::Shop;
 use saga_core::RunOutcome;
 use saga_core::time::days;
-use saga_faults::shop::{Line, order};
+use saga_faults::shop::{Line, Paid, order};
 use sqlx::{AssertSqlSafe, Executor};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -72,4 +72,53 @@ async fn a_call_that_the_saga_could_not_read_is_refused_with_the_reason() {
         let error = shop.pool.execute(AssertSqlSafe(format!("SELECT saga.saga_{call}"))).await.expect_err(call);
         assert!(error.to_string().contains(words), "{call}: {error}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_different_message_under_a_used_id_is_an_error_also_if_it_comes_during_the_transaction() {
+    let shop = Shop::open().await;
+    let run = shop.engine.start(order(1, vec![])).key("a").after(days(1)).await.unwrap();
+    let signal = |once: &str, cents: u32| {
+        AssertSqlSafe(format!(
+            r#"SELECT saga.saga_signal('a', 'Paid', '{{"Card": {{"cents": {cents}}}}}', once => '{once}')"#
+        ))
+    };
+    run.send_once("first", Paid::Card { cents: 5 }).await.unwrap();
+    shop.pool.execute(signal("first", 5)).await.unwrap();
+    assert_eq!(sqlstate(shop.pool.execute(signal("first", 6)).await.unwrap_err()), "23505");
+
+    for (once, cents, error) in [("same", 7, None), ("different", 8, Some("40001".to_owned()))] {
+        let mut tx = shop.pool.begin().await.unwrap();
+        tx.execute(signal(once, 7)).await.unwrap();
+        run.send_once(once, Paid::Card { cents }).await.unwrap();
+        assert_eq!(tx.commit().await.err().map(sqlstate), error);
+    }
+    assert_eq!(run.status().await.unwrap().unconsumed_signals, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_start_finds_its_run_of_another_version_and_cannot_move_a_cancelled_one() {
+    let shop = Shop::open().await;
+    let start = async |at: &str| {
+        let sql = format!(
+            r#"SELECT saga.saga_start('order', 'a', '{{"number": 1, "lines": []}}', version => 3, start_at => {at})"#
+        );
+        shop.pool.execute(AssertSqlSafe(sql)).await.err().map(sqlstate)
+    };
+    assert_eq!(start("'2100-01-01Z'").await, None);
+    shop.pool.execute("UPDATE saga.saga_runs SET version = version + 1").await.unwrap();
+    assert_eq!(start("'2101-01-01Z'").await, None);
+    shop.pool.execute("SELECT saga.saga_cancel('a', 'anna', 'moved')").await.unwrap();
+    assert_eq!(start("'2100-01-01Z'").await, None);
+    for moved in ["'2101-01-01Z'", "NULL"] {
+        assert_eq!(start(moved).await.as_deref(), Some("23505"), "{moved}");
+    }
+    let mut tx = shop.pool.begin().await.unwrap();
+    let at: saga_core::Timestamp = "2100-01-01T00:00:00.000000Z".parse().unwrap();
+    let found = shop.engine.start(order(1, vec![])).key("a").at(at).inside(&shop.store, &mut tx).await.unwrap();
+    assert!(found.was_cancelled() && !found.is_new());
+}
+
+fn sqlstate(error: sqlx::Error) -> String {
+    error.as_database_error().unwrap().code().unwrap().into_owned()
 }

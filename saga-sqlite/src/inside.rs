@@ -6,11 +6,13 @@ use crate::SqliteStore;
 use crate::fault::{Fault, is_busy, store};
 use crate::options::Place;
 use crate::writer::{Guard, alone};
-use crate::{operator, read, write};
+use crate::{deduplication, operator, read, write};
 use rusqlite::{Connection, Transaction};
 use saga_core::decide::State;
 use saga_core::inside::{JoinsTransactions, KnownRun, OpenTransaction, Request, no_transaction};
-use saga_core::store::{DefinitionRow, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, Write};
+use saga_core::store::{
+    DefinitionRow, InboxItem, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, Write,
+};
 use saga_core::{ClientError, RunId, Timestamp};
 use std::task::{Context, Poll, Waker};
 
@@ -118,5 +120,14 @@ impl OpenTransaction for Open<'_> {
             }
         }
         self.write(&Write::Post(InboxPost { run: row.run, ..post }))
+    }
+
+    async fn is_cancelled(&mut self, run: RunId) -> Result<bool, StoreError> {
+        Ok(read::run(self.connection, run).map_err(Fault::store)?.is_some_and(|row| row.is_cancelled()))
+    }
+
+    async fn sent_once(&mut self, tenant: &str, key: &str, once: &str) -> Result<Option<InboxItem>, StoreError> {
+        let Some((run, _)) = self.find(tenant, key).await? else { return Ok(None) };
+        Ok(deduplication::sent_once(self.connection, run, once).map_err(Fault::store)?.map(|(_, item)| item))
     }
 }

@@ -24,6 +24,8 @@ pub mod panics;
 pub mod people;
 pub mod redaction;
 pub mod relay;
+pub mod repeats;
+pub mod retention;
 pub mod schedules;
 pub mod sealed;
 pub mod stalls;

@@ -4,6 +4,7 @@ use super::body::NO_ERROR;
 use super::client::Client;
 use super::codec;
 use super::completion::Completion;
+use super::deduplication::Message;
 use super::error::ClientError;
 use super::registry::definition_of;
 use super::status::Status;
@@ -11,7 +12,6 @@ use super::view::StepView;
 use crate::decide::State;
 use crate::definition::Blueprint;
 use crate::journal::{End, Entry};
-use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 use crate::saga::{SagaType, SentTo, Signal};
 use crate::store::{DefinitionRow, InboxPost, Refused, RunRow, rules};
@@ -38,7 +38,8 @@ impl Client {
     }
 
     pub(super) fn handle<S: SagaType>(&self, row: RunRow) -> Result<Handle<S>, ClientError> {
-        self.handle_of(row.run, row.definition, row.tenant, row.key)
+        let origin = Origin::of(&row);
+        Ok(Handle { origin, ..self.handle_of(row.run, row.definition, row.tenant, row.key)? })
     }
 
     pub(super) fn handle_of<S: SagaType>(
@@ -53,31 +54,7 @@ impl Client {
             return Err(ClientError::OtherSaga { run, found: definition.saga, expected });
         }
         let key = rules::original_key(&key, run).to_owned();
-        Ok(Handle { client: self.clone(), run, definition, tenant, key, saga: PhantomData })
-    }
-
-    /// The run that is there already under the key of a start with these inputs, or why it is none for it.
-    ///
-    /// Without a codec the store compares digests. With one it cannot: a digest of the text would betray what was encrypted, and
-    /// one of what is stored would never be the same twice. So the inputs themselves are compared, decoded.
-    pub(super) async fn there<S: SagaType>(
-        &self,
-        answer: Result<Box<RunRow>, Refused>,
-        inputs: &Payload,
-    ) -> Result<Handle<S>, ClientError> {
-        let row = match answer {
-            Ok(row) if !self.seal.has_codec() => return self.handle(*row),
-            Ok(row) => *row,
-            // The other start may have been before there was a codec.
-            Err(Refused::KeyTaken { run, other: "input", .. }) if self.seal.has_codec() => {
-                self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?
-            }
-            Err(refused) => return Err(refused.into()),
-        };
-        match codec::first_input_digest(row.run, &self.seal.journal(&*self.store, row.run, 0, 2).await?, &self.seal)? {
-            theirs if theirs == inputs.digest() => self.handle(row),
-            _ => Err(Refused::KeyTaken { key: row.key, run: row.run, other: "input" }.into()),
-        }
+        Ok(Handle { client: self.clone(), run, definition, tenant, key, origin: Origin::Existing, saga: PhantomData })
     }
 }
 
@@ -123,7 +100,22 @@ pub struct Handle<S> {
     pub(super) definition: DefinitionRow,
     pub(super) tenant: String,
     pub(super) key: String,
+    pub(super) origin: Origin,
     pub(super) saga: PhantomData<fn() -> S>,
+}
+
+/// What was known of a run when its handle was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Created,
+    Existing,
+    Cancelled,
+}
+
+impl Origin {
+    pub(super) fn of(row: &RunRow) -> Origin {
+        if row.is_cancelled() { Origin::Cancelled } else { Origin::Existing }
+    }
 }
 
 impl<S> fmt::Debug for Handle<S> {
@@ -140,6 +132,7 @@ impl<S> Clone for Handle<S> {
             definition: self.definition.clone(),
             tenant: self.tenant.clone(),
             key: self.key.clone(),
+            origin: self.origin,
             saga: PhantomData,
         }
     }
@@ -205,6 +198,17 @@ impl<S: SagaType> Handle<S> {
     /// The key of the run.
     pub fn key(&self) -> &str {
         &self.key
+    }
+
+    /// Whether the start that returned this handle created the run. `false` if its key had a run already.
+    pub fn is_new(&self) -> bool {
+        self.origin == Origin::Created
+    }
+
+    /// Whether the run was cancelled already when this handle was made. A start that returns such a handle has started
+    /// nothing: a key stays with its cancelled run, so a new attempt needs a new key.
+    pub fn was_cancelled(&self) -> bool {
+        self.origin == Origin::Cancelled
     }
 
     /// Waits until the run has ended, and returns how. It goes on waiting while a person has to decide about the run: see
@@ -353,27 +357,43 @@ impl<S: SagaType> Handle<S> {
         Box::pin(async move { self.deliver(message, None).await.map(drop) })
     }
 
-    /// Sends a signal at most once: a second call with the same `once` does nothing, even after the run has ended. `once` has 1 to 255 bytes
-    /// without control characters.
+    /// Sends a signal at most once. `once` is its deduplication ID, 1 to 255 bytes without control characters: a second
+    /// call with the same ID and the same message does nothing, even after the run has ended. A rewind that takes back
+    /// the receipt of the signal frees the ID.
     ///
     /// # Errors
-    /// As [`Handle::send`]; [`Refused::BadText`] if `once` is something else.
+    /// As [`Handle::send`]; [`Refused::DeduplicationIdTaken`] if a different message has the ID; [`Refused::BadText`] if
+    /// the ID is malformed.
     pub fn send_once<M: SentTo<S>>(&self, once: &str, message: M) -> Sending<'_> {
         let delivered = self.deliver(message, Some(once.to_owned()));
         Box::pin(async move { delivered.await.map(drop) })
     }
 
+    /// Returns the turn whose inbox has the message, as far as the store tells, and its number there.
     pub(super) async fn deliver<M: Signal>(
         &self,
         message: M,
         once: Option<String>,
     ) -> Result<(RunId, u64), ClientError> {
         crate::saga::check_sent_to::<S, M>();
-        let payload = Payload::proven(&message)?;
+        let (client, message) = (&self.client, Message::of(&message)?);
         // A later turn may run another version.
         let turn = if definition_of::<S>().is_endless() { Some(self.row().await?) } else { None };
         let (run, definition) = turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
-        self.client.expected.check(&*self.client.store, definition, M::NAME, &payload).await?;
-        self.post(self.client.signal_item(run, M::NAME, payload, once)?).await
+        client.expected.check(&*client.store, definition, M::NAME, &message.payload).await?;
+        let (mut run, number) =
+            self.post(client.signal_item(run, M::NAME, message.payload.clone(), once.clone())?).await?;
+        let (Some(once), Some(ids)) = (once, client.store.deduplication()) else { return Ok((run, number)) };
+        loop {
+            if let Some((turn, stored)) = ids.sent_once(run, &once).await?.filter(|(_, stored)| stored.number == number)
+            {
+                return message.check(run, &once, &stored, &client.seal).map(|()| (turn, number));
+            }
+            // Only the turn that has the key sees the IDs of all turns. If it has not changed, a rewind freed the ID.
+            let current = self.row().await?.run;
+            if std::mem::replace(&mut run, current) == current {
+                return Ok((run, number));
+            }
+        }
     }
 }

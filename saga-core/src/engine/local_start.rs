@@ -5,8 +5,9 @@ use super::children::Beginning;
 use super::client::Client;
 use super::driver::{CreateResult, PendingCreate, RunDriver};
 use super::error::ClientError;
-use super::handle::Handle;
+use super::handle::{Handle, Origin};
 use super::registry::Registered;
+use super::repeated_start::Wanted;
 use super::start::{StartOptions, StartRun};
 use super::worker::{Worker, stay};
 use crate::journal::Delay;
@@ -118,7 +119,15 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
                 let beginning = StartRun::prepare(start, options, &client.seal, shared.clock.now())?;
                 let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
                 let (tenant, key) = (new.tenant.clone(), new.key.clone());
-                let handle = Handle { client, run: new.run, definition, tenant, key, saga: PhantomData };
+                let handle = Handle {
+                    client,
+                    run: new.run,
+                    definition,
+                    tenant,
+                    key,
+                    origin: Origin::Created,
+                    saga: PhantomData,
+                };
                 (handle, inputs, created(&engine.worker, beginning, registered, slot))
             };
             let there = match created.await? {
@@ -126,7 +135,8 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
                 CreateResult::Existing(row) => Ok(row),
                 CreateResult::Refused(refused) => Err(refused),
             };
-            Box::pin(handle.client.there(there, &inputs)).await
+            // A delayed start does not come here.
+            Box::pin(handle.client.existing(there, &Wanted { inputs, delay: None })).await
         })
     }
 }

@@ -33,42 +33,50 @@ impl<S: SagaType> Handle<S> {
 
     async fn last_state<State: Journaled>(&self) -> Result<Option<State>, ClientError> {
         let mut turn = self.client.inspect(self.row().await?.run).await?;
-        while let (None, Some(previous)) = (&turn.shown, turn.previous_turn) {
+        // Earlier releases did not carry the state over.
+        while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
             turn = match self.client.inspect(previous).await {
                 Err(ClientError::Refused(Refused::NoSuchRun(_))) => break,
                 previous => previous?,
             };
         }
-        Ok(turn.shown.map(|state| state.read()).transpose()?)
+        Ok(turn.shown_state().map(|state| state.read()).transpose()?)
     }
 
     /// Sends a request, and waits for its answer. The request is stored like a signal, so it stays if you stop waiting.
     ///
     /// # Errors
-    /// As [`Handle::send`], and [`ClientError::Unanswered`] if the run ends or is undone first.
+    /// As [`Handle::send`], and [`ClientError::Unanswered`] if the run ends or is undone first, or a lost race or a
+    /// rewind drops the request.
     pub fn ask<M: AskedOf<S>>(&self, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, None))
     }
 
-    /// As [`Handle::ask`], unless a request with the same `once` was sent before: then it returns the answer to that one. So a caller can ask again after
-    /// its own crash or timeout, and the saga acts once.
+    /// As [`Handle::ask`], unless this request was sent before under the deduplication ID `once`: then it returns the
+    /// answer to that one. So a caller can ask again after its own crash or timeout, and the saga acts once.
     ///
     /// # Errors
-    /// As [`Handle::ask`].
+    /// As [`Handle::ask`] and [`Handle::send_once`].
     pub fn ask_once<M: AskedOf<S>>(&self, once: &str, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, Some(once.to_owned())))
     }
 
     async fn answer_to<M: AskedOf<S>>(&self, request: M, once: Option<String>) -> Result<M::Answer, ClientError> {
-        let (client, mut looks, may_be_old) = (&self.client, Looks::at(&*self.client.store), once.is_some());
-        let (run, number) = self.deliver(request, once).await?;
-        let run = if may_be_old { client.turn_that_has(run, number).await? } else { run };
-        let mut trail = Trail::at(run, number);
+        let (client, mut looks, mut may_be_old) = (&self.client, Looks::at(&*self.client.store), once.is_some());
+        let (mut run, number) = self.deliver(request, once).await?;
+        if may_be_old && client.store.deduplication().is_none() {
+            run = client.turn_that_has(run, number).await?;
+        }
+        let mut trail = Trail::at(run, number, may_be_old);
         loop {
             match trail.read_on(client).await? {
                 Some(Fate::Answered(answer)) => return Ok(answer.read()?),
                 Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request: M::NAME, why }),
-                Some(Fate::HandedTo(next)) => trail = Trail::at(next, number),
+                Some(Fate::HandedTo(next)) => trail = Trail::at(next, number, may_be_old),
+                Some(Fate::Removed) => {
+                    may_be_old = true;
+                    trail = Trail::at(client.turn_that_has(self.row().await?.run, number).await?, number, true);
+                }
                 None => looks.wait(|heard| heard.concerns(trail.run)).await,
             }
         }
@@ -76,12 +84,15 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl Client {
+    async fn is_unread(&self, run: RunId, number: u64) -> Result<bool, ClientError> {
+        Ok(self.store.inbox(run, number - 1, 1).await?.first().is_some_and(|item| item.number == number))
+    }
+
     /// The turn from which to follow an item that may have been posted to an earlier turn than `run`.
     async fn turn_that_has(&self, mut run: RunId, number: u64) -> Result<RunId, ClientError> {
         loop {
             // The inbox first: an item moves from there into the journal.
-            let is_unread =
-                self.store.inbox(run, number - 1, 1).await?.first().is_some_and(|item| item.number == number);
+            let is_unread = self.is_unread(run, number).await?;
             let turn = self.inspect(run).await?;
             match turn.previous_turn {
                 Some(previous)
@@ -103,6 +114,8 @@ enum Fate {
     Unanswered(&'static str),
     /// It was not read, and the next turn has it.
     HandedTo(RunId),
+    /// The run is no longer in the store.
+    Removed,
 }
 
 /// Follows one request through the journal of one run.
@@ -110,56 +123,75 @@ struct Trail {
     run: RunId,
     /// The request's number in the inbox.
     number: u64,
+    /// Whether a turn that is removed may have received it, so that this run would never mention it.
+    may_be_old: bool,
     /// The wait that has received it.
     received: Option<CallNumber>,
+    /// The answer that stands, and the call that gave it.
+    answer: Option<(CallNumber, Payload)>,
+    /// The first reason why no further answer comes from this run.
+    end: Option<Fate>,
     /// How many entries were read.
     read: u64,
 }
 
 impl Trail {
-    fn at(run: RunId, number: u64) -> Trail {
-        Trail { run, number, received: None, read: 0 }
+    fn at(run: RunId, number: u64, may_be_old: bool) -> Trail {
+        Trail { run, number, may_be_old, received: None, answer: None, end: None, read: 0 }
     }
 
-    /// Reads the entries that are new.
+    /// Reads all new entries before it decides: a later one may take an answer back.
     async fn read_on(&mut self, client: &Client) -> Result<Option<Fate>, ClientError> {
+        // The inbox first: an item moves from there into the journal.
+        let was_taken = std::mem::take(&mut self.may_be_old) && !client.is_unread(self.run, self.number).await?;
         loop {
-            let mut page = client.store.journal(self.run, self.read, limits::LONGEST_BATCH).await?;
-            if page.is_empty() && self.read == 0 {
-                return Err(Refused::NoSuchRun(self.run).into());
-            }
+            // One entry is read again, so that only a removed run gives an empty page.
+            let known = self.read;
+            let mut page = client.store.journal(self.run, known.saturating_sub(1), limits::LONGEST_BATCH).await?;
+            let Some(last) = page.last() else { return Ok(Some(Fate::Removed)) };
             let is_last = page.len() < limits::LONGEST_BATCH as usize;
-            self.read = page.last().map_or(self.read, |last| last.sequence);
+            self.read = last.sequence;
             // The entries about steps are the most and the largest.
-            page.retain(|stored| stored.step.is_none() && stored.sequence > 1);
+            page.retain(|stored| stored.step.is_none() && stored.sequence > known.max(1));
             client.seal.fill(self.run, &mut page).await?;
             for stored in &page {
-                if let Some(fate) = self.after(codec::decode(stored, &client.seal).map_err(LoadError::from)?) {
-                    return Ok(Some(fate));
-                }
+                self.follow(codec::decode(stored, &client.seal).map_err(LoadError::from)?);
             }
             if is_last {
-                return Ok(None);
+                let is_lost = was_taken && self.received.is_none();
+                let lost = is_lost.then_some(Fate::Unanswered("the turn that received it has ended, and is removed"));
+                return Ok(self.answer.take().map(|(_, answer)| Fate::Answered(answer)).or(self.end.take()).or(lost));
             }
         }
     }
 
-    fn after(&mut self, entry: Entry) -> Option<Fate> {
-        match entry {
+    fn follow(&mut self, entry: Entry) {
+        let end = match entry {
             Entry::SignalReceived { call, signal, .. } if signal == self.number => {
                 self.received = Some(call);
-                None
+                return;
             }
-            Entry::RequestAnswered { request, answer, .. } if Some(request) == self.received => {
-                Some(Fate::Answered(answer))
+            Entry::RequestAnswered { call, request, answer } if Some(request) == self.received => {
+                self.answer = Some((call, answer));
+                return;
+            }
+            Entry::WentBack { to, .. } => {
+                self.answer.take_if(|(call, _)| *call >= to);
+                // A body that still has the request answers it again.
+                if self.received.is_none_or(|wait| wait < to) {
+                    return;
+                }
+                Fate::Unanswered("the run was rewound to a step before it received the request: send it again")
             }
             Entry::BranchesLost { lost, .. } if self.received.is_some_and(|wait| lost.contains(&wait)) => {
-                Some(Fate::Unanswered("the branch that received it has lost a race, and is undone"))
+                Fate::Unanswered("the branch that received it has lost a race, and is undone")
             }
-            Entry::BeganAgain { next, .. } if self.received.is_none() => Some(Fate::HandedTo(next)),
-            Entry::UnwindStarted { .. } => Some(Fate::Unanswered("the run is being undone")),
-            Entry::BeganAgain { .. } | Entry::Ended { .. } => Some(Fate::Unanswered("the run has ended")),
-            _ => None,
-        }
+            Entry::BeganAgain { next, .. } if self.received.is_none() => Fate::HandedTo(next),
+            Entry::UnwindStarted { .. } => Fate::Unanswered("the run is being undone"),
+            Entry::Held { .. } => Fate::Unanswered("the body of the run has returned"),
+            Entry::BeganAgain { .. } | Entry::Ended { .. } => Fate::Unanswered("the run has ended"),
+            _ => return,
+        };
+        self.end.get_or_insert(end);
     }
 }

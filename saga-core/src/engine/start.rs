@@ -3,8 +3,9 @@
 use super::children::{self, Beginning, Known};
 use super::client::Client;
 use super::error::ClientError;
-use super::handle::Handle;
+use super::handle::{Handle, Origin};
 use super::registry::{definition_of, row_of};
+use super::repeated_start::Wanted;
 use super::seal::Seal;
 use crate::exchange::EncodeError;
 use crate::journal::Delay;
@@ -49,8 +50,12 @@ impl<S: SagaType> StartRun<S> {
         self
     }
 
-    /// Sets the idempotency key of the start. A second start with the same key and the same input returns the same run; with another input
-    /// or another saga it fails with [`Refused::KeyTaken`](crate::store::Refused::KeyTaken). Without a key, every start makes a new run.
+    /// Sets the idempotency key of the start. A second start with the same key and the same input returns the same run,
+    /// also if it is of another version of the saga; with another input or another saga it fails with
+    /// [`Refused::KeyTaken`](crate::store::Refused::KeyTaken). Without a key, every start makes a new run.
+    ///
+    /// A cancelled run keeps its key. A second start then returns it, logs a warning, and starts nothing: see
+    /// [`Handle::was_cancelled`]. If that start asks for another time than the first, it fails with `KeyTaken`.
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
         self
@@ -97,20 +102,21 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
 
     fn into_future(self) -> Self::IntoFuture {
         let StartRun { client, start, options } = self;
+        let delay = options.delay;
         let prepared = Self::prepare(start, options, &client.seal, Timestamp(0));
-        let prepared = prepared.map(|Beginning { new, run, .. }| (new, run.inputs));
+        let prepared = prepared.map(|Beginning { new, run, .. }| (new, Wanted { inputs: run.inputs, delay }));
         Box::pin(async move {
-            let (mut new, inputs) = prepared?;
+            let (mut new, wanted) = prepared?;
             client.seal.slim_run(&mut new).await?;
             let (run, tenant, key) = (new.run, new.tenant.clone(), new.key.clone());
             let definition = new.definition.clone();
             match client.writer.write(Write::Create(new)).await? {
-                Ok(Written::Existing(row)) => client.there(Ok(row), &inputs).await,
-                Err(refused) => client.there(Err(refused), &inputs).await,
+                Ok(Written::Existing(row)) => client.existing(Ok(row), &wanted).await,
+                Err(refused) => client.existing(Err(refused), &wanted).await,
                 Ok(_) => {
                     metrics::counter!("saga_runs_started_total", "saga" => definition.saga.clone()).increment(1);
                     client.due.notify_one();
-                    Ok(Handle { client, run, definition, tenant, key, saga: PhantomData })
+                    Ok(Handle { client, run, definition, tenant, key, origin: Origin::Created, saga: PhantomData })
                 }
             }
         })

@@ -7,11 +7,12 @@ pub(crate) mod request;
 use self::request::{Asked, Item, JoinsTransactions, KnownRun, Request};
 use super::children::Beginning;
 use super::client::Client;
+use super::deduplication::Message;
 use super::error::ClientError;
-use super::handle::{CancelAnswer, FindRun, Handle, RunOutcome};
+use super::handle::{CancelAnswer, FindRun, Handle, Origin, RunOutcome};
 use super::local_start::EngineStart;
+use super::repeated_start::Wanted;
 use super::start::StartRun;
-use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
 use crate::saga::{SagaType, SentTo, Signal};
 use crate::store::InboxPost;
@@ -34,11 +35,11 @@ impl<S: SagaType> StartRun<S> {
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options } = self;
+        let delay = options.delay;
         let asked = Self::prepare(start, options, &client.seal, Timestamp(0)).map(|Beginning { new, run, .. }| {
-            let (seal, ours) = (client.seal.clone(), new.run);
-            let found = Uncommitted::finder(client, store, &new.tenant, &new.key);
-            let then = move |known: KnownRun| Ok(Uncommitted { is_new: known.0 == ours, ..found(known)? });
-            Asked::Start { new: Box::new(new), inputs: run.inputs, seal, then: Box::new(then) }
+            let (seal, wanted) = (client.seal.clone(), Wanted { inputs: run.inputs, delay });
+            let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
+            Asked::Start { new: Box::new(new), wanted, seal, then }
         });
         store.perform_inside(tx, Request(asked))
     }
@@ -66,7 +67,7 @@ impl<S: SagaType> FindRun<'_, S> {
         tx: D::Connection<'a>,
     ) -> Answer<'a, D, Option<Uncommitted<S, D>>> {
         let found = Uncommitted::finder(self.client.clone(), store, self.tenant, self.key);
-        let then = Box::new(move |known: Option<KnownRun>| known.map(found).transpose());
+        let then = Box::new(move |known: Option<(KnownRun, Origin)>| known.map(found).transpose());
         store.perform_inside(
             tx,
             Request(Ok(Asked::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then })),
@@ -78,7 +79,6 @@ impl<S: SagaType> FindRun<'_, S> {
 pub struct Uncommitted<S, D> {
     handle: Handle<S>,
     store: D,
-    is_new: bool,
 }
 
 impl<S, D> fmt::Debug for Uncommitted<S, D> {
@@ -93,10 +93,10 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         store: &D,
         tenant: &str,
         key: &str,
-    ) -> impl FnOnce(KnownRun) -> Result<Self, ClientError> + use<S, D> {
+    ) -> impl FnOnce((KnownRun, Origin)) -> Result<Self, ClientError> + use<S, D> {
         let (store, tenant, key) = (store.clone(), tenant.to_owned(), key.to_owned());
-        move |(run, definition)| {
-            Ok(Uncommitted { handle: client.handle_of(run, definition, tenant, key)?, store, is_new: false })
+        move |((run, definition), origin)| {
+            Ok(Uncommitted { handle: Handle { origin, ..client.handle_of(run, definition, tenant, key)? }, store })
         }
     }
 
@@ -107,7 +107,12 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
 
     /// Whether this start created the run. `false` if the run was there already under its key.
     pub fn is_new(&self) -> bool {
-        self.is_new
+        self.handle.is_new()
+    }
+
+    /// See [`Handle::was_cancelled`].
+    pub fn was_cancelled(&self) -> bool {
+        self.handle.was_cancelled()
     }
 
     /// Sends a signal in the transaction.
@@ -118,7 +123,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         self.store.perform_inside(tx, Request(self.signal(&message, None)))
     }
 
-    /// Sends a signal in the transaction, unless one with the same `once` was sent before.
+    /// Sends a signal in the transaction, unless it was sent before under the deduplication ID `once`.
     ///
     /// # Errors
     /// As [`Handle::send_once`].
@@ -143,9 +148,10 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// # Errors
     /// Those of the driver's own commit.
     pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
-        let Uncommitted { handle, store, is_new } = self;
+        let Uncommitted { handle, store } = self;
         store.commit_then(tx, move || {
-            metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name).increment(is_new.into());
+            metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name)
+                .increment(handle.is_new().into());
             handle.client.due.notify_one();
             handle
         })
@@ -162,14 +168,14 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
 
     fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Asked<()>, ClientError> {
         crate::saga::check_sent_to::<S, M>();
-        let message = Payload::proven(message)?;
-        let post = self.handle.client.signal_item(self.run(), M::NAME, message.clone(), once)?;
+        let message = Message::of(message)?;
+        let post = self.handle.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
         Ok(Asked::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
     }
 
-    fn item(&self, post: InboxPost, message: Option<Payload>) -> Box<Item> {
-        let Handle { tenant, key, definition, .. } = self.handle.clone();
-        Box::new(Item { tenant, key, definition, post, message })
+    fn item(&self, post: InboxPost, message: Option<Message>) -> Box<Item> {
+        let Handle { tenant, key, definition, client, .. } = self.handle.clone();
+        Box::new(Item { tenant, key, definition, post, message, seal: client.seal })
     }
 }
 

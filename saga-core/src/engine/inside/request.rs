@@ -2,13 +2,14 @@
 //!
 //! Decides what the answers mean. Knows no SQL, and does not know whether a database blocks or is awaited.
 
-use crate::engine::codec;
+use crate::engine::deduplication::Message;
 use crate::engine::error::ClientError;
 use crate::engine::expected;
+use crate::engine::handle::Origin;
+use crate::engine::repeated_start::{Existing, Wanted};
 use crate::engine::seal::Seal;
-use crate::payload::Payload;
 use crate::run::RunId;
-use crate::store::{DefinitionRow, InboxKind, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits, rules};
+use crate::store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;
 
 /// A store that can write in a transaction that you began: see [`StartRun::inside`](crate::StartRun::inside).
@@ -57,6 +58,24 @@ pub trait OpenTransaction {
 
     /// Posts a signal or a cancel to the run with this key.
     fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> impl Future<Output = Result<(), ClientError>>;
+
+    /// See [`RunRow::is_cancelled`](crate::store::RunRow::is_cancelled). A store that cannot tell answers `false`.
+    fn is_cancelled(&mut self, run: RunId) -> impl Future<Output = Result<bool, StoreError>> {
+        let _ = run;
+        std::future::ready(Ok(false))
+    }
+
+    /// The item that has this deduplication ID for the run with this key, if the store can tell: see
+    /// [`DeduplicationStore`](crate::store::DeduplicationStore).
+    fn sent_once(
+        &mut self,
+        tenant: &str,
+        key: &str,
+        once: &str,
+    ) -> impl Future<Output = Result<Option<InboxItem>, StoreError>> {
+        let _ = (tenant, key, once);
+        std::future::ready(Ok(None))
+    }
 }
 
 /// A run and its definition.
@@ -68,8 +87,8 @@ pub struct Request<T>(pub(super) Result<Asked<T>, ClientError>);
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
 pub(super) enum Asked<T> {
-    Start { new: Box<NewRun>, inputs: Payload, seal: Seal, then: Then<KnownRun, T> },
-    Find { tenant: String, key: String, then: Then<Option<KnownRun>, T> },
+    Start { new: Box<NewRun>, wanted: Wanted, seal: Seal, then: Then<(KnownRun, Origin), T> },
+    Find { tenant: String, key: String, then: Then<Option<(KnownRun, Origin)>, T> },
     Post { item: Box<Item>, then: Then<Result<(), ClientError>, T> },
 }
 
@@ -78,8 +97,9 @@ pub(super) struct Item {
     pub(super) key: String,
     pub(super) definition: DefinitionRow,
     pub(super) post: InboxPost,
-    /// The message of a signal, not encoded.
-    pub(super) message: Option<Payload>,
+    /// None for a cancel.
+    pub(super) message: Option<Message>,
+    pub(super) seal: Seal,
 }
 
 impl<T> fmt::Debug for Request<T> {
@@ -95,8 +115,11 @@ impl<T> Request<T> {
     /// When the request is refused, or the database fails.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
-            Asked::Start { new, inputs, seal, then } => then(start(open, *new, &inputs, &seal).await?),
-            Asked::Find { tenant, key, then } => then(open.find(&tenant, &key).await?),
+            Asked::Start { new, wanted, seal, then } => then(start(open, *new, &wanted, &seal).await?),
+            Asked::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
+                Some((run, definition)) => then(Some(((run, definition), origin(open, run).await?))),
+                None => then(None),
+            },
             Asked::Post { item, then } => then(post(open, *item).await),
         }
     }
@@ -105,28 +128,42 @@ impl<T> Request<T> {
 async fn start(
     open: &mut impl OpenTransaction,
     new: NewRun,
-    inputs: &Payload,
+    wanted: &Wanted,
     seal: &Seal,
-) -> Result<KnownRun, ClientError> {
+) -> Result<(KnownRun, Origin), ClientError> {
     limits::new(&new)?;
-    let (ours, wanted, key) = (new.run, new.definition.clone(), new.key.clone());
+    let (ours, saga, key) = (new.run, new.definition.saga.clone(), new.key.clone());
     let (run, definition) = open.create(new).await?;
-    if run != ours {
-        // The inputs themselves are compared: with a codec, the store has no digest of them.
-        let theirs = codec::first_input_digest(run, &open.first_entries(run).await?, seal)?;
-        let there = (definition.saga.as_str(), definition.version, theirs.as_str());
-        rules::same_run(&key, run, there, (&wanted.saga, wanted.version, &inputs.digest()))?;
+    if run == ours {
+        return Ok(((run, definition), Origin::Created));
     }
-    Ok((run, definition))
+    if definition.saga != saga {
+        return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
+    }
+    let (origin, entries) = (origin(open, run).await?, &open.first_entries(run).await?);
+    wanted.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, seal)?;
+    Ok(((run, definition), origin))
+}
+
+async fn origin(open: &mut impl OpenTransaction, existing: RunId) -> Result<Origin, StoreError> {
+    Ok(if open.is_cancelled(existing).await? { Origin::Cancelled } else { Origin::Existing })
 }
 
 async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientError> {
-    let Item { tenant, key, definition, post, message } = item;
+    let Item { tenant, key, definition, post, message, seal } = item;
     limits::post(&post)?;
-    if let (InboxKind::Signal { name }, Some(message)) = (&post.kind, &message) {
-        expected::fits(&expected::signals(open.described(&definition).await?), &definition, name, message)?;
+    if let Some(Message { name, payload, .. }) = &message {
+        expected::fits(&expected::signals(open.described(&definition).await?), &definition, name, payload)?;
     }
-    open.post(&tenant, &key, post).await
+    let (run, once) = (post.run, post.once.clone());
+    open.post(&tenant, &key, post).await?;
+    // The store has dropped the post if the ID was used, so a refusal leaves nothing in the transaction.
+    if let (Some(message), Some(once)) = (message, once)
+        && let Some(stored) = open.sent_once(&tenant, &key, &once).await?
+    {
+        message.check(run, &once, &stored, &seal)?;
+    }
+    Ok(())
 }
 
 /// The answer to a request on a connection that has no open transaction. `begin` is the driver's call that opens one.

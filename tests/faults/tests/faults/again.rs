@@ -45,8 +45,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         number: 30,
         source: "josipmusa/idempotency4j#12; ietf-wg-httpapi/idempotency",
         seen: "A key is used again with another payload, and the caller silently gets the first answer.",
-        right: "The same key with another input or another version is a conflict that names the run.",
-        tests: &[here![a_known_key_with_another_input_or_version_is_a_conflict_that_names_the_run]],
+        right: "The same key with another input is a conflict that names the run, in every version of the saga.",
+        tests: &[here![a_known_key_with_another_input_is_a_conflict_that_names_the_run]],
         waits: None,
     },
     Fault {
@@ -205,7 +205,7 @@ fn amounts(last: u32) -> Amounts {
 /// josipmusa/idempotency4j#12. The recipe also asks about 10 and 10.0: those differ, by their digits; one type of input writes
 /// only one of them.
 #[test]
-pub(crate) fn a_known_key_with_another_input_or_version_is_a_conflict_that_names_the_run() {
+pub(crate) fn a_known_key_with_another_input_is_a_conflict_that_names_the_run() {
     with_one_worker(|at, remote| async move {
         let client = at.client();
         let first = client.start(ordering(amounts(10))).key("K").await.unwrap();
@@ -219,8 +219,9 @@ pub(crate) fn a_known_key_with_another_input_or_version_is_a_conflict_that_names
         let error = client.start(ordering(amounts(11))).key("K").await.unwrap_err();
         assert!(error.to_string().contains(&first.run().to_string()), "{error}");
         assert_eq!(taken(error), ("K".to_owned(), first.run(), "input"));
-        let error = client.start(later::ordering(amounts(10))).key("K").await.unwrap_err();
-        assert_eq!(taken(error).2, "version");
+        let error = client.start(later::ordering(amounts(11))).key("K").await.unwrap_err();
+        assert_eq!(taken(error).2, "input");
+        assert_eq!(client.start(later::ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
         assert_eq!(client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().len(), 1);
         let _worker = at.worker(&remote, sagas).await;
         assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
