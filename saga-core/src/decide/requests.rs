@@ -33,8 +33,8 @@ pub(crate) fn fits_open(request: &Request, known: &CallState) -> Result<(), Stri
     }
 }
 
-/// Begins the first request that the journal does not have, unless all new requests wait at limits. Call numbers have no
-/// gaps, so a step that waits is journaled as queued if a later request can begin.
+/// Begins the first request that the journal does not have, unless all new requests wait at limits. Call numbers have
+/// no gaps, so a step that waits is journaled as queued if a later request can begin.
 pub(super) fn new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
     let mut new = requests.iter().filter(|request| is_new(at, request));
     let first = new.clone().next()?;

@@ -126,7 +126,8 @@ impl Queue {
         Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
     }
 
-    /// Admits so many attempts, as far as they still wait. The other attempts of the snapshot learn that they must wait.
+    /// Admits so many attempts, as far as they still wait. The other attempts of the snapshot learn that they must
+    /// wait.
     pub(super) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
         let state = &mut *self.state();
         for _ in 0..attempts {

@@ -140,7 +140,8 @@ impl<P> Registry<P> {
         !clashes
     }
 
-    /// Gives the versions of a saga from before it had `alone` the key of a later version, so that their open runs count.
+    /// Gives the versions of a saga from before it had `alone` the key of a later version, so that their open runs
+    /// count.
     fn inherit_alone(&mut self, name: &str) {
         let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
         for row in rows {

@@ -25,7 +25,7 @@ pub async fn take_back(cx: &UndoCx<FakeRemote>, name: &str, _made: Made<'_, ()>)
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
+#[saga(version = 1, owner = "payments", alone(account))]
 pub async fn entry(cx: &mut Saga, account: u32, name: String, pause: u32) -> Result<u32, PlainFailure> {
     book(cx, &name).await?;
     if pause > 0 {
@@ -35,14 +35,14 @@ pub async fn entry(cx: &mut Saga, account: u32, name: String, pause: u32) -> Res
 }
 
 /// Books its entries side by side, and ends after a pause.
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn batch(cx: &mut Saga, names: String, pause: u32) -> Result<(), PlainFailure> {
     all!(cx, name in names.chars() => { Ok(child(cx, entry(1, name.to_string(), 0)).await?) }).await?;
     sleep(cx, seconds(pause)).await;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
+#[saga(version = 1, owner = "payments", alone(account))]
 pub async fn statement(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
     book(cx, "s").await?;
     all!(cx, names in ["ab", "cd"] => { Ok(child(cx, batch(names.to_owned(), 0)).await?) }).await?;
@@ -50,7 +50,7 @@ pub async fn statement(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure>
 }
 
 /// The child `a` loses its race, and is undone, while its sibling `b` has the key.
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn correction(cx: &mut Saga) -> Result<(), PlainFailure> {
     join!(
         cx,
@@ -78,7 +78,7 @@ pub async fn correction(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn late_entry(cx: &mut Saga) -> Result<(), PlainFailure> {
     sleep(cx, seconds(15)).await;
     child(cx, entry(1, "b".to_owned(), 100_000)).await?;
@@ -86,19 +86,19 @@ pub async fn late_entry(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 /// An unwind recalls `batch` first, whose child needs the key that the child of `late_entry` holds.
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn cousins(cx: &mut Saga) -> Result<(), PlainFailure> {
     join!(cx, { Ok(child(cx, late_entry()).await?) }, { Ok(child(cx, batch("a".to_owned(), 100_000)).await?) }).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
+#[saga(version = 1, owner = "payments", alone(account))]
 pub async fn dispatch(cx: &mut Saga, account: u32) -> Result<u32, Failed> {
     ship(cx).await?;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn delivery(cx: &mut Saga) -> Result<(), saga_core::StepError<saga_core::StepError<RemoteError>>> {
     child(cx, dispatch(1)).await?;
     signal::<Go>(cx).forever().await;

@@ -12,19 +12,19 @@ pub async fn note(cx: &StepCx<FakeRemote>, text: &str) -> Result<(), PlainFailur
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
+#[saga(version = 1, owner = "payments", alone(account))]
 pub async fn event(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
     note(cx, &name.to_string()).await?;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
+#[saga(version = 1, owner = "payments", alone(account))]
 pub async fn other_event(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
     note(cx, &name.to_string()).await?;
     Ok(account)
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn feed(cx: &mut Saga, names: String) -> Result<(), PlainFailure> {
     for name in names.chars() {
         start_detached(cx, event(1, name)).await;
@@ -33,7 +33,7 @@ pub async fn feed(cx: &mut Saga, names: String) -> Result<(), PlainFailure> {
 }
 
 /// Has one turn for each of its accounts.
-#[saga(version = 1, owner = "desk", alone(account = accounts[0]), keeps(note))]
+#[saga(version = 1, owner = "payments", alone(account = accounts[0]), keeps(note))]
 pub async fn poller(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailure> {
     note(cx, &accounts[0].to_string()).await?;
     sleep(cx, seconds(30)).await;
@@ -46,7 +46,7 @@ pub async fn poller(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailur
 mod before {
     use super::*;
 
-    #[saga(version = 1, owner = "desk")]
+    #[saga(version = 1, owner = "payments")]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -59,7 +59,7 @@ mod before {
 mod same {
     use super::*;
 
-    #[saga(version = 1, owner = "desk", alone(account))]
+    #[saga(version = 1, owner = "payments", alone(account))]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -72,7 +72,7 @@ mod same {
 mod continuing {
     use super::*;
 
-    #[saga(version = 2, owner = "desk", alone(account), continues = before::transfer)]
+    #[saga(version = 2, owner = "payments", alone(account), continues = before::transfer)]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;
@@ -85,7 +85,7 @@ mod continuing {
 mod next {
     use super::*;
 
-    #[saga(version = 2, owner = "desk", alone(account))]
+    #[saga(version = 2, owner = "payments", alone(account))]
     pub async fn transfer(cx: &mut Saga, account: u32, name: char) -> Result<u32, PlainFailure> {
         note(cx, &name.to_string()).await?;
         signal::<Go>(cx).forever().await;

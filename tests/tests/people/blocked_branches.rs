@@ -33,31 +33,31 @@ pub async fn text(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("text", cx.key(), 1).await
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn occupant(cx: &mut Saga) -> Result<(), Failed> {
     occupy(cx).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn visit(cx: &mut Saga) -> Result<(), Failed> {
     enter(cx).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn message(cx: &mut Saga) -> Result<(), Failed> {
     text(cx).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn unlimited(cx: &mut Saga) -> Result<(), Failed> {
     reserve(cx, "a").await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn step_then_timer(cx: &mut Saga) -> Result<bool, Failed> {
     first!(cx, { enter(cx).await.map(|_| true) }, {
         sleep(cx, seconds(5)).await;
@@ -66,7 +66,7 @@ pub async fn step_then_timer(cx: &mut Saga) -> Result<bool, Failed> {
     .await
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn timer_then_step(cx: &mut Saga) -> Result<bool, Failed> {
     first!(
         cx,
@@ -79,14 +79,14 @@ pub async fn timer_then_step(cx: &mut Saga) -> Result<bool, Failed> {
     .await
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn both(cx: &mut Saga) -> Result<(), Failed> {
     join!(cx, { Ok(*enter(cx).await?) }, { Ok(*reserve(cx, "a").await?) }).await?;
     Ok(())
 }
 
 /// The loser of the race has to be undone, while the other branch of the join has a timer.
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "payments")]
 pub async fn undo_beside_a_timer(cx: &mut Saga) -> Result<(), Failed> {
     join!(
         cx,

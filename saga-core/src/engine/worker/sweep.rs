@@ -1,4 +1,4 @@
-//! Has the owners of runs asked whose saga no worker has, and removes the blobs of runs that are gone.
+//! Opens reviews for runs whose saga no worker has, and removes the registers and blobs of runs that are gone.
 
 use crate::blobs::Blobs;
 use crate::engine::driver::sweep_keys;

@@ -123,7 +123,8 @@ impl Holders {
         next.into_iter().for_each(|next| self.0.insert(0, Holder::active_root(next)));
     }
 
-    /// Activates the pending holders that may use the key now, in the order in which they were listed, and returns them.
+    /// Activates the pending holders that may use the key now, in the order in which they were listed, and returns
+    /// them.
     pub(super) fn promote(&mut self) -> Vec<RunId> {
         let mut promoted = Vec::new();
         for index in 0..self.0.len() {

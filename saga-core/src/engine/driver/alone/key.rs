@@ -169,7 +169,8 @@ impl<P: Send + Sync + 'static> Key<'_, P> {
         Ok((text, holders.unwrap_or_default()))
     }
 
-    /// Removes the holders that have ended, applies `change`, and wakes the runs that may go on as a result, except `me`.
+    /// Removes the holders that have ended, applies `change`, and wakes the runs that may go on as a result, except
+    /// `me`.
     pub(super) async fn update(&self, me: Option<RunId>, change: impl Fn(&mut Holders)) -> Result<Holders, StoreError> {
         Ok(self.update_and_wake(me, change).await?.0)
     }

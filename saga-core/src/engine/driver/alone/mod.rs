@@ -93,8 +93,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Err(Stop::Parked)
     }
 
-    /// Prevents a deadlock in an unwind. A run recalls its children one at a time, so the undo of one child can wait for
-    /// a key that is held below another child, whose recall would only come later. That recall is sent early.
+    /// Prevents a deadlock in an unwind. A run recalls its children one at a time, so the undo of one child can wait
+    /// for a key that is held below another child, whose recall would only come later. That recall is sent early.
     async fn recall_rival(&mut self, shared: &Shared<P>, me: &Member, rival: &Member) -> Result<(), Stop> {
         let common = me.lineage().zip(rival.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
         let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
@@ -121,14 +121,14 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Ok(())
     }
 
-    /// Whether the run is a completed child that may still block its relatives.
+    /// Whether the run is a completed child that may still block its family.
     pub(super) fn must_retain_key(&self) -> bool {
         self.registered.alone.is_some()
             && self.key.hold != Some(Hold::Retained)
             && self.run.waits_for_parent().is_some()
     }
 
-    /// Lets the relatives of a completed child use its key. Other families still wait, because it may be undone.
+    /// Lets the family of a completed child use its key. Other families still wait, because it may be undone.
     pub(super) async fn retain_key(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
         // Until its last outcome is durable, a step of the run could be sent again.
         self.persist(shared, LeaseAction::Keep, true).await?;
@@ -145,7 +145,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         if self.lease.may_act() { Ok(()) } else { Err(Stop::Gone) }
     }
 
-    /// Commits the end of the run, and passes its key on: to its next turn if that has the same key, or else to the queue.
+    /// Commits the end of the run, and passes its key on: to its next turn if that has the same key, or else to the
+    /// queue.
     pub(super) async fn end_with_key(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
         if let Some(Entry::BeganAgain { next, inputs }) = self.journal.entries().last()
             && let Some(me) = &self.key.applicant

@@ -53,8 +53,8 @@ impl Ledger {
         expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
     }
 
-    /// Frees what lost workers had under way. A worker with an unsent attempt keeps reporting, so such an attempt was sent
-    /// within a `lease` of its last report, if at all.
+    /// Frees what lost workers had under way. A worker with an unsent attempt keeps reporting, so such an attempt was
+    /// sent within a `lease` of its last report, if at all.
     pub(super) fn take_back(&mut self, lives: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
         for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !lives(worker)) {
             (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
@@ -114,7 +114,8 @@ impl Ledger {
 }
 
 impl Share {
-    /// Forgets the attempts that no longer count against the rate. The worker may have stopped, and cannot do so itself.
+    /// Forgets the attempts that no longer count against the rate. The worker may have stopped, and cannot do so
+    /// itself.
     fn expire(&mut self, now: Timestamp) {
         for (_, count) in self.usage.expiries.extract_if(.., |(until, _)| until.plus(CLOCK_MARGIN) <= now) {
             self.usage.recent = self.usage.recent.saturating_sub(count);

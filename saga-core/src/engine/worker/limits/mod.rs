@@ -1,7 +1,8 @@
 //! Limits for the other side, over all workers of a store.
 //!
 //! Each worker has one [`Queue`] for each limit, and one task that synchronizes it with the limit's register. So one
-//! change of the register carries all that happened in the worker meanwhile. A share lasts as long as its worker's lease.
+//! change of the register carries all that happened in the worker meanwhile. A share lasts as long as its worker's
+//! lease.
 
 mod ledger;
 
