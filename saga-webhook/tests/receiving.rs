@@ -35,7 +35,7 @@ type Gate = Arc<RwLock<()>>;
 #[step(compensable(undo = refund), not_idempotent, unknown = review, approval = "two")]
 pub async fn charge(cx: &StepCx<Gate>, is_answered: bool) -> Result<String, Lost> {
     drop(cx.env().read().await);
-    if is_answered { Ok("ch_0".to_owned()) } else { Err(Lost) }
+    if is_answered { Ok("ch_1".to_owned()) } else { Err(Lost) }
 }
 
 pub async fn refund(cx: &UndoCx<Gate>, _is_answered: bool, _made: Made<'_, String>) -> Result<(), Lost> {

@@ -14,6 +14,7 @@ use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
 use crate::saga::Step;
 use crate::store::audit::{ActorKind, AuditRecord};
+use crate::store::{Change, InboxPost};
 use serde::Serialize;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -178,14 +179,24 @@ impl Operator {
                 }
                 _ => {}
             }
-            // No deduplication ID: the worker judges each report anew, so a repetition changes nothing.
-            match self.direct(run.id, &Directive::Report(report), deed.clone()).await? {
+            let post = self.report_item(run, report, &deed)?;
+            match self.act(Change::Post(post), deed.clone()).await? {
                 Answer::Refused { why } => refused = why,
                 _ if verdict == Verdict::Inconclusive => return Ok(Reported::Inconclusive { run: run.id }),
                 _ => return Ok(Reported::Settles { run: run.id }),
             }
         }
         Ok(Reported::Refused { why: refused })
+    }
+
+    /// The worker judges each report anew, so the deduplication ID only keeps exact copies out of the journal. With a
+    /// codec there is none, because a digest could give the output away.
+    fn report_item(&self, run: &Run, report: EffectReport, record: &AuditRecord) -> Result<InboxPost, ClientError> {
+        let attempts = run.step(report.call).map_or(0, |step| step.forward.started);
+        let id = format!("report {}", Payload::written(&(run.id, attempts, &report))?.digest());
+        let item = self.desk.client.directive_item(run.id, &Directive::Report(report), &self.id())?;
+        let once = (!self.desk.client.seal.has_codec()).then_some(id);
+        Ok(InboxPost { once, note: record.why.clone(), ..item })
     }
 
     async fn contradicted(
