@@ -40,6 +40,11 @@ pub fn run(
     arguments: impl IntoIterator<Item = OsString>,
     prepare: impl Fn(OperatorClient) -> OperatorClient + Send + Sync + 'static,
 ) -> ExitCode {
+    run_with(arguments.into_iter().collect(), Prepare::by(prepare))
+}
+
+/// Not generic, so that the futures of all commands are compiled here once, and not in every program that calls [`run`].
+fn run_with(arguments: Vec<OsString>, prepare: Prepare) -> ExitCode {
     let mut arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
@@ -48,7 +53,7 @@ pub fn run(
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    arguments.prepare = Prepare::by(prepare);
+    arguments.prepare = prepare;
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return exit::Exit::Failed(format!("the async runtime cannot start: {error}")).code(),
