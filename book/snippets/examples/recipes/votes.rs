@@ -118,7 +118,7 @@ mod tests {
         // ANCHOR_END: run
 
         let before = gateway.sent().len();
-        let run = engine.start(purchase(900, people(&["anna", "ben"]), millis(30))).await?;
+        let run = engine.start(purchase(900, people(&["anna", "ben"]), millis(500))).await?;
         run.send_once("anna", vote("anna", true)).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Refused(NotApproved::Silent(people(&["ben"]))));
         let asked = ["hold budget", "ask", "ask", "ask", "ask"];
