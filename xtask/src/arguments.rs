@@ -11,8 +11,9 @@ use std::ffi::OsString;
 pub(crate) const USAGE: &str = "\
 usage: cargo xtask <chore>
 
-  test [..]              check everything, as CI does
-      --quick            leave out the slow stages
+  test [..]              format, lints, documentation, all tests, compat, the main job and the book, as CI does
+      --full             also without tls, install, fuzz, mutants and bodies
+      --quick            only format, lints and the fast tests
       -p CRATE           only the lints, tests and examples of this crate
       --from STAGE       begin with this stage, for example after another one was mended
   fuzz [..]              let libFuzzer look for bytes that break a promise; what it finds is kept in the target folder
@@ -108,15 +109,16 @@ fn passed_on(parser: &mut Parser, chore: fn(Vec<OsString>) -> Chore) -> Result<C
 }
 
 fn testing(mut parser: Parser) -> Result<Chore, lexopt::Error> {
-    let mut part = suite::Part::All { from: None };
+    let mut part = suite::Part::All { full: false, from: None };
     while let Some(argument) = parser.next()? {
         part = match (argument, part) {
-            (Arg::Long("quick"), suite::Part::All { from: None }) => suite::Part::Quick,
-            (Arg::Short('p') | Arg::Long("package"), suite::Part::All { from: None }) => {
+            (Arg::Long("quick"), suite::Part::All { full: false, from: None }) => suite::Part::Quick,
+            (Arg::Short('p') | Arg::Long("package"), suite::Part::All { full: false, from: None }) => {
                 suite::Part::Package(parser.value()?.string()?)
             }
-            (Arg::Long("from"), suite::Part::All { from: None }) => {
-                suite::Part::All { from: Some(parser.value()?.string()?) }
+            (Arg::Long("full"), suite::Part::All { full: false, from }) => suite::Part::All { full: true, from },
+            (Arg::Long("from"), suite::Part::All { full, from: None }) => {
+                suite::Part::All { full, from: Some(parser.value()?.string()?) }
             }
             (other, _) => return Err(other.unexpected()),
         };
@@ -203,11 +205,15 @@ mod tests {
 
     #[test]
     fn chores_are_read_and_leftover_words_are_refused() {
-        assert_eq!(parsed(&["test"]), Ok(Chore::Test(suite::Part::All { from: None })));
+        assert_eq!(parsed(&["test"]), Ok(Chore::Test(suite::Part::All { full: false, from: None })));
         assert_eq!(parsed(&["test", "--quick"]), Ok(Chore::Test(suite::Part::Quick)));
         assert_eq!(parsed(&["test", "-p", "xtask"]), Ok(Chore::Test(suite::Part::Package("xtask".to_owned()))));
         let from = Some("compat".to_owned());
-        assert_eq!(parsed(&["test", "--from", "compat"]), Ok(Chore::Test(suite::Part::All { from })));
+        let from_compat = |full| Ok(Chore::Test(suite::Part::All { full, from: from.clone() }));
+        assert_eq!(parsed(&["test", "--from", "compat"]), from_compat(false));
+        assert_eq!(parsed(&["test", "--from", "compat", "--full"]), from_compat(true));
+        assert_eq!(parsed(&["test", "--full"]), Ok(Chore::Test(suite::Part::All { full: true, from: None })));
+        assert!(parsed(&["test", "--full", "--quick"]).is_err() && parsed(&["test", "--quick", "--full"]).is_err());
         assert_eq!(parsed(&["mutants"]), Ok(Chore::Mutants));
         let options = bodies::Options { count: 7, ..bodies::Options::default() };
         assert_eq!(parsed(&["bodies", "--count", "7"]), Ok(Chore::Bodies(options)));

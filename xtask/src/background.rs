@@ -1,40 +1,52 @@
-//! Builds for late stages while earlier ones wait for leases and servers. Decides no result: it only fills cargo's caches.
+//! Runs the builds of later stages while the tests wait for leases and servers.
 //!
-//! Each stage still runs its own build, which does what is left and reports the errors.
+//! These builds only fill cargo's caches. Each stage still runs its own build, which does what is left and reports the errors.
 
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// Commands that run one after the other, at the lowest priority, until this is dropped.
+/// Commands that run one after the other at the lowest priority, until they are cancelled or this is dropped.
 pub(crate) struct Background {
-    stop: Sender<()>,
+    first_wanted: Arc<AtomicUsize>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Background {
-    pub(crate) fn start(commands: Vec<Command>) -> Background {
-        let (stop, stopped) = mpsc::channel();
-        Background { stop, thread: Some(std::thread::spawn(move || run(&commands, &stopped))) }
+    /// Each command comes with the index of the stage that it builds for.
+    pub(crate) fn start(commands: Vec<(usize, Command)>) -> Background {
+        let first_wanted = Arc::new(AtomicUsize::new(0));
+        let shared = first_wanted.clone();
+        let thread = std::thread::spawn(move || {
+            for (stage, command) in commands {
+                run(&command, || stage >= shared.load(Ordering::Relaxed));
+            }
+        });
+        Background { first_wanted, thread: Some(thread) }
+    }
+
+    /// Cancels the commands of this stage and of the earlier ones.
+    pub(crate) fn cancel_through(&self, stage: usize) {
+        self.first_wanted.store(stage + 1, Ordering::Relaxed);
     }
 }
 
 impl Drop for Background {
     fn drop(&mut self) {
-        let _ = self.stop.send(());
+        self.first_wanted.store(usize::MAX, Ordering::Relaxed);
         let _ = self.thread.take().map(JoinHandle::join);
     }
 }
 
-fn run(commands: &[Command], stopped: &Receiver<()>) {
-    for command in commands {
-        let Ok(mut child) = with_lowest_priority(command).spawn() else { return };
-        while matches!(child.try_wait(), Ok(None)) {
-            if stopped.recv_timeout(Duration::from_millis(100)) != Err(RecvTimeoutError::Timeout) {
-                return end(child);
-            }
+fn run(command: &Command, is_wanted: impl Fn() -> bool) {
+    let Some(Ok(mut child)) = is_wanted().then(|| with_lowest_priority(command).spawn()) else { return };
+    while matches!(child.try_wait(), Ok(None)) {
+        if !is_wanted() {
+            return end(child);
         }
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 
@@ -73,7 +85,19 @@ mod tests {
         let mut sleep = Command::new("sleep");
         sleep.arg("120");
         let began = Instant::now();
-        drop(Background::start(vec![sleep]));
+        drop(Background::start(vec![(0, sleep)]));
         assert!(began.elapsed() < Duration::from_secs(100));
+    }
+
+    #[test]
+    fn cancelling_one_stage_lets_the_builds_of_later_stages_run() {
+        let file = std::env::temp_dir().join(format!("saga-background-{}", std::process::id()));
+        let (mut sleep, mut touch) = (Command::new("sleep"), Command::new("touch"));
+        sleep.arg("3600");
+        touch.arg(&file);
+        let mut background = Background::start(vec![(1, sleep), (2, touch)]);
+        background.cancel_through(1);
+        background.thread.take().unwrap().join().unwrap();
+        std::fs::remove_file(file).unwrap();
     }
 }

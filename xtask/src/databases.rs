@@ -1,4 +1,4 @@
-//! The two checks of databases that are too long for the full check, or need somebody's server. Each has a program of its own.
+//! The two checks of databases that are too long for `cargo xtask test --full`, or need somebody's server. Each has a program of its own.
 
 use crate::stage::succeed;
 use crate::workspace::Workspace;

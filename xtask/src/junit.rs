@@ -1,5 +1,6 @@
 //! How many tests ran, from the reports that the test runners leave. Decides numbers only.
 
+use crate::scratch::Scratch;
 use crate::stage::{Count, Failed, succeed};
 use std::path::Path;
 use std::process::Command;
@@ -32,12 +33,13 @@ pub(crate) fn of_line(line: &str) -> Option<Count> {
 }
 
 /// Runs nextest, and reads from its report below `target` how many tests did what.
-pub(crate) fn counted(target: &Path, nextest: Command) -> Result<Count, Failed> {
+pub(crate) fn counted(target: &Path, mut nextest: Command) -> Result<Count, Failed> {
     let report = target.join("nextest/default/junit.xml");
     // A report of an earlier run must not speak for this one, should this one not even compile.
     if report.exists() {
         std::fs::remove_file(&report).map_err(|error| format!("{} cannot be removed: {error}", report.display()))?;
     }
+    let _scratch = Scratch::for_command(&mut nextest);
     let result = succeed(nextest);
     let count = std::fs::read_to_string(&report).ok().and_then(|report| of_report(&report));
     match (result, count) {

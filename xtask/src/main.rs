@@ -10,6 +10,7 @@ mod book;
 mod compat;
 mod databases;
 mod dependencies;
+mod documentation;
 mod files;
 mod fuzz;
 #[cfg(test)]
@@ -17,6 +18,7 @@ mod house;
 mod install;
 mod junit;
 mod mutants;
+mod scratch;
 mod stage;
 mod suite;
 mod tools;
@@ -30,8 +32,8 @@ use workspace::Workspace;
 type Outcome<T> = Result<T, String>;
 
 fn main() -> ExitCode {
-    if compat::is_asked() {
-        return compat::described();
+    if documentation::is_rustdoc() {
+        return documentation::rustdoc();
     }
     let chore = match arguments::parse(lexopt::Parser::from_env()) {
         Ok(chore) => chore,
@@ -61,7 +63,7 @@ fn perform(chore: &Chore) -> Outcome<()> {
         Chore::Mutants => mutants::check(&Workspace::find()?).map(drop),
         Chore::Cluster(words) => databases::cluster(&Workspace::find()?, words),
         Chore::Conformance(words) => databases::conformance(&Workspace::find()?, words),
-        Chore::Compat => compat::run(&Workspace::find()?),
+        Chore::Compat => compat::run(&Workspace { incremental: true, ..Workspace::find()? }),
         Chore::Book => book::write(&Workspace::find()?),
         Chore::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
         Chore::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),

@@ -10,6 +10,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// One stage of a check.
+#[derive(Clone, Copy)]
 pub(crate) struct Stage {
     /// Its name: one word where possible.
     pub(crate) name: &'static str,
@@ -17,10 +18,21 @@ pub(crate) struct Stage {
     pub(crate) about: &'static str,
     /// What to do when it fails.
     pub(crate) remedy: &'static str,
-    /// Its build, if that can run beside earlier stages: it must not use the common target folder. `None` from it means nothing to build.
-    pub(crate) prebuild: Option<fn(&Workspace) -> Option<Command>>,
+    /// Its part in the background builds.
+    pub(crate) overlap: Overlap,
     /// Does the work.
     pub(crate) run: fn(&Workspace) -> Result<Count, Failed>,
+}
+
+/// How a stage overlaps with others.
+#[derive(Clone, Copy)]
+pub(crate) enum Overlap {
+    /// Not at all.
+    None,
+    /// It leaves the processors idle at times, so the background builds start with it.
+    Waits,
+    /// These commands build for it in the background. They must not overwrite a program that an earlier stage runs.
+    Prebuild(fn(&Workspace) -> Vec<Command>),
 }
 
 /// How many checks of a stage passed and failed. A stage that is no test run counts as one check.
@@ -68,26 +80,29 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
     let mut total = Count::default();
     let mut summary = Vec::new();
     let mut failure = None;
-    let prebuilds = stages.iter().filter_map(|stage| stage.prebuild?(workspace)).collect();
-    let mut background = Some(Background::start(prebuilds));
+    let mut background: Option<Background> = None;
+    let began = Instant::now();
     for (index, stage) in stages.iter().enumerate() {
-        if stage.prebuild.is_some() {
+        match (&background, &stage.overlap) {
             // On a busy machine, waiting for a build of the lowest priority could take very long.
-            drop(background.take());
+            (Some(background), _) => background.cancel_through(index),
+            (None, Overlap::Waits) => background = Some(Background::start(prebuilds(workspace, stages, index + 1))),
+            (None, _) => {}
         }
         println!("\n[{}/{}] {}: {}", index + 1, stages.len(), stage.name, stage.about);
         let started = Instant::now();
         let result = (stage.run)(workspace);
-        let took = seconds(started.elapsed());
+        let took = minutes(started.elapsed());
+        println!("  {} took {took}", stage.name);
         match result {
             Ok(count) => {
                 total = total.plus(count);
-                summary.push(format!("  ok      {:<14} {took:>7}  {count}", stage.name));
+                summary.push(format!("  ok      {:<16} {took:>11}  {count}", stage.name));
             }
             Err(mut failed) => {
                 failed.count.failed = failed.count.failed.max(1);
                 total = total.plus(failed.count);
-                summary.push(format!("  FAILED  {:<14} {took:>7}  {}", stage.name, failed.count));
+                summary.push(format!("  FAILED  {:<16} {took:>11}  {}", stage.name, failed.count));
                 summary.extend(stages[index + 1..].iter().map(|later| format!("  not run {}", later.name)));
                 failure = Some((stage, failed.why));
                 break;
@@ -98,8 +113,9 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
     for line in &summary {
         println!("{line}");
     }
-    for name in left_out {
-        println!("  left out {name} (run `cargo xtask test` for it)");
+    println!("          {:<16} {:>11}", "total", minutes(began.elapsed()));
+    if !left_out.is_empty() {
+        println!("  left out: {} (`cargo xtask test --full` runs everything)", left_out.join(", "));
     }
     if let Some((stage, why)) = &failure {
         println!("\n{} failed: {why}\nwhat to do: {}", stage.name, stage.remedy);
@@ -109,6 +125,17 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
         None => Ok(()),
         Some((stage, _)) => Err(format!("stage `{}` failed", stage.name)),
     }
+}
+
+/// The background builds of the stages from `first` on, each with the index of its stage.
+fn prebuilds(workspace: &Workspace, stages: &[Stage], first: usize) -> Vec<(usize, Command)> {
+    let mut all = Vec::new();
+    for (index, stage) in stages.iter().enumerate().skip(first) {
+        if let Overlap::Prebuild(commands) = stage.overlap {
+            all.extend(commands(workspace).into_iter().map(|command| (index, command)));
+        }
+    }
+    all
 }
 
 /// Runs a command with its output on the terminal; its failure is an error that names it.
@@ -126,8 +153,8 @@ pub(crate) fn shown(command: &Command) -> String {
     words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
-fn seconds(duration: Duration) -> String {
-    format!("{:.1} s", duration.as_secs_f64())
+fn minutes(duration: Duration) -> String {
+    format!("{} min {:02} s", duration.as_secs() / 60, duration.as_secs() % 60)
 }
 
 #[cfg(test)]
@@ -139,7 +166,7 @@ mod tests {
     }
 
     fn stage(run: fn(&Workspace) -> Result<Count, Failed>) -> Stage {
-        Stage { name: "a stage", about: "about", remedy: "remedy", prebuild: None, run }
+        Stage { name: "a stage", about: "about", remedy: "remedy", overlap: Overlap::None, run }
     }
 
     #[test]

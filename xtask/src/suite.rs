@@ -1,18 +1,19 @@
-//! The full check, as CI runs it: which stages, in which order, and what each failure asks for.
+//! The stages of `cargo xtask test`, their order, and the advice for each failure.
 //!
-//! The cheap stages come first. Most share one target folder, so that one does not build again what another has built. The stages with
-//! builds of their own come last: those builds run in the background until then.
+//! The stages that fail fastest come first. Stages share one target folder and one feature set where they can, so that nothing is
+//! built twice. Those with builds of their own come after the tests, and build in the background while the tests wait.
 
 use crate::Outcome;
 use crate::bodies;
 use crate::book;
 use crate::compat;
 use crate::dependencies;
+use crate::documentation;
 use crate::fuzz;
 use crate::install;
 use crate::junit::{self, counted};
 use crate::mutants;
-use crate::stage::{Count, Failed, Stage, run_all, shown, succeed};
+use crate::stage::{Count, Failed, Overlap, Stage, run_all, shown, succeed};
 use crate::tools;
 use crate::workspace::{Workspace, metadata, packages, targets};
 use std::io::{BufRead, BufReader};
@@ -34,7 +35,7 @@ const FORMAT: Stage = Stage {
     name: "format",
     about: "every file is as rustfmt writes it",
     remedy: "run `cargo fmt --all`",
-    prebuild: None,
+    overlap: Overlap::None,
     run: |workspace| one(succeed(workspace.cargo(&["fmt", "--all", "--check"]))),
 };
 
@@ -42,7 +43,7 @@ const DEPENDENCIES: Stage = Stage {
     name: "dependencies",
     about: "sources and licences are those that CONTRIBUTING.md allows",
     remedy: "take another crate, or bring the case for this one under \"Dependencies\" in CONTRIBUTING.md",
-    prebuild: None,
+    overlap: Overlap::None,
     run: |workspace| one(dependencies::check(workspace)),
 };
 
@@ -50,10 +51,12 @@ const LINTS: Stage = Stage {
     name: "lints",
     about: "no warning: every target with every feature, and the libraries as they are by default",
     remedy: "mend what clippy names; an `#[allow]` needs its reason beside it",
-    prebuild: None,
+    overlap: Overlap::None,
     run: |workspace| {
         let mut all = workspace.cargo(&["clippy"]);
-        all.args(workspace.selected()).args(["--all-targets", "--all-features", "--", "-D", "warnings"]);
+        // `--all-targets` would also check each target with `test = false` a second time, as a benchmark.
+        all.args(workspace.selected()).args(workspace.has_libraries().then_some("--lib"));
+        all.args(["--bins", "--tests", "--examples", "--all-features", "--", "-D", "warnings"]);
         let by_default = ["clippy", "-p", "saga-core", "-p", "typed-sagas", "--", "-D", "warnings"];
         one(succeed(all).and_then(|()| match workspace.only {
             Some(_) => Ok(()),
@@ -66,15 +69,23 @@ const DOCUMENTATION: Stage = Stage {
     name: "documentation",
     about: "every public item is documented and every link leads somewhere",
     remedy: "mend the doc comment that rustdoc names",
-    prebuild: None,
-    run: |workspace| one(documentation(workspace)),
+    overlap: Overlap::None,
+    run: |workspace| one(documentation::json(workspace).map(drop)),
+};
+
+const BUILD: Stage = Stage {
+    name: "build",
+    about: "the tests compile, and the programs that they start are installed",
+    remedy: "fix what the compiler names, or install the missing program",
+    overlap: Overlap::None,
+    run: |workspace| one(build(workspace)),
 };
 
 const TESTS: Stage = Stage {
     name: "tests",
     about: "unit, compile-fail, crash and end-to-end tests",
     remedy: "run one alone: `cargo test -p <crate> --all-features <name>`; if a golden changed on purpose: `cargo xtask bless`",
-    prebuild: None,
+    overlap: Overlap::Waits,
     run: tests,
 };
 
@@ -82,7 +93,7 @@ const QUICK_TESTS: Stage = Stage {
     name: "tests",
     about: "all but the compile-fail, crash, server, browser and end-to-end tests",
     remedy: "run one alone: `cargo test -p <crate> --all-features <name>`",
-    prebuild: None,
+    overlap: Overlap::None,
     run: quick_tests,
 };
 
@@ -90,7 +101,7 @@ const WITHOUT_TLS: Stage = Stage {
     name: "without tls",
     about: "the PostgreSQL store without its feature `tls` refuses an encrypted address",
     remedy: "run `cargo test -p saga-postgres encrypted`",
-    prebuild: None,
+    overlap: Overlap::None,
     run: without_tls,
 };
 
@@ -98,7 +109,7 @@ const DOCTESTS: Stage = Stage {
     name: "doctests",
     about: "the examples in the documentation compile and run",
     remedy: "run one crate alone: `cargo test --doc -p <crate>`",
-    prebuild: None,
+    overlap: Overlap::None,
     run: doctests,
 };
 
@@ -106,7 +117,7 @@ const COMPAT: Stage = Stage {
     name: "compat",
     about: "what was written for earlier releases compiles and works",
     remedy: "keep the old name as a deprecated alias, or write a migration: see tests/compat/README.md; alone: `cargo xtask compat`",
-    prebuild: None,
+    overlap: Overlap::Prebuild(compat::build_commands),
     run: compat::check,
 };
 
@@ -114,7 +125,7 @@ const INSTALL: Stage = Stage {
     name: "install",
     about: "a stranger installs the library and runs the README's program",
     remedy: "run `cargo xtask install-check` and mend what it says; it leaves its folder in the temporary one",
-    prebuild: None,
+    overlap: Overlap::None,
     run: |workspace| one(install::check(workspace, install::Installations::OneFromEachSource)),
 };
 
@@ -122,7 +133,7 @@ const FUZZ: Stage = Stage {
     name: "fuzz",
     about: "libFuzzer finds no bytes that break a promise, within a few seconds for each target",
     remedy: "replay what it found with the command that it names; mend it, and put the file into fuzz/corpus",
-    prebuild: Some(|workspace| fuzz::build_command(workspace).ok()),
+    overlap: Overlap::Prebuild(|workspace| fuzz::build_command(workspace).into_iter().collect()),
     run: |workspace| fuzz::check(workspace).map(|passed| Count { passed, failed: 0 }).map_err(Failed::from),
 };
 
@@ -130,7 +141,7 @@ const MUTANTS: Stage = Stage {
     name: "mutants",
     about: "the simulator finds every fault that is put into the core on purpose",
     remedy: "a fault that is not found is a gap in the simulator: give it the rule that is missing; see \"Faults in the core\" in CONTRIBUTING.md",
-    prebuild: Some(|workspace| mutants::build_command(workspace).ok()),
+    overlap: Overlap::Prebuild(|workspace| mutants::build_command(workspace).into_iter().collect()),
     run: |workspace| mutants::check(workspace).map(|passed| Count { passed, failed: 0 }).map_err(Failed::from),
 };
 
@@ -138,7 +149,7 @@ const BODIES: Stage = Stage {
     name: "bodies",
     about: "no saga body of some hundred that are written by chance compiles and breaks the order of its steps",
     remedy: "make the body that it prints a case of tests/ui/fail, and have the macro or the order rules refuse it",
-    prebuild: Some(|workspace| bodies::build_command(workspace).ok()),
+    overlap: Overlap::Prebuild(|workspace| bodies::build_command(workspace).into_iter().collect()),
     run: |workspace| {
         // The chore writes more of them.
         let options = bodies::Options { count: 200, ..bodies::Options::default() };
@@ -150,7 +161,7 @@ const BOOK: Stage = Stage {
     name: "book",
     about: "the book builds, and every Rust snippet in it is a file that cargo compiles",
     remedy: "include a compiled file: see \"The book\" in CONTRIBUTING.md",
-    prebuild: Some(tools::mdbook_build_command),
+    overlap: Overlap::Prebuild(|workspace| tools::mdbook_build_command(workspace).into_iter().collect()),
     run: |workspace| one(book::check(workspace).and_then(|()| book::build(workspace))),
 };
 
@@ -158,51 +169,37 @@ const MAIN: Stage = Stage {
     name: "main job",
     about: "what the README promises first",
     remedy: "run `cargo run -p approval` and mend what it says",
-    prebuild: None,
+    overlap: Overlap::None,
     run: |workspace| one(main_job(workspace)),
 };
 
 /// What of the check is asked for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// Everything, from this stage on if it is given.
-    All { from: Option<String> },
+    /// The stages of CI and, with `full`, those of [`FULL_ONLY`]. `from` names the first one to run.
+    All { full: bool, from: Option<String> },
     /// All but the slow stages.
     Quick,
     /// What concerns one crate.
     Package(String),
 }
 
-const ALL: &[Stage] = &[
-    FORMAT,
-    DEPENDENCIES,
-    LINTS,
-    DOCUMENTATION,
-    TESTS,
-    WITHOUT_TLS,
-    DOCTESTS,
-    COMPAT,
-    MAIN,
-    INSTALL,
-    FUZZ,
-    MUTANTS,
-    BODIES,
-    BOOK,
-];
+/// The stages of CI, which must finish in 20 minutes from a clean clone on two cores.
+const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
+
+/// Each of these compiles the library again, with other features or other flags.
+const FULL_ONLY: &[Stage] = &[WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
+    let all = [DEFAULT, FULL_ONLY].concat();
     let left_out = |run: &[Stage]| -> Vec<&'static str> {
-        ALL.iter().map(|stage| stage.name).filter(|name| run.iter().all(|stage| stage.name != *name)).collect()
+        all.iter().map(|stage| stage.name).filter(|name| run.iter().all(|stage| stage.name != *name)).collect()
     };
     workspace.incremental = !matches!(part, Part::All { .. });
     match part {
-        Part::All { from } => {
-            let first = from.as_ref().map_or(Some(0), |from| ALL.iter().position(|stage| stage.name == from));
-            let stages = first.and_then(|first| ALL.get(first..)).ok_or_else(|| {
-                let names: Vec<&str> = ALL.iter().map(|stage| stage.name).collect();
-                format!("there is no stage `{}`; there are: {}", from.as_deref().unwrap_or_default(), names.join(", "))
-            })?;
+        Part::All { full, from } => {
+            let stages = starting_at(if *full { &all } else { DEFAULT }, from.as_deref())?;
             run_all(&workspace, stages, &left_out(stages))
         }
         Part::Quick => {
@@ -216,32 +213,25 @@ pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
             }
             workspace.only = Some(package.clone());
             let without_tls = (package == "saga-postgres").then_some(WITHOUT_TLS);
-            let doctests = workspace.has_library(package).then_some(DOCTESTS);
+            let doctests = workspace.has_libraries().then_some(DOCTESTS);
             let stages: Vec<Stage> = [FORMAT, LINTS, TESTS].into_iter().chain(without_tls).chain(doctests).collect();
             run_all(&workspace, &stages, &["what concerns other crates"])
         }
     }
 }
 
-fn one(result: Outcome<()>) -> Result<Count, Failed> {
-    result.map(|()| Count::ONE).map_err(Failed::from)
+fn starting_at<'a>(stages: &'a [Stage], first: Option<&str>) -> Outcome<&'a [Stage]> {
+    let Some(first) = first else { return Ok(stages) };
+    let names: Vec<&str> = stages.iter().map(|stage| stage.name).collect();
+    match names.iter().position(|name| *name == first) {
+        Some(index) => Ok(&stages[index..]),
+        None if FULL_ONLY.iter().any(|stage| stage.name == first) => Err(format!("the stage `{first}` needs `--full`")),
+        None => Err(format!("there is no stage `{first}`; there are: {}", names.join(", "))),
+    }
 }
 
-fn documentation(workspace: &Workspace) -> Outcome<()> {
-    // With `--examples` cargo chooses the features that `lints` has checked the dependencies with. It then documents only the targets that are named.
-    let mut doc = workspace.cargo(&["doc", "--workspace", "--all-features", "--no-deps", "--lib", "--examples"]);
-    for package in packages(&metadata(&workspace.root, &["--no-deps"])?) {
-        let library = targets(package).find(|target| target["kind"][0] == "lib");
-        let programs = targets(package).filter(|target| target["kind"][0] == "bin" && target["doc"] == true);
-        for name in programs.filter_map(|program| program["name"].as_str()) {
-            // As by default: a program with the name of its library would overwrite the library's pages.
-            if library.is_none_or(|library| library["name"] != name.replace('-', "_")) {
-                doc.args(["--bin", name]);
-            }
-        }
-    }
-    doc.env("RUSTDOCFLAGS", "-D warnings");
-    succeed(doc)
+fn one(result: Outcome<()>) -> Result<Count, Failed> {
+    result.map(|()| Count::ONE).map_err(Failed::from)
 }
 
 /// Refuses a run of the whole workspace in which too few tests passed.
@@ -255,9 +245,20 @@ fn at_least(workspace: &Workspace, fewest: u64, count: Count) -> Result<Count, F
 
 fn nextest(workspace: &Workspace) -> Outcome<Command> {
     tools::nextest(workspace)?;
-    // Many tests wait for leases and servers: one more than there are processors uses the time.
-    let threads = std::thread::available_parallelism().map_or(2, |processors| processors.get() + 1).to_string();
-    Ok(workspace.cargo(&["nextest", "run", "--test-threads", &threads]))
+    Ok(workspace.cargo(&["nextest", "run", "--test-threads", &tools::test_threads()]))
+}
+
+fn build_tests(workspace: &Workspace) -> Outcome<()> {
+    succeed(workspace.cargo(&["test", "--no-run", "--workspace", "--all-features"]))
+}
+
+/// Installing mostly waits for the network and the disk, so it runs beside the compiler.
+fn build(workspace: &Workspace) -> Outcome<()> {
+    std::thread::scope(|scope| {
+        let installing = scope.spawn(|| tools::programs(workspace));
+        let built = build_tests(workspace);
+        built.and(installing.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })
 }
 
 fn tests(workspace: &Workspace) -> Result<Count, Failed> {
@@ -316,8 +317,10 @@ fn main_job(workspace: &Workspace) -> Outcome<()> {
     if !workspace.has(MAIN_JOB) {
         return Err(format!("the workspace has no member `{MAIN_JOB}`, but the README's main job is to run it"));
     }
-    let mut job = workspace.cargo(&["run", "--package", MAIN_JOB]);
+    // The tests have built the program. `cargo run` would choose other features, and compile the library again.
+    build_tests(workspace)?;
+    let mut job = Command::new(workspace.target.join("debug").join(MAIN_JOB));
     // It must work unattended.
-    job.stdin(Stdio::null());
+    job.current_dir(&workspace.root).stdin(Stdio::null());
     succeed(job)
 }

@@ -42,6 +42,11 @@ pub(crate) fn nextest(workspace: &Workspace) -> Outcome<()> {
     NEXTEST.provide(workspace)
 }
 
+/// How many tests run at a time. More than there are processors, because many tests mostly wait for leases and servers.
+pub(crate) fn test_threads() -> String {
+    (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + 3).to_string()
+}
+
 /// Makes sure that mdbook is there and gives a command for it.
 pub(crate) fn mdbook(workspace: &Workspace) -> Outcome<Command> {
     MDBOOK.provide(workspace)?;
@@ -53,44 +58,47 @@ pub(crate) fn mdbook_build_command(workspace: &Workspace) -> Option<Command> {
     (!MDBOOK.is_there(workspace)).then(|| MDBOOK.install_command(workspace))
 }
 
-/// Makes sure that what the tests start for themselves is there: two servers, a pooler, wrong clocks, and a browser. On Debian, as root, it is installed.
-///
-/// A check of one crate asks only for the programs of that crate.
+/// A program that tests start: its package in Debian, and whether the machine has it.
+type Program = (&'static str, fn() -> bool);
+
+const POSTGRES: Program = ("postgresql", has_postgres);
+const FAKETIME: Program = ("faketime", has_faketime);
+
+/// Makes sure that the servers, the browser and the other programs that the tests start are there. A check of one crate asks only for
+/// the programs of that crate.
 pub(crate) fn programs(workspace: &Workspace) -> Outcome<()> {
     let is_checked = |package: &str| workspace.only.as_deref().is_none_or(|only| only == package);
     let mut checked = workspace.members.iter().filter(|(name, _)| is_checked(name));
-    if checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster"))) {
-        postgres()?;
-    }
-    if is_checked("saga-postgres") {
-        program("pgbouncer", || is_there("pgbouncer"), "")?;
-    }
-    if is_checked("saga-nats") {
-        program("nats-server", || is_there("nats-server"), "")?;
-    }
-    if is_checked("saga-crash") {
-        program("faketime", has_faketime, "")?;
-    }
-    if ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked) {
-        program("chromium", || is_on_path("chromium"), "")?;
-        program("chromium-driver", || is_on_path("chromedriver"), "")?;
-    }
-    Ok(())
+    let starts_postgres =
+        checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
+    let starts_browser = ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked);
+    let programs: [(bool, Program); 6] = [
+        (starts_postgres, POSTGRES),
+        (is_checked("saga-postgres"), ("pgbouncer", || is_there("pgbouncer"))),
+        (is_checked("saga-nats"), ("nats-server", || is_there("nats-server"))),
+        (is_checked("saga-crash"), FAKETIME),
+        (starts_browser, ("chromium", || is_on_path("chromium"))),
+        (starts_browser, ("chromium-driver", || is_on_path("chromedriver"))),
+    ];
+    install(&programs.into_iter().filter_map(|(needed, program)| needed.then_some(program)).collect::<Vec<_>>())
 }
 
 /// Makes sure that the programs of PostgreSQL are there.
 pub(crate) fn postgres() -> Outcome<()> {
-    program("postgresql", has_postgres, ", or name the folder of its programs in SAGA_POSTGRES")
+    install(&[POSTGRES])
 }
 
 /// Makes sure that the programs of a replicated cluster are there.
 pub(crate) fn patroni() -> Outcome<()> {
-    postgres()?;
-    program("etcd-server", || is_on_path("etcd"), "")?;
-    program("patroni", || is_on_path("patroni"), "")?;
-    program("python3-etcd", patroni_speaks_to_etcd, "")?;
-    program("haproxy", || is_there("haproxy"), "")?;
-    program("faketime", has_faketime, "")
+    install(&[
+        POSTGRES,
+        ("etcd-server", || is_on_path("etcd")),
+        ("patroni", || is_on_path("patroni")),
+        ("haproxy", || is_there("haproxy")),
+        FAKETIME,
+    ])?;
+    // Whether this one is needed depends on where Patroni came from.
+    install(&[("python3-etcd", patroni_speaks_to_etcd)])
 }
 
 /// Debian's Patroni may come with the client of another store of its state. One from elsewhere is taken as it is.
@@ -99,22 +107,28 @@ fn patroni_speaks_to_etcd() -> bool {
     !exists("/usr/lib/python3/dist-packages/patroni") || exists("/usr/lib/python3/dist-packages/etcd")
 }
 
-/// A program, by the name of its package in Debian.
-fn program(package: &str, is_there: fn() -> bool, otherwise: &str) -> Outcome<()> {
-    if is_there() {
+/// Installs the missing programs with one call of `apt-get`, which works on Debian as root.
+fn install(programs: &[Program]) -> Outcome<()> {
+    let missing =
+        || -> Vec<&str> { programs.iter().filter(|(_, is_there)| !is_there()).map(|(package, _)| *package).collect() };
+    let packages = missing();
+    if packages.is_empty() {
         return Ok(());
     }
-    let how = format!("install it (Debian: `apt-get install {package}`){otherwise}");
-    println!("  {package} is missing: asking apt-get for it, once");
-    let apt = |arguments: &[&str]| {
+    let mut how = format!("install what is missing (Debian: `apt-get install {}`)", packages.join(" "));
+    if packages.contains(&POSTGRES.0) {
+        how.push_str("; SAGA_POSTGRES can name the folder of PostgreSQL's programs");
+    }
+    println!("  installing with apt-get: {}", packages.join(", "));
+    let apt = |arguments: &[&str], packages: &[&str]| {
         let mut command = Command::new("apt-get");
-        command.args(arguments).env("DEBIAN_FRONTEND", "noninteractive");
+        command.args(arguments).args(packages).env("DEBIAN_FRONTEND", "noninteractive");
         succeed(command)
     };
-    let installed = apt(&["update", "--quiet"])
-        .and_then(|()| apt(&["install", "--yes", "--quiet", "--no-install-recommends", package]));
+    let installed = apt(&["update", "--quiet"], &[])
+        .and_then(|()| apt(&["install", "--yes", "--quiet", "--no-install-recommends"], &packages));
     match installed {
-        Ok(()) if is_there() => Ok(()),
+        Ok(()) if missing().is_empty() => Ok(()),
         Ok(()) => Err(format!("apt-get installed something else: {how}")),
         Err(error) => Err(format!("{error}\n{how}")),
     }

@@ -41,9 +41,10 @@ impl Workspace {
         self.members.iter().any(|(name, _)| name == package)
     }
 
-    /// Whether the member with this name is a library, and so has examples that run.
-    pub(crate) fn has_library(&self, package: &str) -> bool {
-        self.members.iter().any(|(name, folder)| name == package && folder.join("src/lib.rs").exists())
+    /// Whether the check includes a library. Cargo refuses `--lib` and `--doc` otherwise.
+    pub(crate) fn has_libraries(&self) -> bool {
+        let is_checked = |name: &String| self.only.as_ref().is_none_or(|only| only == name);
+        self.members.iter().any(|(name, folder)| is_checked(name) && folder.join("src/lib.rs").exists())
     }
 
     /// What a check is about, as cargo takes it.
@@ -57,6 +58,9 @@ impl Workspace {
         command.args(arguments).env("PATH", self.path_with_tools());
         if !self.incremental {
             command.env("CARGO_INCREMENTAL", "0");
+            // Other crates keep the processors busy, and splitting a crate into several units only adds work.
+            command.env("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1");
+            command.env("CARGO_PROFILE_DEV_BUILD_OVERRIDE_CODEGEN_UNITS", "1");
         }
         command
     }

@@ -3,17 +3,16 @@
 //! Each release has a folder below `tests/compat`; the README there says what is in it. Decides nothing about how items are written: see `saga-items`.
 
 mod items;
-mod rustdoc;
-
-pub(crate) use rustdoc::{described, is_asked};
 
 use crate::Outcome;
+use crate::documentation;
 use crate::junit::counted;
-use crate::stage::{Count, Failed};
+use crate::stage::{Count, Failed, succeed};
 use crate::tools;
 use crate::workspace::Workspace;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// The public items of one crate, one a line; by the crate's name.
 type Lists = BTreeMap<String, String>;
@@ -25,32 +24,36 @@ pub(crate) fn run(workspace: &Workspace) -> Outcome<()> {
     Ok(())
 }
 
-/// Both checks, for each release that is kept. The first does not hide what the second finds.
+/// The workspace of the frozen programs, from the root.
+const FOLDER: &str = "tests/compat";
+
+/// Both checks. A failure of the first does not hide what the second finds.
 pub(crate) fn check(workspace: &Workspace) -> Result<Count, Failed> {
     let (mut count, mut whys) = (Count::default(), Vec::new());
-    let releases = releases(&workspace.root.join("tests/compat"))?;
-    if releases.is_empty() {
-        return Err(String::from("no release is kept below tests/compat").into());
-    }
-    let mut note = |result: Result<Count, Failed>| match result {
-        Ok(passed) => count = count.plus(passed),
-        Err(failed) => {
-            count = count.plus(failed.count);
-            whys.push(failed.why);
+    for result in [public_items(workspace), programs(workspace)] {
+        match result {
+            Ok(passed) => count = count.plus(passed),
+            Err(failed) => {
+                count = count.plus(failed.count);
+                whys.push(failed.why);
+            }
         }
-    };
-    note(public_items(workspace, &releases));
-    for release in &releases {
-        note(programs(workspace, release));
     }
     if whys.is_empty() { Ok(count) } else { Err(Failed { why: whys.join("\n\n"), count }) }
 }
 
-/// The folders of the releases, and of commits between them that first stored data in another format: those with stored runs.
-fn releases(folder: &Path) -> Outcome<Vec<PathBuf>> {
-    let mut found: Vec<PathBuf> = entries(folder)?.into_iter().filter(|path| path.join("stored").is_dir()).collect();
+/// The builds of both checks. The first has a target folder of its own, so the tests get the lock of the common one before the second.
+pub(crate) fn build_commands(workspace: &Workspace) -> Vec<Command> {
+    let programs = cargo_for_programs(workspace, &["test", "--no-run"]);
+    std::iter::once(items_tool(workspace, "build")).chain(programs).collect()
+}
+
+/// The folders of the releases. Those of other commits have stored runs, and promise no items.
+fn releases(workspace: &Workspace) -> Outcome<Vec<PathBuf>> {
+    let mut found = entries(&workspace.root.join(FOLDER))?;
+    found.retain(|path| path.join("public").is_dir());
     found.sort();
-    Ok(found)
+    if found.is_empty() { Err(format!("{FOLDER} has no release")) } else { Ok(found) }
 }
 
 fn entries(folder: &Path) -> Outcome<Vec<PathBuf>> {
@@ -68,14 +71,33 @@ fn lists(folder: &Path) -> Outcome<Lists> {
     entries(folder)?.into_iter().map(read).collect()
 }
 
-fn public_items(workspace: &Workspace, releases: &[PathBuf]) -> Result<Count, Failed> {
+/// `cargo build` or `cargo run` for the program that turns rustdoc's JSON into a list.
+fn items_tool(workspace: &Workspace, verb: &str) -> Command {
+    let mut command = workspace.cargo(&[verb, "--quiet", "--locked", "--manifest-path"]);
+    command.arg(Path::new(FOLDER).join("items/Cargo.toml")).env("CARGO_TARGET_DIR", workspace.tools().join("items"));
+    command
+}
+
+/// The lists of the current code. They stay in the target folder, from where those of a new release are copied.
+fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>) -> Outcome<Lists> {
+    let (json, folder) = (documentation::json(workspace)?, workspace.target.join("compat"));
+    std::fs::create_dir_all(&folder).map_err(|error| format!("{} cannot be made: {error}", folder.display()))?;
+    for name in crates {
+        let mut items = items_tool(workspace, "run");
+        items.arg("--").arg(json.join(name).with_extension("json")).arg(folder.join(name).with_extension("txt"));
+        succeed(items)?;
+    }
+    lists(&folder)
+}
+
+fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
     let mut kept = Vec::new();
-    // What is no release promises no items.
-    for release in releases.iter().filter(|release| release.join("public").is_dir()) {
-        kept.push((release, lists(&release.join("public"))?));
+    for release in releases(workspace)? {
+        let lists = lists(&release.join("public"))?;
+        kept.push((release, lists));
     }
     let crates = kept.iter().flat_map(|(_, lists)| lists.keys().map(String::as_str)).collect();
-    let today = rustdoc::lists(workspace, &crates)?;
+    let today = current_lists(workspace, &crates)?;
     let mut why = String::new();
     for (release, lists) in kept {
         let name = release.file_name().unwrap_or_default().to_string_lossy();
@@ -95,20 +117,29 @@ fn public_items(workspace: &Workspace, releases: &[PathBuf]) -> Result<Count, Fa
     .into())
 }
 
-fn programs(workspace: &Workspace, release: &Path) -> Result<Count, Failed> {
+/// A cargo command for all tests of the frozen programs.
+fn cargo_for_programs(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
+    let folder = workspace.root.join(FOLDER);
+    // With the root's versions, the dependencies are built already. Cargo removes what is not needed here.
+    let copied = std::fs::copy(workspace.root.join("Cargo.lock"), folder.join("Cargo.lock"));
+    copied.map_err(|error| format!("cannot copy Cargo.lock to {FOLDER}: {error}"))?;
+    let mut command = workspace.cargo(arguments);
+    command.args(["--workspace", "--test", "*"]).current_dir(folder);
+    // Only intermediate files are shared: the frozen examples have the names of the current ones, which the tests may be running.
+    command.env("CARGO_BUILD_BUILD_DIR", &workspace.target).env("CARGO_TARGET_DIR", workspace.target.join("frozen"));
+    Ok(command)
+}
+
+fn programs(workspace: &Workspace) -> Result<Count, Failed> {
     tools::nextest(workspace)?;
-    // The versions of the root: what its stages have built is not built again. Cargo takes out what is not needed here.
-    let copied = std::fs::copy(workspace.root.join("Cargo.lock"), release.join("Cargo.lock"));
-    copied.map_err(|error| format!("{} gets no Cargo.lock: {error}", release.display()))?;
-    let mut command = workspace.cargo(&["nextest", "run", "--workspace", "--test", "*"]);
-    command.current_dir(release).env("CARGO_TARGET_DIR", &workspace.target);
-    // What is built goes into the common folder, nextest's report does not.
-    counted(&release.join("target"), command).map_err(|failed| Failed {
+    tools::postgres()?;
+    let command = cargo_for_programs(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])?;
+    // Nextest writes its report below the workspace that it runs, whatever the target folder is.
+    counted(&workspace.root.join(FOLDER).join("target"), command).map_err(|failed| Failed {
         why: format!(
-            "{}\nA program of {} no longer compiles or no longer works. Nothing is changed there: give back what it uses, as a deprecated alias \
-             where there is something new; for stored data write a migration, or read the old form.",
-            failed.why,
-            release.strip_prefix(&workspace.root).unwrap_or(release).display()
+            "{}\nA program of an earlier release no longer compiles or no longer works. Do not change it: restore what it uses, as a \
+             deprecated alias if there is a new name. For stored data, write a migration or read the old format.",
+            failed.why
         ),
         count: failed.count,
     })

@@ -6,8 +6,6 @@ mod inner {
     pub use saga_core as sagas;
 }
 
-mod surface;
-
 #[path = "../../tests/tests/adoption.rs"]
 mod adoption;
 #[path = "../../tests/tests/aside.rs"]
