@@ -1,0 +1,108 @@
+//! A subscription whose customer does not pay: letters with growing pauses, and an end.
+
+// ANCHOR: saga
+use book_snippets::{Gateway, GatewayError};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+use typed_sagas::{Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Paid;
+
+#[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
+pub enum Ended {
+    #[error("not paid after the last warning")]
+    Unpaid,
+    #[error(transparent)]
+    Step(#[from] StepError<GatewayError>),
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn subscription(cx: &mut Saga, customer: String, first_pause: Duration) -> Result<String, Ended> {
+    open_access(cx, &customer).await?;
+    let mut pause = first_pause;
+    for letter in ["invoice", "reminder", "last warning"] {
+        let _ = write(cx, &customer, letter).await; // if it cannot be sent, the next one may arrive
+        if let Some(Paid) = signal::<Paid>(cx).within(pause).await {
+            return Ok(format!("paid after the {letter}"));
+        }
+        pause *= 2;
+    }
+    Err(Ended::Unpaid) // undoes `open_access`
+}
+
+#[step(compensable(undo = close_access), idempotent(key))]
+pub async fn open_access(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, GatewayError> {
+    cx.env().apply("open access", cx.key()).await
+}
+
+pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().take_back("close access", cx.effect_key()).await
+}
+
+/// `verifiable` alone: a letter is never undone, but it can be looked up.
+#[step(verifiable(check = find_letter), idempotent(key))]
+pub async fn write(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<u64, GatewayError> {
+    cx.env().apply("letter", cx.key()).await
+}
+
+pub async fn find_letter(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<Found<u64>, GatewayError> {
+    let letter = cx.env().look("find letter").await?;
+    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(letter) } else { Found::NotApplied })
+}
+// ANCHOR_END: saga
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use book_snippets::{Told, settings};
+    use std::{error::Error, sync::Arc};
+    use typed_sagas::{
+        Engine, RunOutcome,
+        decide::State,
+        simulate::explore,
+        store::MemoryStore,
+        time::{days, millis, minutes},
+    };
+
+    #[tokio::test]
+    async fn who_does_not_pay_loses_access() -> Result<(), Box<dyn Error>> {
+        let gateway = Gateway::default();
+        let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
+        let engine = engine.saga::<subscription>().settings(settings()).start().await?;
+        // ANCHOR: run
+        let run = engine.start(subscription("anna".to_owned(), days(14))).key("anna/2026-05").await?;
+        run.send_once("payment 4711", Paid).await?;
+        assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the invoice".to_owned()));
+        assert_eq!(gateway.sent(), ["open access", "letter"]);
+
+        let run = engine.start(subscription("ben".to_owned(), millis(10))).key("ben/2026-05").await?;
+        assert_eq!(run.outcome().await?, RunOutcome::Refused(Ended::Unpaid));
+        assert_eq!(gateway.sent()[2..], ["open access", "letter", "letter", "letter", "close access"]);
+        // ANCHOR_END: run
+
+        gateway.tell("letter", &[Told::Refuse]);
+        let run = engine.start(subscription("cleo".to_owned(), millis(200))).await?;
+        while gateway.sent().len() < 10 {
+            tokio::time::sleep(millis(5)).await;
+        }
+        run.send(Paid).await?;
+        assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the reminder".to_owned()));
+        Ok(())
+    }
+
+    #[test]
+    fn access_is_open_exactly_as_long_as_it_is_paid() {
+        let explored = explore(|| subscription("anna".to_owned(), minutes(1)))
+            .environment(|_| Gateway::default())
+            .signal(Paid)
+            .check("whoever has paid has access", |end| {
+                let open = end.world.keys().iter().any(|key| key.ends_with(":open_access"));
+                open == (end.state == State::Completed) || end.state == State::Review
+            })
+            .faults(1)
+            .run();
+        let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
+        assert!(summary.schedules > 150 && summary.ends.len() > 8, "{summary}");
+    }
+}

@@ -1,0 +1,153 @@
+//! Several people must approve a purchase. One "no" ends it; who does not answer is reminded twice.
+
+// ANCHOR: saga
+use book_snippets::{Gateway, GatewayError};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeSet, time::Duration};
+use typed_sagas::{Done, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Vote {
+    pub by: String,
+    pub agrees: bool,
+}
+
+#[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
+pub enum NotApproved {
+    #[error("{0} said no")]
+    Rejected(String),
+    #[error("no answer from {0:?}")]
+    Silent(BTreeSet<String>),
+    #[error(transparent)]
+    Step(#[from] StepError<GatewayError>),
+}
+
+#[saga(version = 1, owner = "purchasing")]
+pub async fn purchase(
+    cx: &mut Saga,
+    euros: u32,
+    approvers: BTreeSet<String>,
+    pause: Duration,
+) -> Result<u64, NotApproved> {
+    let budget = hold_budget(cx, euros).await?;
+    let mut missing = approvers;
+    // The first round asks, and two more remind.
+    for _ in 0..3 {
+        for approver in &missing {
+            ask(cx, approver).await?;
+        }
+        for _ in 0..missing.len() {
+            match signal::<Vote>(cx).within(pause).await {
+                Some(Vote { by, agrees: true }) => drop(missing.remove(&by)),
+                Some(Vote { by, .. }) => return Err(NotApproved::Rejected(by)),
+                None => break,
+            }
+        }
+    }
+    if !missing.is_empty() {
+        return Err(NotApproved::Silent(missing));
+    }
+    Ok(order(cx, budget).await?.into_inner())
+}
+
+/// Puts the purchase on an approver's list.
+#[step(compensable(undo = withdraw), idempotent(key))]
+pub async fn ask(cx: &StepCx<Gateway>, _approver: &str) -> Result<u64, GatewayError> {
+    cx.env().apply("ask", cx.key()).await
+}
+
+/// Takes it off the list again.
+pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().take_back("withdraw", cx.effect_key()).await
+}
+
+#[step(compensable(undo = free_budget), idempotent(key))]
+pub async fn hold_budget(cx: &StepCx<Gateway>, _euros: u32) -> Result<u64, GatewayError> {
+    cx.env().apply("hold budget", cx.key()).await
+}
+
+pub async fn free_budget(cx: &UndoCx<Gateway>, _euros: u32, _held: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().take_back("free budget", cx.effect_key()).await
+}
+
+#[step(irreversible, idempotent(key))]
+pub async fn order(cx: &StepCx<Gateway>, _budget: Done<hold_budget>) -> Result<u64, GatewayError> {
+    cx.env().apply("order", cx.key()).await
+}
+// ANCHOR_END: saga
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use book_snippets::settings;
+    use std::{error::Error, sync::Arc};
+    use typed_sagas::{
+        Engine, RunOutcome,
+        decide::State,
+        simulate::explore,
+        store::MemoryStore,
+        time::{days, millis, minutes},
+    };
+
+    // ANCHOR: words
+    fn people(names: &[&str]) -> BTreeSet<String> {
+        names.iter().map(|name| (*name).to_owned()).collect()
+    }
+
+    fn vote(by: &str, agrees: bool) -> Vote {
+        Vote { by: by.to_owned(), agrees }
+    }
+    // ANCHOR_END: words
+
+    #[tokio::test]
+    async fn all_must_agree() -> Result<(), Box<dyn Error>> {
+        let gateway = Gateway::default();
+        let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
+        let engine = engine.saga::<purchase>().settings(settings()).start().await?;
+        // ANCHOR: run
+        let run = engine.start(purchase(900, people(&["anna", "ben"]), days(3))).await?;
+        run.send_once("anna", vote("anna", true)).await?;
+        run.send_once("ben", vote("ben", true)).await?;
+        assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
+        assert_eq!(gateway.effects(), ["hold budget", "ask", "ask", "order"]);
+
+        let run = engine.start(purchase(900, people(&["anna", "ben"]), days(3))).await?;
+        run.send_once("ben", vote("ben", false)).await?; // the run does not wait for anna any more
+        assert_eq!(run.outcome().await?, RunOutcome::Refused(NotApproved::Rejected("ben".to_owned())));
+        assert_eq!(gateway.effects().len(), 4); // nothing is left of the second run
+        // ANCHOR_END: run
+
+        let before = gateway.sent().len();
+        let run = engine.start(purchase(900, people(&["anna", "ben"]), millis(30))).await?;
+        run.send_once("anna", vote("anna", true)).await?;
+        assert_eq!(run.outcome().await?, RunOutcome::Refused(NotApproved::Silent(people(&["ben"]))));
+        let asked = ["hold budget", "ask", "ask", "ask", "ask"];
+        let undone = ["withdraw", "withdraw", "withdraw", "withdraw", "free budget"];
+        assert_eq!(gateway.sent()[before..], [asked, undone].concat());
+        Ok(())
+    }
+
+    #[test]
+    fn nothing_is_ordered_without_ben() {
+        let explored = explore(|| purchase(900, people(&["anna", "ben"]), minutes(1)))
+            .environment(|_| Gateway::default())
+            .signal(vote("anna", true))
+            .signal(vote("ben", false))
+            .check("nothing is ordered", |end| end.state == State::Refused)
+            .faults(0)
+            .run();
+        let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
+        assert!(summary.schedules > 20, "{summary}");
+    }
+
+    #[test]
+    fn nothing_is_left_of_a_purchase_that_is_not_ordered() {
+        let explored = explore(|| purchase(900, people(&["anna"]), minutes(1)))
+            .environment(|_| Gateway::default())
+            .signal(vote("anna", true))
+            .faults(1)
+            .run();
+        let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
+        assert!(summary.schedules > 100 && summary.ends.len() > 3, "{summary}");
+    }
+}

@@ -1,0 +1,17 @@
+//! The people who look after the runs of a snippet.
+
+use std::sync::Arc;
+use typed_sagas::operator::{Operator, OperatorClient, Principal, Role};
+use typed_sagas::store::MemoryStore;
+use typed_sagas::store::audit::{Actor, ActorKind};
+
+/// Somebody with this role, who may read payloads.
+pub fn person(store: &Arc<MemoryStore>, id: &str, role: Role) -> Operator {
+    let actor = Actor { id: id.to_owned(), name: id.to_owned(), kind: ActorKind::Person };
+    OperatorClient::new(store.clone()).operator(Principal {
+        actor,
+        role,
+        payloads: true,
+        origin: "the book".to_owned(),
+    })
+}

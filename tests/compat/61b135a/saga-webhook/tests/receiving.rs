@@ -1,0 +1,361 @@
+//! A provider's webhooks reach runs: over HTTP, with an engine and a SQLite file.
+#![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
+
+use axum::Router;
+use saga_core::decide::State;
+use saga_core::journal::{Decision, Reason};
+use saga_core::operator::{Operator, OperatorClient, Principal, Question, Report, Reported, Role};
+use saga_core::store::audit::{ActorKind, AuditFilter};
+use saga_core::store::{Page, QuestionFilter};
+use saga_core::{
+    CancelAnswer, Engine, Failure, Handle, Made, RunOutcome, Saga, Settings, StepCx, StepError, Timestamp, UndoCx,
+    saga, step,
+};
+use saga_faults::{person, wait_for, wait_until};
+use saga_sqlite::SqliteStore;
+use saga_webhook::{Receiver, Signatures};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::net::TcpListener;
+use tokio::sync::RwLock;
+
+const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+const FORMER: &str = "whsec_AAAA9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+const FOREIGN: &str = "whsec_BBBB9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+
+#[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
+#[error("lost")]
+#[failure(unknown)]
+pub struct Lost;
+
+/// While a test holds it, requests to the provider stay under way.
+type Gate = Arc<RwLock<()>>;
+
+#[step(compensable(undo = refund), not_idempotent, unknown = review, approval = "two")]
+pub async fn charge(cx: &StepCx<Gate>, is_answered: bool) -> Result<String, Lost> {
+    drop(cx.env().read().await);
+    if is_answered { Ok("ch_0".to_owned()) } else { Err(Lost) }
+}
+
+pub async fn refund(cx: &UndoCx<Gate>, _is_answered: bool, _made: Made<'_, String>) -> Result<(), Lost> {
+    drop(cx.env().read().await);
+    Ok(())
+}
+
+#[saga(version = 1, owner = "payments")]
+pub async fn order(cx: &mut Saga, is_answered: bool, is_wanted: bool) -> Result<String, StepError<Lost>> {
+    let charged = charge(cx, is_answered).await?;
+    if !is_wanted {
+        saga_core::sleep(cx, Duration::from_secs(3_600)).await;
+    }
+    Ok(charged.into_inner())
+}
+
+#[derive(Deserialize)]
+struct Event {
+    kind: String,
+    key: String,
+    second: Option<u64>,
+}
+
+fn read(body: &[u8]) -> serde_json::Result<Option<Report>> {
+    let Event { kind, key, second } = serde_json::from_slice(body)?;
+    let report = match kind.as_str() {
+        "succeeded" => Report::applied::<charge>(key, &"ch_1".to_owned()).evidence("evt_1"),
+        "failed" => Report::not_applied::<charge>(key),
+        _ => return Ok(None),
+    };
+    Ok(Some(second.into_iter().fold(report, Report::at_second)))
+}
+
+struct Shop {
+    folder: tempfile::TempDir,
+    engine: Engine<Gate>,
+    gate: Gate,
+    client: OperatorClient,
+    url: String,
+}
+
+async fn shop() -> Shop {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Arc::new(SqliteStore::open(folder.path().join("sagas.db")).unwrap());
+    let mut settings = Settings::default();
+    settings.poll = Duration::from_millis(20);
+    let gate = Gate::default();
+    let engine = Engine::builder(store.clone(), gate.clone()).saga::<order>().settings(settings).start().await.unwrap();
+    let client = OperatorClient::new(store);
+    let route = |signatures| Receiver::new(&client, "provider", signatures, read).largest_body(1_000).route();
+    let app = Router::new()
+        .route("/stripe", route(Signatures::stripe([SECRET, FORMER]).unwrap()))
+        .route("/standard", route(Signatures::standard([SECRET, FORMER]).unwrap()));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move { axum::serve(listener, app).await });
+    Shop { folder, engine, gate, client, url }
+}
+
+fn signed(scheme: &str, secrets: &[&str], body: &str, at: SystemTime) -> Vec<(&'static str, String)> {
+    let signatures = if scheme == "stripe" { Signatures::stripe(secrets) } else { Signatures::standard(secrets) };
+    signatures.unwrap().sign("msg_1", body.as_bytes(), at)
+}
+
+fn event(kind: &str, run: &Handle<order>) -> Value {
+    json!({ "kind": kind, "key": format!("{}:0:charge", run.run()) })
+}
+
+impl Shop {
+    /// The status and the text of the answer.
+    async fn post(&self, scheme: &str, headers: Vec<(&'static str, String)>, body: &str) -> String {
+        let (url, body) = (format!("{}/{scheme}", self.url), body.to_owned());
+        let posting = tokio::task::spawn_blocking(move || {
+            let request = ureq::post(url).config().proxy(None).http_status_as_error(false).build();
+            let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+            let mut answer = request.send(body).unwrap();
+            format!("{} {}", answer.status().as_u16(), answer.body_mut().read_to_string().unwrap())
+        });
+        posting.await.unwrap()
+    }
+
+    async fn deliver(&self, event: &Value) -> String {
+        let body = event.to_string();
+        self.post("stripe", signed("stripe", &[SECRET], &body, SystemTime::now()), &body).await
+    }
+
+    async fn started(&self, is_answered: bool, is_wanted: bool, state: State) -> Handle<order> {
+        let run = self.engine.start(order(is_answered, is_wanted)).await.unwrap();
+        wait_until!(run.status().await.unwrap().state == state);
+        run
+    }
+
+    async fn in_doubt(&self) -> Handle<order> {
+        self.started(false, true, State::Review).await
+    }
+
+    fn approver(&self, name: &str) -> Operator {
+        self.client.operator(person(name, Role::Approver))
+    }
+
+    async fn reviews(&self) -> Vec<Question> {
+        self.approver("anna").questions(QuestionFilter::default(), Page::first(10)).await.unwrap()
+    }
+
+    /// Two people decide the only open review.
+    async fn decide(&self, decision: Decision) {
+        let Question { run, review, .. } = self.reviews().await.remove(0);
+        assert!(self.approver("anna").decide(run, review, decision, "I looked", None).await.unwrap().is_accepted());
+        let proposed = self.reviews().await.remove(0).proposed.unwrap().at;
+        assert!(self.approver("carl").approve(run, review, proposed, "", None).await.unwrap().is_accepted());
+    }
+
+    async fn audit(&self) -> Vec<String> {
+        let entries = self.client.store().audit(AuditFilter::default(), 0, 100).await.unwrap();
+        entries.into_iter().map(|entry| entry.text).collect()
+    }
+
+    async fn has_entry(&self, run: &Handle<order>, kind: &str) -> bool {
+        let journal = self.client.store().journal(run.run(), 0, 100).await.unwrap();
+        journal.iter().any(|entry| entry.kind == kind)
+    }
+
+    /// The first attempt of a step begins with its intent, so the only attempt with an entry of its own is the undo.
+    async fn undo_began(&self, run: &Handle<order>) -> Option<Timestamp> {
+        let journal = self.client.store().journal(run.run(), 0, 100).await.unwrap();
+        journal.iter().find(|entry| entry.kind == "attempt_started").map(|entry| entry.at)
+    }
+
+    /// All that a report could write.
+    async fn written(&self, run: &Handle<order>) -> (usize, Vec<String>, usize) {
+        let journal = self.client.store().journal(run.run(), 0, 1_000).await.unwrap();
+        (journal.len(), self.audit().await, self.reviews().await.len())
+    }
+}
+
+async fn ended(run: &Handle<order>) -> RunOutcome<String, StepError<Lost>> {
+    wait_until!(run.status().await.unwrap().state.is_terminal());
+    run.outcome().await.unwrap()
+}
+
+#[tokio::test]
+async fn an_unknown_outcome_ends_without_a_person_and_a_repeated_delivery_changes_nothing() {
+    for scheme in ["stripe", "standard"] {
+        let shop = shop().await;
+        let run = shop.in_doubt().await;
+        let body = event("succeeded", &run).to_string();
+        let headers = signed(scheme, &[FOREIGN, FORMER], &body, SystemTime::now());
+        assert_eq!(shop.post(scheme, headers.clone(), &body).await, "200 settles an open step");
+        assert!(matches!(ended(&run).await, RunOutcome::Completed(id) if id == "ch_1"));
+        let written = shop.written(&run).await;
+        let (_, audit, 0) = &written else { panic!("a review is open") };
+        assert!(matches!(&audit[..], [one] if one.contains("provider") && one.contains("evt_1")), "{audit:?}");
+        assert_eq!(shop.post(scheme, headers, &body).await, "200 agrees with the journal");
+        assert_eq!(shop.written(&run).await, written);
+    }
+}
+
+#[tokio::test]
+async fn a_delivery_that_is_repeated_while_no_worker_runs_is_taken_once() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    shop.engine.stop(Duration::from_secs(30)).await;
+    let event = event("succeeded", &run);
+    let (first, second) = tokio::join!(shop.deliver(&event), shop.deliver(&event));
+    assert_eq!([first, second, shop.deliver(&event).await], ["200 settles an open step"; 3]);
+    let _worker = Engine::builder(shop.client.store().clone(), Gate::default()).saga::<order>().start().await.unwrap();
+    assert!(matches!(ended(&run).await, RunOutcome::Completed(_)));
+    let journal = shop.client.store().journal(run.run(), 0, 100).await.unwrap();
+    assert_eq!(journal.iter().filter(|entry| entry.kind == "effect_reported").count(), 1);
+}
+
+#[tokio::test]
+async fn a_failure_that_is_reported_refuses_the_run() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    assert_eq!(shop.deliver(&event("failed", &run)).await, "200 settles an open step");
+    assert!(matches!(ended(&run).await, RunOutcome::Refused(_)));
+    assert_eq!(shop.deliver(&event("failed", &run)).await, "200 agrees with the journal");
+}
+
+#[tokio::test]
+async fn money_after_its_undo_opens_one_review() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    shop.decide(Decision::Compensate).await;
+    assert!(matches!(ended(&run).await, RunOutcome::Refused(_)));
+    let (event, contradicts) = (event("succeeded", &run), "200 contradicts the journal: a review has it");
+    assert_eq!(shop.deliver(&event).await, contradicts);
+    let reviews = shop.reviews().await;
+    let [Question { reason: Reason::Discrepancy, owner, last, .. }] = &reviews[..] else { panic!("{reviews:?}") };
+    assert_eq!((owner.as_str(), last.code.as_deref()), ("payments", Some("only_there")));
+    let written = shop.written(&run).await;
+    assert_eq!(shop.deliver(&event).await, contradicts);
+    assert_eq!(shop.written(&run).await, written);
+
+    shop.decide(Decision::MarkUndone).await;
+    assert_eq!(shop.deliver(&event).await, contradicts);
+    assert!(shop.reviews().await.is_empty(), "what was put right is not asked again");
+}
+
+#[tokio::test]
+async fn money_that_is_reported_while_its_undo_is_under_way_opens_a_review() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    let held = shop.gate.write().await;
+    shop.decide(Decision::Compensate).await;
+    wait_for!(shop.undo_began(&run).await);
+    assert!(shop.deliver(&event("succeeded", &run)).await.starts_with("200"));
+    drop(held);
+    drop(ended(&run).await);
+    wait_until!(shop.reviews().await.iter().any(|review| review.reason == Reason::Discrepancy));
+}
+
+#[tokio::test]
+async fn a_report_that_overtakes_the_reply_is_not_lost() {
+    for (is_answered, kind, reviews) in [(false, "succeeded", 0), (true, "succeeded", 0), (true, "failed", 1)] {
+        let shop = shop().await;
+        let held = shop.gate.write().await;
+        let run = shop.engine.start(order(is_answered, true)).await.unwrap();
+        wait_until!(shop.has_entry(&run, "step_intended").await);
+        assert_eq!(shop.deliver(&event(kind, &run)).await, "200 settles an open step");
+        drop(held);
+        wait_until!(shop.has_entry(&run, "effect_reported").await, seconds = 30, "{is_answered} {kind}");
+        wait_until!(shop.reviews().await.len() == reviews, seconds = 30, "{is_answered} {kind}");
+    }
+}
+
+/// Providers count in whole seconds, and an undo often follows within the same one.
+#[tokio::test]
+async fn a_time_in_whole_seconds_hides_no_late_money_and_invents_none() {
+    let shop = shop().await;
+    let undo_second = async |run: &Handle<order>| {
+        drop(ended(run).await);
+        shop.undo_began(run).await.unwrap().0 / 1_000_000
+    };
+    let made = async |run: &Handle<order>, second: i64| {
+        let mut event = event("succeeded", run);
+        event["second"] = second.into();
+        shop.deliver(&event).await.contains("contradicts")
+    };
+    let never_confirmed = shop.in_doubt().await;
+    shop.decide(Decision::Compensate).await;
+    let second = undo_second(&never_confirmed).await;
+    assert_eq!([made(&never_confirmed, second - 1).await, made(&never_confirmed, second).await], [false, true]);
+
+    let confirmed = shop.started(true, false, State::Waiting).await;
+    assert_eq!(confirmed.cancel("anna", "not wanted").await.unwrap(), CancelAnswer::Accepted);
+    let second = undo_second(&confirmed).await;
+    assert_eq!([made(&confirmed, second).await, made(&confirmed, second + 1).await], [false, true]);
+}
+
+#[tokio::test]
+async fn a_failure_of_a_confirmed_effect_pauses_the_run_and_opens_a_review() {
+    let shop = shop().await;
+    let run = shop.started(true, false, State::Waiting).await;
+    assert!(shop.deliver(&event("failed", &run)).await.starts_with("200 contradicts"));
+    assert_eq!(wait_for!(shop.reviews().await.pop()).last.code.as_deref(), Some("only_here"));
+    wait_until!(shop.approver("anna").is_paused(run.run()).await.unwrap());
+}
+
+#[tokio::test]
+async fn bad_old_and_missing_signatures_write_nothing() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    let (body, written) = (event("succeeded", &run).to_string(), shop.written(&run).await);
+    let (now, hour) = (SystemTime::now(), Duration::from_secs(3_600));
+    for (scheme, other) in [("stripe", "standard"), ("standard", "stripe")] {
+        for (headers, expected) in [
+            (vec![], "400 the header `"),
+            (signed(other, &[SECRET], &body, now), "400 the header `"),
+            (signed(scheme, &[FOREIGN], &body, now), "400 no signature matches"),
+            (signed(scheme, &[SECRET], &format!("{body} "), now), "400 no signature matches"),
+            (signed(scheme, &[SECRET], &body, now - hour), "400 the request was signed more than 300 seconds"),
+            (signed(scheme, &[SECRET], &body, now + hour), "400 the request was signed more than 300 seconds"),
+            (signed(scheme, &[SECRET], &body, UNIX_EPOCH), "400 the request was signed more than 300 seconds"),
+        ] {
+            let answer = shop.post(scheme, headers.clone(), &body).await;
+            assert!(answer.starts_with(expected), "{scheme} {headers:?}: {answer}");
+        }
+    }
+    assert_eq!(shop.written(&run).await, written);
+}
+
+#[tokio::test]
+async fn the_provider_is_asked_to_repeat_only_what_a_repetition_can_help() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    assert_eq!(shop.deliver(&event("pending", &run)).await, "200 ignored");
+    for key in ["", "order-17", "a\0b\n", &format!("{}:7:charge", run.run()), &format!("{}:0:other", run.run())] {
+        assert_eq!(shop.deliver(&json!({ "kind": "succeeded", "key": key })).await, "200 no run has this key", "{key}");
+    }
+    assert!(shop.audit().await.iter().any(|record| record.contains("order-17")));
+    let unreadable = shop.deliver(&json!({ "card": "4111" })).await;
+    assert_eq!(unreadable, "500 the body cannot be read: the receiver's log says why");
+    let large = shop.deliver(&json!("x".repeat(999))).await;
+    assert_eq!(large, "413 the body is too large: expected at most 1000 bytes");
+
+    // A store that cannot take the report, and then can.
+    let file = rusqlite::Connection::open(shop.folder.path().join("sagas.db")).unwrap();
+    file.execute_batch("CREATE TRIGGER full BEFORE INSERT ON saga_audit BEGIN SELECT RAISE(ABORT, 'no room'); END")
+        .unwrap();
+    let event = event("succeeded", &run);
+    assert_eq!(shop.deliver(&event).await, "503 the report cannot be taken now: send it again later");
+    file.execute_batch("DROP TRIGGER full").unwrap();
+    assert_eq!(shop.deliver(&event).await, "200 settles an open step");
+}
+
+#[tokio::test]
+async fn a_viewer_and_a_person_cannot_report_and_the_try_is_in_the_audit_records() {
+    let shop = shop().await;
+    let run = shop.in_doubt().await;
+    let mut viewer = person("vera", Role::Viewer);
+    viewer.actor.kind = ActorKind::Key;
+    for principal in [viewer, person("adam", Role::Admin)] {
+        let Principal { actor, .. } = principal.clone();
+        let report = read(event("succeeded", &run).to_string().as_bytes()).unwrap().unwrap();
+        assert!(matches!(shop.client.operator(principal).report(report).await, Ok(Reported::Refused { .. })));
+        let record = shop.audit().await.pop().unwrap();
+        assert!(record.contains(&actor.id) && record.contains("refused"), "{record}");
+    }
+    assert_eq!(run.status().await.unwrap().state, State::Review);
+}

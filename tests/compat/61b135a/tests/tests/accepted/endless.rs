@@ -1,0 +1,23 @@
+//! A turn settles each undo: by an undo, or behind an irreversible step.
+
+use saga_tests::prelude::*;
+use typed_sagas::{again, undo};
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    let Ok(slot) = reserve(cx, id).await else { return again(cx, order(id)).await };
+    if id > 7 {
+        publish_reserved(cx, slot).await?;
+    } else {
+        undo(cx, slot).await?;
+    }
+    again(cx, order(id + 1)).await
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn behind_the_pivot(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    let slot = reserve(cx, id).await?;
+    publish_reserved(cx, slot).await?;
+    let _extra = reserve(cx, id).await.ok();
+    again(cx, behind_the_pivot(id + 1)).await
+}

@@ -1,0 +1,28 @@
+//! Parts within parts, in loops and in races; a requirement that a part meets; an error of a part behind the pivot that the saga lives with.
+
+use saga_tests::prelude::*;
+use typed_sagas::{first, part, start_detached, undo};
+
+#[part]
+async fn book(cx: &mut Saga, ids: &[u64]) -> Result<Done<reserve>, StepError<Refused>> {
+    reserve(cx, ids[0]).await
+}
+
+#[part(parts(book))]
+async fn book_if_approved(cx: &mut Saga, id: u64) -> Result<u64, Refusal> {
+    let Decision::Approve = signal::<Decision>(cx).forever().await else { return Err(Refusal::No) };
+    Ok(book(cx, &[id]).await?.into_inner())
+}
+
+#[saga(version = 1, owner = "me", parts(book, book_if_approved), after_undo = reservation(id))]
+pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    for other in 0..id {
+        let slot = book(cx, &[other]).await?;
+        undo(cx, slot).await?;
+    }
+    first!(cx, { book_if_approved(cx, id).await }, { Ok(*reserve(cx, id).await?) }).await?;
+    publish_any(cx).await?;
+    let _extra = book_if_approved(cx, id).await.ok();
+    start_detached(cx, publication(id)).await;
+    Ok(())
+}
