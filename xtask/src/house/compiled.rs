@@ -53,7 +53,8 @@ fn no_test_is_in_a_target_that_is_not_tested() {
         let has_one = |text: String| texts.iter().any(|wanted| text.contains(wanted));
         files.into_iter().filter(|file| has_one(std::fs::read_to_string(file).unwrap())).collect()
     };
-    let untested = files_of(all().filter(|target| target["test"] == false));
+    // A file may belong to several targets.
+    let untested = &files_of(all()) - &files_of(all().filter(|target| target["test"] == true));
     let skipped = containing(untested, &["#[test]", "#[tokio::test"]);
     assert!(skipped.is_empty(), "remove `test = false` from the targets of these files: {skipped:#?}");
     let is_library = |target: &&Value| target["kind"][0] == "lib" || target["kind"][0] == "proc-macro";
