@@ -44,7 +44,7 @@ pub(crate) fn nextest(workspace: &Workspace) -> Outcome<()> {
 
 /// How many tests run at a time. More than there are processors, because many tests mostly wait for leases and servers.
 pub(crate) fn test_threads() -> String {
-    (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + 3).to_string()
+    (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + 2).to_string()
 }
 
 /// Makes sure that mdbook is there and gives a command for it.
