@@ -1,6 +1,6 @@
 //! A person's answer to a wait that asks for one. An answer counts like a signal that arrived at the same time.
 
-use super::{Command, Item, Situation, races};
+use super::{Command, Item, Situation};
 use crate::journal::{Decision, Entry, RunPhase, side};
 use crate::run::CallNumber;
 
@@ -18,19 +18,6 @@ pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
     wait_of(item).is_some_and(|call| at.definition.has_races() && goes_on() && refusal(at, call, item).is_none())
 }
 
-/// The entries that take a decision about the review of the wait `call`.
-pub(super) fn take(at: &Situation<'_>, call: CallNumber, item: &Item) -> Vec<Entry> {
-    let Command::Decide { review, decision, by, .. } = &item.command else { return Vec::new() };
-    let is_overtaken = || wait_of(item).is_some() && races::another_wait_ended_before(at, call, item.number);
-    let why = match (refusal(at, call, item), decision) {
-        (Some(why), _) => why,
-        (None, _) if is_overtaken() => "another branch was first, while the run was paused or about to stop",
-        (None, Decision::MarkApplied { .. } | Decision::Escalate { .. }) => return accept(call, item),
-        (None, _) => "that is not among the actions that this review offers",
-    };
-    vec![Entry::DecisionRefused { review: *review, request: item.number, by: by.clone(), why: why.to_owned() }]
-}
-
 /// The entries that carry out a decision about the review of the wait `call`.
 pub(super) fn accept(call: CallNumber, item: &Item) -> Vec<Entry> {
     let Command::Decide { review, decision, by, note } = item.command.clone() else { return Vec::new() };
@@ -44,7 +31,7 @@ pub(super) fn accept(call: CallNumber, item: &Item) -> Vec<Entry> {
 }
 
 /// The reason why the wait cannot take a decision any more.
-fn refusal(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<&'static str> {
+pub(super) fn refusal(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<&'static str> {
     let Some((_, wait)) = at.run.open_waits().find(|(open, _)| *open == call && at.run.phase == RunPhase::Forward)
     else {
         return Some("the run does not wait for it any more");

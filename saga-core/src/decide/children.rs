@@ -3,21 +3,10 @@
 //! Decides who is told what by an entry. A child begins, is recalled, is released and reports only together with the entry that
 //! says so, so that neither side can know of something that is not durable.
 
-use super::{Command, Next, Situation};
+use super::{ChildEffect, Command, Next, Situation};
 use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, Run, StepState, StepStatus, Urge};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
-
-/// What belongs to an entry beyond the run's own journal.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum ChildEffect {
-    /// This run begins: as a child, or without a parent if it is detached.
-    Begin { child: RunId, key: String, saga: String, inputs: Payload, parent: Option<Parent> },
-    /// A child is told something.
-    TellChild(RunId, Command),
-    /// The parent is told something.
-    TellParent(RunId, Command),
-}
 
 /// A child that has not reported, while its parent goes forward.
 pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {

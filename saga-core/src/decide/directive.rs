@@ -3,12 +3,9 @@
 //! A directive travels as a signal with a reserved name, because a new variant of [`Command`](super::Command) would
 //! break programs that match all of them.
 
-use super::reported::{self, EffectReport};
-use super::rewind::{self, UndoRules};
-use super::{Situation, pauses};
-use crate::journal::{Entry, PauseCause};
+use crate::journal::PauseCause;
 use crate::payload::Payload;
-use crate::run::{CallNumber, RunId};
+use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The name of that signal.
@@ -60,37 +57,25 @@ pub(crate) enum Directive {
     PermitGranted,
 }
 
+/// The other side's report of an effect.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct EffectReport {
+    pub(crate) call: CallNumber,
+    /// The output of the step, if the effect is there. A list, because an output may be `null`.
+    pub(crate) applied: Option<[Payload; 1]>,
+    /// When the other side made the effect, or gave up: the earliest instant.
+    pub(crate) at: Option<Timestamp>,
+    /// The latest instant, if the provider's time is less exact than ours.
+    #[serde(default)]
+    pub(crate) at_latest: Option<Timestamp>,
+    #[serde(default)]
+    pub(crate) evidence: String,
+    pub(crate) by: String,
+}
+
 impl Directive {
     /// Whether it only makes the run due, so that no work has to wait until it is taken up.
     pub(super) fn only_wakes(&self) -> bool {
         matches!(self, Directive::Wake | Directive::PermitGranted)
     }
-}
-
-/// The entries that take a directive; `None` while it has to wait.
-pub(super) fn take(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<Vec<Entry>> {
-    let dismissed = |why: String| Entry::Dismissed { item, why };
-    let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
-    Some(vec![match serde_json::from_slice(payload.bytes()) {
-        Ok(Directive::Pause { by, why }) => Entry::Paused { item, by, why },
-        Ok(Directive::Resume { by }) => Entry::Resumed { item, by },
-        Ok(Directive::PauseWithFamily { cause, by, why, from }) => pauses::join(at.run, item, cause, &by, &why, from)
-            .unwrap_or_else(|| dismissed(format!("the pause by {by} changes nothing more in this run"))),
-        Ok(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
-            ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
-            ends => return Some(ends),
-        },
-        Ok(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
-        Ok(Directive::GoBack { to, calls, by, why }) => {
-            match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
-                Some(reason) => dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {reason}")),
-                None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
-            }
-        }
-        Ok(Directive::Report(report)) => return reported::take(at, item, report),
-        Ok(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
-        Ok(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
-        Ok(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
-        Err(_) => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
-    }])
 }

@@ -13,6 +13,7 @@ mod command;
 mod deadline;
 pub(crate) mod directive;
 mod forward;
+mod inbox;
 mod outcome;
 mod pauses;
 mod permits;
@@ -34,9 +35,10 @@ mod waits;
 pub(crate) mod walk;
 
 pub use actions::{actions_aside, legal_actions};
-pub(crate) use children::{ChildEffect, child_effects};
-pub(crate) use command::left;
+pub(crate) use children::child_effects;
+pub(crate) use command::ChildEffect;
 pub use command::{Command, Item};
+pub(crate) use inbox::left;
 pub use outcome::{Outcome, outcome};
 pub(crate) use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
@@ -143,7 +145,7 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     }
     // Whoever asks for a cancel, or answers a review, is heard when every attempt has ended: until then none begins.
     if !run.is_attempting()
-        && let Some(next) = command::take(at)
+        && let Some(next) = inbox::take(at)
     {
         return next;
     }

@@ -4,9 +4,8 @@
 //! passes the start and the end of a pause on to its relatives, in the commit that records it. Detached runs are not
 //! part of the family.
 
-use super::children::ChildEffect;
 use super::directive::Directive;
-use super::{Next, Situation};
+use super::{ChildEffect, Next, Situation};
 use crate::journal::{End, Entry, PauseCause, Run, RunPhase};
 use crate::run::RunId;
 

@@ -3,9 +3,9 @@
 //! Decides that the body hears of each outcome before another one comes about, so that a loser takes no signal and sends no attempt any more; and that
 //! waits end in the order of their time stamps, however late a worker looks at them.
 
-use super::{BodyState, Command, Next, Situation, requests, waits};
+use super::{BodyState, Next, Situation, requests, waits};
 use crate::exchange::{Request, RequestKind};
-use crate::journal::{Entry, WaitKind, WaitState};
+use crate::journal::{Entry, WaitState};
 use crate::run::{CallNumber, Timestamp};
 
 /// Brings the body up to date, and records which branches have lost.
@@ -49,20 +49,6 @@ pub(super) fn while_attempts_end(at: &Situation<'_>) -> Next {
 fn first_wait_to_end(at: &Situation<'_>) -> Option<Next> {
     let ends = at.run.open_waits().filter_map(|(call, wait)| end_of(at, call, wait));
     ends.min_by_key(|(when, _)| *when).map(|(_, next)| next)
-}
-
-/// Whether the time or the signal of another wait than `call` came before the inbox item `item`, in a saga with races.
-pub(super) fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) -> bool {
-    let arrived = at.arrival_of(item).unwrap_or(at.now);
-    let has_signal = |wait: &str| {
-        let mut earlier = at.inbox.iter().take_while(|earlier| earlier.number < item);
-        earlier.any(|earlier| matches!(&earlier.command, Command::Signal { name, .. } if waits::is_for(wait, name)))
-    };
-    let has_ended = |wait: &WaitState| {
-        wait.until.is_some_and(|until| until <= arrived)
-            || matches!(&wait.kind, WaitKind::Signal { name, .. } if has_signal(name))
-    };
-    at.definition.has_races() && at.run.open_waits().any(|(other, wait)| other != call && has_ended(wait))
 }
 
 /// The entries that end a wait now, with the time of their cause and the number of their signal.

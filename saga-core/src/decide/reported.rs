@@ -4,28 +4,12 @@
 //! All attempts of a step share one key, so a report does not name its attempt. It speaks only for the attempts that
 //! began before its time. If that cannot be told, it settles nothing, and a person decides.
 
+use super::directive::EffectReport;
 use super::{Situation, pauses};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::journal::{Action, By, Decision, Discrepancy, Entry, PauseCause, Run, StepState, StepStatus};
-use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
-use serde::{Deserialize, Serialize};
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct EffectReport {
-    pub(crate) call: CallNumber,
-    /// The output of the step, if the effect is there. A list, because an output may be `null`.
-    pub(crate) applied: Option<[Payload; 1]>,
-    /// When the other side made the effect, or gave up: the earliest instant.
-    pub(crate) at: Option<Timestamp>,
-    /// The latest instant, if the provider's time is less exact than ours.
-    #[serde(default)]
-    pub(crate) at_latest: Option<Timestamp>,
-    #[serde(default)]
-    pub(crate) evidence: String,
-    pub(crate) by: String,
-}
 
 impl EffectReport {
     /// Whether the reported event came after `instant`; `None` if that cannot be told.

@@ -6,10 +6,9 @@
 use super::amount::Amount;
 use super::label::LabelValue;
 use super::micros;
-use super::pauses::PauseCause;
 use super::review::{Action, Decision, Reason};
 use super::side::Discrepancy;
-use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, Phase, WaitKind};
+use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};

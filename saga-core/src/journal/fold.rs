@@ -3,12 +3,11 @@
 
 use super::broken::Broken;
 use super::entry::Entry;
-use super::pauses::PauseCause;
 use super::review::{Action, Review};
 use super::state::{
     Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState,
 };
-use super::terms::{By, End, Look, Phase};
+use super::terms::{By, End, Look, PauseCause, Phase};
 use super::undos::undone_by;
 use crate::contract::Class;
 use crate::exchange::FailureReport;

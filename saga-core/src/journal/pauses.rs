@@ -3,47 +3,9 @@
 //! Each pause is identified by its [`PauseCause`] in every run of a family. A run remembers the pauses that have ended,
 //! so it does not matter how often, or in which order, it hears of the start and the end of one.
 
-use super::state::Run;
-use crate::run::{CallNumber, RunId, Timestamp};
-use serde::{Deserialize, Serialize};
-
-/// The event that paused a run, and other runs of its family.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum PauseCause {
-    /// An operator paused a run. This pause holds that run and its descendants.
-    Operator {
-        /// The run that the operator paused.
-        run: RunId,
-        /// The number of the request in that run's inbox.
-        item: u64,
-    },
-    /// The other side does not have an effect that the journal confirms. This pause holds the whole family.
-    MissingEffect {
-        /// The run that has the effect, and the review about it.
-        run: RunId,
-        /// The call that made the effect.
-        call: CallNumber,
-    },
-}
-
-impl PauseCause {
-    /// Whether an operator paused this very run.
-    pub(crate) fn is_request_for(self, id: RunId) -> bool {
-        matches!(self, PauseCause::Operator { run, .. } if run == id)
-    }
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Pause {
-    pub(crate) cause: PauseCause,
-    pub(crate) by: String,
-    pub(crate) why: String,
-    pub(crate) since: Timestamp,
-    /// The sequence number of the entry that ended it.
-    pub(crate) ended: Option<u64>,
-}
+use super::state::{Pause, Run};
+use super::terms::PauseCause;
+use crate::run::Timestamp;
 
 impl Run {
     /// Who paused the run and why, while it is paused.

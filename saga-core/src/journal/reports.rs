@@ -3,9 +3,6 @@
 use super::state::{Run, StepStatus};
 use crate::run::{CallNumber, Timestamp};
 
-/// Identifies a report that the run has taken: the call, the provider's time and the evidence.
-pub(super) type ReportId = (CallNumber, Option<Timestamp>, String);
-
 impl Run {
     /// When the latest forward attempt of a call began, if that was not its first.
     pub(crate) fn last_retry(&self, call: CallNumber) -> Option<Timestamp> {

@@ -2,10 +2,8 @@
 
 use super::amount::Amount;
 use super::label::LabelValue;
-use super::pauses::Pause;
-use super::reports::ReportId;
 use super::review::Review;
-use super::terms::{By, Cause, End, Parent, Phase, WaitKind};
+use super::terms::{By, Cause, End, Parent, PauseCause, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
@@ -378,6 +376,20 @@ impl StepState {
             }
     }
 }
+
+/// A pause that a run has heard of.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Pause {
+    pub(crate) cause: PauseCause,
+    pub(crate) by: String,
+    pub(crate) why: String,
+    pub(crate) since: Timestamp,
+    /// The sequence number of the entry that ended it.
+    pub(crate) ended: Option<u64>,
+}
+
+/// Identifies a report that the run has taken: the call, the provider's time and the evidence.
+type ReportId = (CallNumber, Option<Timestamp>, String);
 
 /// What few runs have.
 #[derive(Debug, Clone, PartialEq, Default)]

@@ -158,6 +158,34 @@ pub enum Cause {
     },
 }
 
+/// The event that paused a run, and other runs of its family.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PauseCause {
+    /// An operator paused a run. This pause holds that run and its descendants.
+    Operator {
+        /// The run that the operator paused.
+        run: RunId,
+        /// The number of the request in that run's inbox.
+        item: u64,
+    },
+    /// The other side does not have an effect that the journal confirms. This pause holds the whole family.
+    MissingEffect {
+        /// The run that has the effect, and the review about it.
+        run: RunId,
+        /// The call that made the effect.
+        call: CallNumber,
+    },
+}
+
+impl PauseCause {
+    /// Whether an operator paused this very run.
+    pub(crate) fn is_request_for(self, id: RunId) -> bool {
+        matches!(self, PauseCause::Operator { run, .. } if run == id)
+    }
+}
+
 /// How a run ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
