@@ -5,8 +5,9 @@
 //! them, and their own steps are not part of the summary.
 
 use super::{Definition, NodeKind};
+use crate::contract::Reversibility;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// An effect that no undo removes, and that must not happen twice.
@@ -94,6 +95,16 @@ impl Definition {
             Lasting::Start(name) => Lasting::Start(String::from(name)),
         };
         self.calls().filter_map(|(name, family)| Some((name.to_owned(), owned(family.lasting?)))).collect()
+    }
+
+    /// The steps of its descendants whose effects stay.
+    pub(crate) fn staying_in_children(&self) -> BTreeSet<String> {
+        let children = self.steps().into_iter().filter_map(|call| self.child(call.name));
+        let of_child = |child: &Definition| {
+            let own = child.steps().into_iter().filter(|step| step.reversibility == Reversibility::Kept);
+            own.map(|step| step.name.to_owned()).chain(child.staying_in_children())
+        };
+        children.flat_map(of_child).collect()
     }
 
     /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that

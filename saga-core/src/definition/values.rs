@@ -44,6 +44,9 @@ pub(crate) struct Values {
     /// The steps and children that may have an effect which nothing undoes.
     #[serde(default)]
     pub(crate) lasting: BTreeMap<String, Lasting<String>>,
+    /// The steps of its descendants whose effects stay.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) staying_in_children: BTreeSet<String>,
     /// The steps that declare `approval`, and the children in whose family one does.
     #[serde(default)]
     pub(crate) approvals: BTreeSet<String>,

@@ -292,6 +292,7 @@ impl<P> Registry<P> {
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),
             lasting: saga.definition.lasting_by_call(),
+            staying_in_children: saga.definition.staying_in_children(),
             approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes().chain(children).collect(),

@@ -1,10 +1,11 @@
 //! Reads the family of a run, so that previews and the second-person rule see the effects of its descendants too.
 
 use super::OperatorClient;
+use crate::contract::Reversibility;
 use crate::decide::{Plan, Planned, preview};
 use crate::definition::{Blueprint, Values};
 use crate::engine::ClientError;
-use crate::journal::Run;
+use crate::journal::{Run, RunPhase};
 use crate::run::{CallNumber, RunId};
 use crate::store::Refused;
 use std::collections::VecDeque;
@@ -30,6 +31,14 @@ impl Member {
     pub(super) fn plan(&self) -> Vec<Planned> {
         preview(&self.run, |step| self.blueprint.as_ref()?.step(step).map(|promise| promise.reversibility))
     }
+
+    /// The steps whose effects would stay, and that the run or a new child of it may still send before it is recalled.
+    fn may_still_keep(&self) -> impl Iterator<Item = &String> {
+        let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
+        let own = self.blueprint.iter().flat_map(|blueprint| &blueprint.steps);
+        let own = own.filter(|promise| promise.reversibility == Reversibility::Kept).map(|promise| &promise.step);
+        own.chain(&self.values.staying_in_children).filter(move |_| is_running)
+    }
 }
 
 impl Descendants {
@@ -39,6 +48,12 @@ impl Descendants {
             let stays = member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep);
             let place = plan.iter().rposition(|planned| planned.call == *call).map_or(plan.len(), |last| last + 1);
             plan.splice(place..place, stays.map(|planned| Planned { call: *call, ..planned }));
+            for step in member.may_still_keep() {
+                let planned = Planned { call: *call, step: step.clone(), plan: Plan::Keep };
+                if !plan.contains(&planned) {
+                    plan.insert(place, planned);
+                }
+            }
         }
     }
 }

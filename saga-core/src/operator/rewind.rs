@@ -29,7 +29,7 @@ pub struct WayBack {
     /// How many calls the run has made. It goes back only if it has made no more by then.
     pub calls: u32,
     /// What happens to the effects from that call on, in its order. An effect that stays in a child, and that the new
-    /// child will repeat, is listed under the call of that child.
+    /// child will repeat, is listed under the call of that child; of a running child, also one that it may still make.
     pub plan: Vec<Planned>,
     /// The value of the effects that are undone in the run and its descendants: one sum for each currency.
     pub amounts: Vec<Amount>,
