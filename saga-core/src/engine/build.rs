@@ -107,6 +107,8 @@ pub struct EngineBuilder<P> {
     notifier: Option<Arc<dyn AnyNotifier>>,
     seal: Seal,
     random: Random,
+    /// Whether a simulation plays competing runs, and so keeps to limits.
+    simulates_events: bool,
 }
 
 impl<P> fmt::Debug for EngineBuilder<P> {
@@ -167,8 +169,21 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             settings: self.settings,
             notifier: self.notifier,
             seal: self.seal,
-            random: Random::Counted(std::sync::atomic::AtomicU64::new((u64::from(worker) << 32) + 1)),
+            random: self.random,
+            simulates_events: false,
         }
+        .counted(worker)
+    }
+
+    /// For the simulator: virtual time, and identities that are the same in each replay.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn counted(self, worker: u32) -> Self {
+        EngineBuilder { random: Random::counted(worker), ..self }
+    }
+
+    #[cfg(feature = "simulate")]
+    pub(crate) fn simulating_events(self, simulates_events: bool) -> Self {
+        EngineBuilder { simulates_events, ..self }
     }
 
     /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
@@ -190,8 +205,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let wrong = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
             self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
-        if self.random.is_counted() {
-            // A simulation plays one run.
+        if self.random.is_counted() && !self.simulates_events {
+            // Its summary lists limits as skipped.
             limits.clear();
         } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
             return Err(wrong("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
@@ -203,7 +218,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             self.store.leave(&worker).await?;
             return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
         }
-        // A simulation draws no pictures.
+        // The simulator describes them itself, from a text that it makes once.
         if !self.random.is_counted() {
             self.store.describe(self.registry.described(self.seal.has_codec())).await?;
         }
@@ -247,9 +262,9 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         };
         let worker = Worker::new(shared.clone());
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
+        loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
         if !shared.random.is_counted() {
             shared.leases.polls.watch();
-            loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
             let sagas = shared.registry.with_amounts().into_iter();
             loops.extend(sagas.map(|saga| tokio::spawn(amounts_loop(shared.clone(), saga))));
             loops.extend(shared.seal.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
@@ -322,6 +337,7 @@ impl Engine<()> {
             notifier: None,
             seal: Seal::default(),
             random: Random::default(),
+            simulates_events: false,
         }
     }
 }
@@ -348,8 +364,22 @@ impl<P: Send + Sync + 'static> Engine<P> {
             settings: Settings::default(),
             notifier: None,
             seal: Seal::default(),
-            random: Random::default(),
+            // In a simulation, it must not start threads or read the system's clock either.
+            random: if self.worker.shared.random.is_counted() { Random::counted(0) } else { Random::default() },
+            simulates_events: false,
         }
+    }
+
+    /// The definitions, as a real worker describes them to its store.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn described(&self) -> Vec<(crate::store::DefinitionRow, String)> {
+        self.worker.shared.registry.described(false)
+    }
+
+    /// Reads which sagas are paused now, and not with the next renewal.
+    #[cfg(feature = "simulate")]
+    pub(crate) async fn read_paused_sagas(&self) {
+        super::worker::read_paused(&self.worker.shared).await;
     }
 
     /// Looks for due runs now.

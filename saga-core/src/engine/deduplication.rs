@@ -25,6 +25,11 @@ impl Message {
         Ok(Message { name: M::NAME, payload: Payload::proven(message)?, normalize })
     }
 
+    #[cfg(feature = "simulate")]
+    pub(super) fn untyped(name: &'static str, payload: Payload) -> Message {
+        Message { name, payload, normalize: |_| None }
+    }
+
     /// Fails unless `stored`, the item that has the ID `once`, is this message.
     pub(super) fn check(&self, run: RunId, once: &str, stored: &InboxItem, seal: &Seal) -> Result<(), ClientError> {
         let is_same = |theirs: &Payload| {

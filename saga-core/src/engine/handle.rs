@@ -381,8 +381,29 @@ impl<S: SagaType> Handle<S> {
         let turn = if definition_of::<S>().is_endless() { Some(self.row().await?) } else { None };
         let (run, definition) = turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
         client.expected.check(&*client.store, definition, M::NAME, &message.payload).await?;
+        self.post_message(run, message, once).await
+    }
+
+    /// As [`Handle::send_once`], for the simulator, which does not know the types of signals.
+    #[cfg(feature = "simulate")]
+    pub(crate) async fn send_untyped(
+        &self,
+        name: &'static str,
+        payload: crate::Payload,
+        once: &str,
+    ) -> Result<(), ClientError> {
+        self.post_message(self.run, Message::untyped(name, payload), Some(once.to_owned())).await.map(drop)
+    }
+
+    async fn post_message(
+        &self,
+        run: RunId,
+        message: Message,
+        once: Option<String>,
+    ) -> Result<(RunId, u64), ClientError> {
+        let client = &self.client;
         let (mut run, number) =
-            self.post(client.signal_item(run, M::NAME, message.payload.clone(), once.clone())?).await?;
+            self.post(client.signal_item(run, message.name, message.payload.clone(), once.clone())?).await?;
         let (Some(once), Some(ids)) = (once, client.store.deduplication()) else { return Ok((run, number)) };
         loop {
             if let Some((turn, stored)) = ids.sent_once(run, &once).await?.filter(|(_, stored)| stored.number == number)

@@ -10,11 +10,15 @@ pub(crate) enum Random {
     #[default]
     System,
     /// Always the middle, and identities in order.
-    #[cfg_attr(not(feature = "simulate"), allow(dead_code, reason = "only the simulator counts"))]
     Counted(AtomicU64),
 }
 
 impl Random {
+    /// No two workers draw the same identities.
+    pub(crate) fn counted(worker: u32) -> Random {
+        Random::Counted(AtomicU64::new((u64::from(worker) << 32) + 1))
+    }
+
     /// A number between 0 and 1, for jitter.
     pub(crate) fn jitter(&self) -> f64 {
         match self {

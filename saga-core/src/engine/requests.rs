@@ -31,7 +31,7 @@ impl<S: SagaType> Handle<S> {
         Box::pin(self.last_state())
     }
 
-    async fn last_state<State: Journaled>(&self) -> Result<Option<State>, ClientError> {
+    pub(crate) async fn last_state<State: Journaled>(&self) -> Result<Option<State>, ClientError> {
         let mut turn = self.client.inspect(self.row().await?.run).await?;
         // Earlier releases did not carry the state over.
         while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
@@ -62,16 +62,28 @@ impl<S: SagaType> Handle<S> {
     }
 
     async fn answer_to<M: AskedOf<S>>(&self, request: M, once: Option<String>) -> Result<M::Answer, ClientError> {
-        let (client, mut looks, mut may_be_old) = (&self.client, Looks::at(&*self.client.store), once.is_some());
-        let (mut run, number) = self.deliver(request, once).await?;
+        let may_be_old = once.is_some();
+        let (run, number) = self.deliver(request, once).await?;
+        Ok(self.answer_of(M::NAME, run, number, may_be_old).await?.read()?)
+    }
+
+    /// Waits for the answer to the request with this number in the inbox of `run`.
+    pub(crate) async fn answer_of(
+        &self,
+        request: &'static str,
+        mut run: RunId,
+        number: u64,
+        mut may_be_old: bool,
+    ) -> Result<Payload, ClientError> {
+        let (client, mut looks) = (&self.client, Looks::at(&*self.client.store));
         if may_be_old && client.store.deduplication().is_none() {
             run = client.turn_that_has(run, number).await?;
         }
         let mut trail = Trail::at(run, number, may_be_old);
         loop {
             match trail.read_on(client).await? {
-                Some(Fate::Answered(answer)) => return Ok(answer.read()?),
-                Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request: M::NAME, why }),
+                Some(Fate::Answered(answer)) => return Ok(answer),
+                Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
                 Some(Fate::HandedTo(next)) => trail = Trail::at(next, number, may_be_old),
                 Some(Fate::Removed) => {
                     may_be_old = true;

@@ -89,23 +89,29 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     /// [`StepCx::effect_key`](crate::StepCx::effect_key). `evidence` says how you know this, and goes into the audit records.
     pub fn applied<T: Step>(self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         let output = Payload::of(output).map(Some);
-        self.with::<T>(output, key.into(), evidence.into())
+        self.with(T::CONTRACT.name, output, key.into(), evidence.into())
     }
 
     /// The next call of this step was sent under `key`, and nobody knows whether it took place. The engine finds out in the way that the step declares: it
     /// looks the effect up, sends the step again under that key, or opens a review.
     pub fn sent<T: Step>(self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
-        self.with::<T>(Ok(None), key.into(), evidence.into())
+        self.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into())
     }
 
-    fn with<T: Step>(mut self, output: Result<Option<Payload>, PayloadError>, key: String, evidence: String) -> Self {
+    pub(crate) fn with(
+        mut self,
+        step: &'static str,
+        output: Result<Option<Payload>, PayloadError>,
+        key: String,
+        evidence: String,
+    ) -> Self {
         self.known = self.known.and_then(|mut known| {
             limits::name("the key under which a step was sent", &key)?;
             if evidence.trim().is_empty() {
-                let words = format!("say how `{}` is known: its evidence is empty", T::CONTRACT.name);
+                let words = format!("say how `{step}` is known: its evidence is empty");
                 return Err(Refused::Rejected(words).into());
             }
-            known.push(Known { step: T::CONTRACT.name, output: output?, key, evidence });
+            known.push(Known { step, output: output?, key, evidence });
             Ok(known)
         });
         self

@@ -43,6 +43,12 @@ impl Report {
         Report { step: S::CONTRACT.name, key: key.into(), applied: None, at: None, evidence: String::new() }
     }
 
+    /// For the simulator, which does not know the types of steps. Without an output, the effect is not there.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn of(step: &'static str, key: String, output: Option<Payload>) -> Report {
+        Report { step, key, applied: output.map(Ok), at: None, evidence: String::new() }
+    }
+
     /// Sets the time of the event at the other side. A report speaks only for the attempts that began before it, and
     /// it tells a late report from an effect that came after its undo. Without a time, a failure settles no step that
     /// was attempted more than once.

@@ -3,15 +3,17 @@
 //! Decides what of a run still matters. How a settled step came about does not, nor which worker it was, nor at which time; what is left of an attempt
 //! that goes on does. A walk goes on from one of several states that are alike.
 
-use super::store::Stage;
+use super::stage::Stage;
 use super::world::World;
 use crate::contract::StepContract;
 use crate::decide::Outcome;
-use crate::journal::{Attempts, CallState, Cause, End, Entry, Phase, Run, RunPhase, StepState, StepStatus, WaitKind};
+use crate::journal::{
+    Attempts, CallState, Cause, End, Entry, Phase, Run, RunPhase, StepState, StepStatus, WaitKind, side,
+};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 use crate::saga::{FailureReport, Found, StepErrorRecord};
-use crate::store::{InboxItem, NewEntry, RunRow, ScheduleStore, Store};
+use crate::store::{InboxItem, NewEntry, RunRow};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::mem::discriminant;
 
@@ -19,15 +21,27 @@ impl Stage {
     /// A number for the whole state in which `run` comes to a place. `pending`: what a worker has in memory and in no journal yet.
     pub(crate) async fn state(&self, run: RunId, place: &str, pending: &[NewEntry]) -> u64 {
         let rows = self.family().await;
-        let now = self.store.now().await.unwrap_or(Timestamp(0));
+        let now = self.now();
         let names: Vec<String> = rows.iter().map(|row| row.run.to_string()).collect();
         let mut alike = Alike { names: &names, now, stage: self, hasher: DefaultHasher::new() };
         place.hash(&mut alike.hasher);
         rows.iter().position(|row| row.run == run).hash(&mut alike.hasher);
         alike.world(&self.world);
-        for schedule in self.store.schedules_from("", 1).await.unwrap_or_default() {
-            alike.until(schedule.due);
-            alike.is(schedule.waits_for.is_some());
+        if let Some(schedules) = self.store.schedules().filter(|_| self.is_scheduled) {
+            for schedule in schedules.schedules_from("", 1).await.unwrap_or_default() {
+                alike.until(schedule.due);
+                alike.is(schedule.waits_for.is_some());
+            }
+        }
+        if self.has_events {
+            let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
+            alike.is(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
+            // Reviews that do not stop their run are in no journal.
+            let side = self.open_reviews().await.into_iter().filter(|review| side::is_side(review.review));
+            let mut side: Vec<_> =
+                side.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
+            side.sort_unstable();
+            alike.is(side);
         }
         self.director.held().hash(&mut alike.hasher);
         self.director.was_cancelled().hash(&mut alike.hasher);
@@ -131,7 +145,7 @@ impl Alike<'_> {
         let waits = inbox.iter().filter(|item| forward || !item.body.starts_with(b"{\"signal\""));
         waits.filter(|item| !run.inbox_taken.contains(&item.number)).for_each(|item| self.text(&item.body));
         run.held.iter().for_each(|held| self.payload(held));
-        self.is(run.released);
+        self.is((run.released, run.paused().is_some()));
         if run.turn > 1 {
             self.payload(&run.inputs);
         }

@@ -1,18 +1,13 @@
 //! A program that starts the run in its own transaction. Decides what can be in that commit, and what can happen to it.
 
-use super::cast::Cast;
 use super::choice::Choice;
-use super::store::Stage;
-use crate::store::{Clock, InboxPost, Store, Write, Written};
+use super::stage::Stage;
+use crate::store::{InboxPost, Write, Written};
 use std::time::Duration;
 
 /// Repeats the transaction until the caller knows that it is committed.
-pub(super) async fn start_in_a_transaction(
-    stage: &Stage,
-    cast: &dyn Cast,
-    delay: Option<Duration>,
-) -> Result<(), String> {
-    let signals = cast.definition().signals();
+pub(super) async fn start_in_a_transaction(stage: &Stage, delay: Option<Duration>) -> Result<(), String> {
+    let signals = stage.cast.definition().signals();
     let messages = stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Receive);
     let options = [Choice::Nothing, Choice::Cancel].into_iter().chain(messages).collect();
     let Some(beside) = stage.choose(None, "the caller adds to its transaction".to_owned(), options).await else {
@@ -22,7 +17,7 @@ pub(super) async fn start_in_a_transaction(
         let place = format!("the caller commits the start and {beside}, attempt {attempt}");
         let fate = stage.choose(None, place, vec![Choice::Go, Choice::DieBefore, Choice::ReplyLost]).await;
         if matches!(fate, Some(Choice::Go | Choice::ReplyLost)) {
-            commit(stage, cast, delay, beside).await?;
+            commit(stage, delay, beside).await?;
         }
         if matches!(fate, Some(Choice::Go) | None) {
             break;
@@ -32,9 +27,11 @@ pub(super) async fn start_in_a_transaction(
 }
 
 /// The memory store never waits, so no worker comes between the two writes.
-async fn commit(stage: &Stage, cast: &dyn Cast, delay: Option<Duration>, beside: Choice) -> Result<(), String> {
-    let new = cast
-        .beginning(stage.clock.reading(), delay)
+async fn commit(stage: &Stage, delay: Option<Duration>, beside: Choice) -> Result<(), String> {
+    let generation = stage.record().rollout.generations()[0];
+    let new = stage
+        .cast
+        .beginning(generation, stage.now(), delay)
         .map_err(|error| format!("the saga cannot be started: {error}"))?
         .new;
     let fresh = new.run;

@@ -1,5 +1,6 @@
 //! What can happen at one place of a schedule, its price, and its name in a replay.
 
+use super::event::Event;
 use std::fmt;
 use std::str::FromStr;
 
@@ -45,12 +46,43 @@ pub enum Choice {
     Receive(usize),
     /// Nothing arrives: time passes.
     Nothing,
+    /// An operator, a provider, another run or a deploy does something.
+    Event(Event),
+}
+
+/// A number of faults and of events: what a choice or a schedule costs, or what is left to spend.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Budget {
+    pub(crate) faults: usize,
+    pub(crate) events: usize,
+}
+
+impl Budget {
+    pub(crate) fn covers(self, price: Budget) -> bool {
+        self.faults >= price.faults && self.events >= price.events
+    }
+
+    pub(crate) fn minus(self, price: Budget) -> Budget {
+        Budget { faults: self.faults.saturating_sub(price.faults), events: self.events.saturating_sub(price.events) }
+    }
+
+    pub(crate) fn total(self) -> usize {
+        self.faults + self.events
+    }
 }
 
 impl Choice {
-    /// Faults are counted; what a run may meet on an ordinary day is free.
-    pub(crate) fn price(self) -> usize {
-        usize::from(!matches!(self, Choice::Go | Choice::Slow | Choice::Receive(_) | Choice::Nothing))
+    /// Faults and events are counted apart; what a run may meet on an ordinary day is free.
+    pub(crate) fn price(self) -> Budget {
+        match self {
+            Choice::Go | Choice::Slow | Choice::Receive(_) | Choice::Nothing => Budget::default(),
+            Choice::Event(event) => Budget { faults: 0, events: usize::from(!event.is_free()) },
+            _ => Budget { faults: 1, events: 0 },
+        }
+    }
+
+    pub(crate) fn is_free(self) -> bool {
+        self.price().total() == 0
     }
 }
 
@@ -79,6 +111,7 @@ impl fmt::Display for Choice {
         match self {
             Choice::Post(message) => write!(f, "post-{message}"),
             Choice::Receive(message) => write!(f, "receive-{message}"),
+            Choice::Event(event) => event.fmt(f),
             _ => f.write_str(NAMES.iter().find(|(known, _)| known == self).map_or("", |(_, name)| name)),
         }
     }
@@ -95,7 +128,9 @@ impl FromStr for Choice {
             return Ok(Choice::Receive(message));
         }
         let known = NAMES.iter().find(|(_, name)| *name == text).map(|(choice, _)| *choice);
-        known.ok_or_else(|| format!("`{text}` is nothing that can happen in a schedule"))
+        known
+            .or_else(|| text.parse().ok().map(Choice::Event))
+            .ok_or_else(|| format!("`{text}` is nothing that can happen in a schedule"))
     }
 }
 
@@ -104,8 +139,9 @@ impl FromStr for Choice {
 pub(crate) struct Schedule(pub(crate) Vec<(usize, Choice)>);
 
 impl Schedule {
-    pub(crate) fn price(&self) -> usize {
-        self.0.iter().map(|(_, choice)| choice.price()).sum()
+    pub(crate) fn price(&self) -> Budget {
+        let prices = || self.0.iter().map(|(_, choice)| choice.price());
+        Budget { faults: prices().map(|price| price.faults).sum(), events: prices().map(|price| price.events).sum() }
     }
 
     /// The first place that it says nothing about, nor about any behind it.

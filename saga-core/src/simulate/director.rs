@@ -2,7 +2,8 @@
 //!
 //! Decides by a schedule, and beyond it as on a good day. Knows no store and no engine.
 
-use super::choice::{Choice, Schedule};
+use super::choice::{Budget, Choice, Schedule};
+use super::event::Kind;
 use super::walk::{Known, Visited};
 use crate::decide::Outcome;
 use crate::journal::Phase;
@@ -54,13 +55,13 @@ pub(crate) struct Director {
     script: Arc<Mutex<Script>>,
     /// Something happened that the driver must look at.
     pub(crate) happened: Arc<Notify>,
-    known: Option<(Known, usize)>,
+    known: Option<(Known, Budget)>,
     first_new: usize,
 }
 
 impl Director {
     /// `known`, with the faults that are left beyond the schedule, ends a run that comes to a state from which all was walked.
-    pub(crate) fn new(schedule: &Schedule, beyond: Beyond, known: Option<(Known, usize)>) -> Director {
+    pub(crate) fn new(schedule: &Schedule, beyond: Beyond, known: Option<(Known, Budget)>) -> Director {
         let script = Script {
             schedule: schedule.0.iter().copied().collect(),
             beyond,
@@ -94,18 +95,33 @@ impl Director {
         self.known.is_some() && self.is_new_ground()
     }
 
+    /// Whether an event that counts against the bound can be chosen at the next place. Finding the possible ones takes time.
+    pub(crate) fn may_play_an_event(&self) -> bool {
+        let script = self.script();
+        let number = script.visited.len();
+        match script.schedule.get(&number) {
+            Some(choice) => matches!(choice, Choice::Event(_)),
+            None if matches!(script.beyond, Beyond::Chance(_)) => true,
+            None => number >= self.first_new && self.known.as_ref().is_some_and(|(_, left)| left.events > 0),
+        }
+    }
+
+    /// Whether the next place belongs to the exhaustive search. That leaves out events which differ little from the same one a moment later.
+    pub(crate) fn is_searching(&self) -> bool {
+        let script = self.script();
+        !matches!(script.beyond, Beyond::Chance(_)) && !script.schedule.contains_key(&script.visited.len())
+    }
+
     /// What happens at this place. Never answers where the run need not be followed any further.
     pub(crate) async fn at(&self, place: String, options: Vec<Choice>, state: u64) -> Choice {
         match self.choose(place, options, state) {
             Some(choice) => choice,
-            None => {
-                self.happened.notify_one();
-                std::future::pending().await
-            }
+            None => std::future::pending().await,
         }
     }
 
-    fn choose(&self, place: String, options: Vec<Choice>, state: u64) -> Option<Choice> {
+    /// The same, with `None` where the run need not be followed any further.
+    pub(crate) fn choose(&self, place: String, options: Vec<Choice>, state: u64) -> Option<Choice> {
         let mut script = self.script();
         let number = script.visited.len();
         if script.cut.is_some() {
@@ -117,6 +133,7 @@ impl Director {
             && (known.has(state, *left) || !script.states.insert(state))
         {
             script.cut = Some(state);
+            self.happened.notify_one();
             return None;
         }
         let good = options.first().copied().unwrap_or(Choice::Go);
@@ -139,12 +156,19 @@ impl Director {
                 Beyond::Chance(state) => {
                     let luck = next(state);
                     let any = options[(next(state) % options.len().max(1) as u64) as usize];
-                    if any.price() == 0 || luck.is_multiple_of(8) { any } else { good }
+                    // Places without faults are few, so their events get a better chance.
+                    let odds = if options.iter().all(|option| option.price().faults == 0) { 3 } else { 8 };
+                    if any.is_free() || luck.is_multiple_of(odds) { any } else { good }
                 }
             },
         };
         script.cancelled |= taken == Choice::Cancel;
-        if let Choice::Post(message) | Choice::Receive(message) = taken {
+        let message = match taken {
+            Choice::Post(message) | Choice::Receive(message) => Some(message),
+            Choice::Event(event) if matches!(event.kind, Kind::Answer | Kind::AnswerLate) => Some(event.number()),
+            _ => None,
+        };
+        if let Some(message) = message {
             *script.arrived.entry(message).or_default() += 1;
         }
         script.visited.push(Visited { place, options, taken, state });
@@ -184,7 +208,17 @@ impl Director {
 
     /// Whether nothing at all went wrong from outside.
     pub(crate) fn is_good_day(&self) -> bool {
-        self.script().visited.iter().all(|visited| visited.taken.price() == 0)
+        self.script().visited.iter().all(|visited| visited.taken.is_free())
+    }
+
+    /// Whether an event has happened that counts against the bound.
+    pub(crate) fn has_played_an_event(&self) -> bool {
+        self.script().visited.iter().any(|visited| visited.taken.price().events > 0)
+    }
+
+    /// The worker has stopped cleanly.
+    pub(crate) fn retire(&self, worker: u32) {
+        self.script().dead.push(worker);
     }
 
     /// A rule was broken. The first is kept: what follows may be its consequence.

@@ -3,16 +3,20 @@
 //! Decides what a walk answers. Knows the saga as a [`Cast`] only, so that it is compiled once and not again for each saga.
 
 use super::cast::Cast;
-use super::choice::{Choice, Schedule};
-use super::director::Beyond;
-use super::drive::{MOST_PLACES, PlayResult, Played, family, play};
+use super::choice::{Budget, Choice, Schedule};
+use super::coverage;
+use super::director::{Beyond, Director};
+use super::drive::{MOST_PLACES, PlayResult, Played, Production, family};
+use super::events::adoption::Adoptable;
 use super::report::{Counterexample, Summary};
+use super::runs::effect_key;
 use super::setup::Setup;
 use super::verdict::End;
-use super::walk::{Known, Walk};
+use super::walk::Walk;
 use crate::definition::Definition;
 use std::collections::{BTreeSet, HashSet};
 use std::num::NonZero;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
@@ -20,12 +24,28 @@ use std::time::Instant;
 const BATCH: usize = 64;
 
 /// A saga that is to be explored.
-pub(crate) struct Exploration {
-    pub(crate) cast: Box<dyn Cast>,
-    pub(crate) setup: Setup,
+pub(crate) struct Exploration(Production);
+
+impl std::ops::Deref for Exploration {
+    type Target = Production;
+    fn deref(&self) -> &Production {
+        &self.0
+    }
 }
 
 impl Exploration {
+    pub(crate) fn new(cast: Arc<dyn Cast>, setup: Setup) -> Exploration {
+        let mut production = Production { cast, setup, adoptable: Adoptable::default() };
+        // An adoption needs the outputs of the steps, and only a run can tell them.
+        if production.setup.events.is_some()
+            && production.setup.starter.is_a_program()
+            && let PlayResult::Rest(end) = production.play(&Schedule::default(), Beyond::GoodDay, None).end
+        {
+            production.adoptable = Adoptable::of(&end.run, production.cast.definition());
+        }
+        Exploration(production)
+    }
+
     /// Runs the simulation.
     ///
     /// # Errors
@@ -33,11 +53,13 @@ impl Exploration {
     pub(crate) fn run(&self) -> Result<Summary, Box<Counterexample>> {
         let began = Instant::now();
         let mut summary = Summary::default();
-        self.all_messages_end()?;
-        let mut walk = Walk::new(self.setup.faults);
+        if !self.setup.only_walks {
+            self.all_messages_end()?;
+        }
+        let mut walk = Walk::new(Budget { faults: self.setup.faults, events: self.setup.events.unwrap_or(0) });
         let mut tried: BTreeSet<&str> = BTreeSet::new();
         // The first one by itself: where it fails, nothing else is of interest.
-        let mut most = 1;
+        let mut most = usize::from(!self.setup.only_walks);
         loop {
             let batch = walk.next(most);
             most = BATCH;
@@ -47,10 +69,11 @@ impl Exploration {
             let played = side_by_side(batch.len(), |number| {
                 let waiting = &batch[number];
                 let known = Some((walk.known.clone(), walk.left(waiting)));
-                play(&*self.cast, &self.setup, &waiting.schedule, Beyond::GoodDay, known)
+                self.play(&waiting.schedule, Beyond::GoodDay, known)
             });
             for (waiting, played) in batch.iter().zip(played) {
                 tried.extend(&played.tried);
+                count_events(&mut summary, &played);
                 let seen = walk.see(waiting, &played.visited, played.cut);
                 let end = if seen.is_whole() { self.judged(&waiting.schedule, played)? } else { None };
                 walk.leads(seen, end);
@@ -70,22 +93,28 @@ impl Exploration {
             let played = side_by_side(BATCH.min(random - begin), |number| {
                 let chance = Beyond::Chance(self.setup.seed.wrapping_add((begin + number) as u64));
                 // Never cut short; the states are counted.
-                play(&*self.cast, &self.setup, &Schedule::default(), chance, Some((Known::default(), 0)))
+                let known = (!self.setup.only_walks).then(Default::default);
+                self.compared(self.play(&Schedule::default(), chance, known))
             });
             for played in played {
                 tried.extend(&played.tried);
                 met.extend(
-                    played.visited.iter().map(|visited| visited.state).filter(|state| !walk.known.has(*state, 0)),
+                    played
+                        .visited
+                        .iter()
+                        .map(|visited| visited.state)
+                        .filter(|state| !walk.known.has(*state, Budget::default())),
                 );
                 let schedule = differing(&played);
                 self.count(&mut summary, &schedule, played)?;
             }
         }
-        summary.states += met.len();
+        summary.states += if self.setup.only_walks { 0 } else { met.len() };
         let family = family(self.cast.definition());
         let all = family.values().copied().flat_map(Definition::steps).map(|step| step.name);
         let is_missing = |step: &&str| !tried.contains(step) && !family.contains_key(step);
         summary.never_ran = all.filter(is_missing).collect::<BTreeSet<_>>().into_iter().collect();
+        summary.skipped = coverage::skipped(&*self.cast, &self.setup, &summary.events);
         summary.took = began.elapsed();
         Ok(summary)
     }
@@ -97,9 +126,10 @@ impl Exploration {
     pub(crate) fn replay(&self, schedule: &str) -> Result<Summary, Box<Counterexample>> {
         let mut summary = Summary::default();
         let schedule: Schedule = schedule.parse().map_err(Counterexample::unplayable)?;
-        let played = play(&*self.cast, &self.setup, &schedule, Beyond::GoodDay, None);
+        let played = self.compared(self.play(&schedule, Beyond::GoodDay, None));
         let places = played.visited.len();
         self.count(&mut summary, &schedule, played)?;
+        summary.skipped = coverage::skipped(&*self.cast, &self.setup, &summary.events);
         // What is never come to shows nothing: the saga changed, or the number is wrong.
         match schedule.0.iter().find(|(place, _)| *place >= places) {
             Some((place, choice)) => Err(Counterexample::unplayable(format!(
@@ -109,9 +139,29 @@ impl Exploration {
         }
     }
 
+    /// Plays the schedule once more on the test's other store, if it has one. A different end is a violation.
+    fn compared(&self, played: Played) -> Played {
+        let (Some(store), PlayResult::Rest(end)) = (&self.setup.other_store, &played.end) else { return played };
+        let other = self.play_on(Some(store), Director::new(&differing(&played), Beyond::GoodDay, None));
+        let (expected, found) = (
+            words(end),
+            match &other.end {
+                PlayResult::Rest(end) => words(end),
+                PlayResult::Violation(fault) => fault.clone(),
+                PlayResult::KnownState | PlayResult::Endless => "no end".to_owned(),
+            },
+        );
+        if expected == found {
+            return played;
+        }
+        let fault = format!("the stores differ:\n  in memory: {expected}\n  the other: {found}");
+        Played { end: PlayResult::Violation(fault), ..played }
+    }
+
     /// Counts a schedule that was played to its end.
     fn count(&self, summary: &mut Summary, schedule: &Schedule, played: Played) -> Result<(), Box<Counterexample>> {
         (summary.schedules, summary.played) = (summary.schedules.saturating_add(1), summary.played + 1);
+        count_events(summary, &played);
         if let Some(end) = self.judged(schedule, played)? {
             *summary.ends.entry(end).or_default() += 1;
         }
@@ -135,7 +185,7 @@ impl Exploration {
     /// Looks for a message that the saga waits for again whenever it has come: there is no end to what would have to be walked.
     fn all_messages_end(&self) -> Result<(), Box<Counterexample>> {
         for (number, message) in self.setup.messages.iter().enumerate().filter(|(_, message)| message.times.is_none()) {
-            let played = play(&*self.cast, &self.setup, &Schedule::default(), Beyond::Always(number), None);
+            let played = self.play(&Schedule::default(), Beyond::Always(number), None);
             if matches!(played.end, PlayResult::Endless) {
                 let (name, number) = (message.name, number + 1);
                 return Err(Counterexample::unplayable(format!(
@@ -145,6 +195,16 @@ impl Exploration {
             }
         }
         Ok(())
+    }
+}
+
+fn count_events(summary: &mut Summary, played: &Played) {
+    let names = played.visited.iter().filter_map(|visited| match visited.taken {
+        Choice::Event(event) => Some(event.name()),
+        _ => None,
+    });
+    for name in names.collect::<BTreeSet<_>>() {
+        *summary.events.entry(name).or_default() += 1;
     }
 }
 
@@ -192,14 +252,7 @@ fn alone(end: &End) -> String {
     let there: Vec<String> = end
         .run
         .steps()
-        .filter(|(call, step)| {
-            end.world.holds(&end.world.sent_as(&crate::engine::key_of(
-                end.run.id,
-                *call,
-                &step.step,
-                crate::journal::Phase::Forward,
-            )))
-        })
+        .filter(|(call, _)| end.world.holds(&end.world.sent_as(&effect_key(&end.run, *call))))
         .map(|(_, step)| step.step.clone())
         .collect();
     let there = if there.is_empty() { "nothing".to_owned() } else { there.join(", ") };

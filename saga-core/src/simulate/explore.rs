@@ -2,19 +2,20 @@
 //!
 //! Decides the words for it, and nothing about what is played.
 
-use super::cast::Troupe;
+use super::cast::{Member, Others, Troupe, beginning};
 use super::exploration::Exploration;
+use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
 use super::setup::{Setup, Starter};
-use super::store::Message;
+use super::stage::Message;
 use super::verdict::End;
 use super::world::World;
 use crate::decide::Command;
-use crate::engine::EngineBuilder;
 use crate::engine::codec::post;
 use crate::engine::seal::Seal;
 use crate::payload::Payload;
 use crate::saga::{Awaits, RunsOn, SagaType, Signal, Start, Step};
+use crate::store::{ManualClock, OperatorStore, StoreFuture};
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
@@ -25,8 +26,7 @@ use std::time::Duration;
 pub struct Explore<S, P = ()> {
     start: Box<dyn Fn() -> Start<S> + Send + Sync>,
     environment: Box<dyn Fn(&World) -> P + Send + Sync>,
-    /// Registers the children.
-    children: Vec<fn(EngineBuilder<P>) -> EngineBuilder<P>>,
+    others: Others<P>,
     setup: Setup,
     wrong: Option<String>,
 }
@@ -45,7 +45,7 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
     Explore {
         start: Box::new(start),
         environment: Box::new(|_| ()),
-        children: Vec::new(),
+        others: Others::default(),
         setup: Setup {
             declared: HashMap::new(),
             messages: Vec::new(),
@@ -54,11 +54,15 @@ pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static
             starter: Starter::Worker,
             lease: Duration::from_secs(3_600),
             faults: 2,
+            events: None,
             turns: 2,
             blobs_above: None,
             walks: 0,
             seed: 0,
             most: 1_000_000,
+            only_walks: false,
+            other_store: None,
+            described: Default::default(),
         },
         wrong: None,
     }
@@ -68,10 +72,13 @@ impl<S: SagaType> Explore<S> {
     /// Runs the real code of the steps in this environment. The simulator makes a new environment for every worker of every schedule. Keep the effects
     /// in the [`World`] that the function gets.
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
-        let Explore { start, children, setup, wrong, .. } = self;
+        let Explore { start, others, setup, wrong, .. } = self;
         let early = "say in which `.environment(..)` the steps run before `.child(..)`: that of its steps is the same";
-        let wrong = wrong.or_else(|| (!children.is_empty()).then(|| early.to_owned()));
-        Explore { start, environment: Box::new(environment), children: Vec::new(), setup, wrong }
+        let wrong = wrong.or_else(|| (!others.children.is_empty()).then(|| early.to_owned()));
+        let old =
+            "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers have the same one";
+        let wrong = wrong.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
+        Explore { start, environment: Box::new(environment), others: Others::default(), setup, wrong }
     }
 }
 
@@ -96,8 +103,50 @@ impl<S: SagaType, P> Explore<S, P> {
     where
         P: Send + Sync + 'static,
     {
-        self.children.push(EngineBuilder::saga::<C>);
+        self.others.children.push(Member::of::<C>());
         self
+    }
+
+    /// Also plays what operators, providers and other runs do: reports and disputes, pauses, rewinds, review decisions and answers, competing runs,
+    /// adoption and archiving. Turns limits on, and checks the invariants that go with all this.
+    ///
+    /// A schedule has up to one such event besides its faults: see [`Explore::events`]. A deploy needs the old code: see [`Explore::deploy_from`].
+    pub fn everything(mut self) -> Self {
+        self.setup.events.get_or_insert(1);
+        self
+    }
+
+    /// As [`Explore::everything`], with up to this many events in one schedule. A response that a run asks for, such as the decision of a review,
+    /// does not count. Random schedules have any number of events.
+    pub fn events(mut self, events: usize) -> Self {
+        self.setup.events = Some(events);
+        self
+    }
+
+    /// Also starts the run on workers that have this earlier version, and then deploys the explored one: `.deploy_from(|| v1::order(7))`. Old and new
+    /// workers overlap, and the deploy may be rolled back. Implies [`Explore::everything`].
+    pub fn deploy_from<Old: RunsOn<P>>(mut self, start: impl Fn() -> Start<Old> + Send + Sync + 'static) -> Self
+    where
+        P: Send + Sync + 'static,
+    {
+        let (old, new) = (Old::DEFINITION.name, S::DEFINITION.name);
+        if old != new {
+            self.wrong = Some(format!("`.deploy_from(..)` expects an earlier version of `{new}`, and got `{old}`"));
+        } else if self.others.old_start.is_some() {
+            self.wrong = Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
+        }
+        self.others.old_start = Some(Box::new(move |now, delay| beginning(start(), now, delay)));
+        self.old_child::<Old>()
+    }
+
+    /// Adds the version of a child that the workers have before a deploy, in place of the one from [`Explore::child`]. Implies
+    /// [`Explore::everything`].
+    pub fn old_child<Old: RunsOn<P>>(mut self) -> Self
+    where
+        P: Send + Sync + 'static,
+    {
+        self.others.old.push(Member::of::<Old>());
+        self.everything()
     }
 
     /// Adds a signal that may arrive at a child, likewise.
@@ -116,10 +165,12 @@ impl<S: SagaType, P> Explore<S, P> {
     }
 
     fn arrives<M: Signal>(&mut self, message: &M) {
-        let body = Payload::proven(message)
-            .and_then(|payload| post(&mut Command::Signal { name: M::NAME.to_owned(), payload }, &Seal::default()));
-        match body {
-            Ok(body) => self.setup.messages.push(Message { name: M::NAME, body, times: None }),
+        let encoded = |payload: Payload| {
+            let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
+            Ok(Message { name: M::NAME, payload, body: post(&mut command, &Seal::default())?, times: None })
+        };
+        match Payload::proven(message).and_then(encoded) {
+            Ok(message) => self.setup.messages.push(message),
             Err(error) => self.wrong = Some(format!("signal `{}`: {error}", M::NAME)),
         }
     }
@@ -178,9 +229,30 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Adds this many random schedules, with any number of faults. The same seed gives the same schedules.
+    /// Adds this many random schedules, with any number of faults and events. The same seed gives the same schedules.
     pub fn walks(mut self, walks: u64, seed: u64) -> Self {
         (self.setup.walks, self.setup.seed) = (walks, seed);
+        self
+    }
+
+    /// Plays only the random schedules of [`Explore::walks`], and does not count states.
+    #[doc(hidden)]
+    pub fn only_walks(mut self) -> Self {
+        self.setup.only_walks = true;
+        self
+    }
+
+    /// Plays each random schedule, and that of [`Explore::replay`], once more on another store, and fails if a run ends otherwise or leaves other
+    /// effects than on the memory store. For the authors of stores.
+    ///
+    /// `open` makes an empty store that follows the given clock. The store's requests run on `runtime`, which needs threads of its own.
+    #[doc(hidden)]
+    pub fn also_on(
+        mut self,
+        runtime: tokio::runtime::Handle,
+        open: impl Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync + 'static,
+    ) -> Self {
+        self.setup.other_store = Some(OtherStore { runtime, open: Box::new(open) });
         self
     }
 
@@ -246,10 +318,10 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     where
         S: RunsOn<P>,
     {
-        let Explore { start, environment, children, setup, wrong } = self;
+        let Explore { start, environment, others, setup, wrong } = self;
         match wrong {
             Some(wrong) => Err(Counterexample::unplayable(wrong)),
-            None => Ok(Exploration { cast: Box::new(Troupe { start, environment, children }), setup }),
+            None => Ok(Exploration::new(Arc::new(Troupe::new(start, environment, others)), setup)),
         }
     }
 }

@@ -4,7 +4,11 @@
 //! declared output.
 
 use super::choice::Choice;
-use super::store::{SimulatedStore, Stage};
+use super::events::{self, reports};
+use super::invariants::limits;
+use super::record::Generation;
+use super::stage::Stage;
+use super::store::SimulatedStore;
 use super::verdict;
 use crate::contract::duration::LONGEST;
 use crate::contract::{Class, Idempotency, Reversibility, StepContract};
@@ -12,11 +16,10 @@ use crate::decide::Outcome;
 use crate::engine::body::caught;
 use crate::journal::Phase;
 use crate::payload::{Payload, PayloadError};
-use crate::run::RunId;
+use crate::run::{CallNumber, RunId};
 use crate::saga::step::Commit;
 use crate::saga::table::{AnyStep, AttemptFuture, Attempted, Material, UNRECORDABLE};
 use crate::saga::{AttemptCx, DecodeError, FailureReport, Found};
-use crate::store::Store;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,6 +29,9 @@ const SLOW: Duration = Duration::from_millis(1);
 /// How late an effect comes where no settle window says what is possible.
 const LATE: Duration = Duration::from_secs(1);
 
+/// How long an attempt keeps its place at a limit while other runs compete for it, so that they have to wait.
+const CONGESTED: Duration = Duration::from_secs(10);
+
 /// What a step gives where the user's own code does not run.
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send + Sync>;
 
@@ -33,6 +39,7 @@ pub(crate) struct FaultInjector {
     pub(crate) step: Arc<dyn AnyStep<()>>,
     pub(crate) stage: Arc<Stage>,
     pub(crate) worker: u32,
+    pub(crate) generation: Generation,
     pub(crate) declared: Option<Declared>,
 }
 
@@ -54,6 +61,7 @@ impl AnyStep<()> for FaultInjector {
             step: self.step.clone(),
             stage: self.stage.clone(),
             worker: self.worker,
+            generation: self.generation,
             declared: self.declared.clone(),
         };
         Box::pin(async move {
@@ -87,6 +95,10 @@ impl FaultInjector {
         {
             stage.director.fault(format!("{place}: {fault}"));
         }
+        let _at_its_limit = if stage.has_events { self.travel(phase, &cx).await } else { None };
+        if !events::is_explored(&stage, cx.run) {
+            return self.act(environment, phase, cx, material).await;
+        }
         let state = match stage.director.asks_for_the_state() {
             true => stage.state(cx.run, &format!("{what} {}", cx.call), &[]).await,
             false => 0,
@@ -99,8 +111,14 @@ impl FaultInjector {
             options.insert(1, Choice::Slow);
         }
         let choice = stage.director.at(place, options, state).await;
-        if choice.price() > 0 {
+        if !choice.is_free() {
             stage.director.disturbs((cx.run, cx.call, phase));
+        }
+        if matches!(choice, Choice::DieBefore | Choice::DieAfter) {
+            stage.lose_a_worker();
+        }
+        if matches!(choice, Choice::Transient | Choice::Refused | Choice::RequestLost | Choice::DieBefore) {
+            self.note_request(phase, (cx.run, cx.call), &cx.effect_key, None);
         }
         match choice {
             Choice::Slow => {
@@ -130,10 +148,34 @@ impl FaultInjector {
                     tokio::time::sleep(late).await;
                     self.stage.world.arrives(&key);
                     let _ = self.act(environment, phase, cx, material).await;
+                    if self.stage.has_events {
+                        self.stage.change();
+                        self.stage.director.happened.notify_one();
+                    }
                 });
                 lost(Class::Unknown, "it takes its time")
             }
             _ => self.act(environment, phase, cx, material).await,
+        }
+    }
+
+    /// The request is on its way to the other side. Returns its place at the step's limit.
+    async fn travel(&self, phase: Phase, cx: &AttemptCx) -> Option<limits::UnderWay> {
+        let (stage, contract) = (&self.stage, self.contract());
+        let limit = stage.with_run(cx.run, |run| stage.limit_of(run, contract.name)).await.ok().flatten();
+        // Old workers may not know the limit.
+        let limit = limit.filter(|_| self.generation == Generation::New);
+        let under_way = limit.map(|limit| limits::begin(stage, limit, self.worker));
+        let is_congested = limit.is_some() && phase == Phase::Forward && !stage.record().competitors.is_empty();
+        tokio::time::sleep(if is_congested { CONGESTED.min(contract.timeout / 2) } else { reports::LATENCY }).await;
+        under_way
+    }
+
+    fn note_request(&self, phase: Phase, call: (RunId, CallNumber), key: &str, outcome: Option<&Outcome>) {
+        let contract = self.contract();
+        if self.stage.has_events && phase == Phase::Forward && !contract.is_read_only() && !contract.is_transactional()
+        {
+            reports::note_request(&self.stage, call, &self.stage.world.sent_as(key), outcome);
         }
     }
 
@@ -143,8 +185,7 @@ impl FaultInjector {
         let (contract, stage) = (self.contract(), &self.stage);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = stage.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
-        let now = stage.store.now().await.ok();
-        let in_time = || since.zip(now).is_some_and(|(since, now)| now < since.plus(verification.settle));
+        let in_time = || since.is_some_and(|since| stage.now() < since.plus(verification.settle));
         let unsaid = verification.settle.is_zero() && contract.idempotency == Idempotency::NotIdempotent;
         stage.world.holds(&stage.world.sent_as(&cx.effect_key)) && (unsaid || in_time())
     }
@@ -155,8 +196,22 @@ impl FaultInjector {
         self.stage.director.fault(words + &place);
     }
 
-    /// What really happens out there.
+    /// Lets the request arrive, and has the provider remember it.
     async fn act(
+        &self,
+        environment: Arc<()>,
+        phase: Phase,
+        cx: AttemptCx,
+        material: Material,
+    ) -> Result<Attempted, DecodeError> {
+        let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
+        let attempted = self.take_effect(environment, phase, cx, material).await?;
+        self.note_request(phase, call, &key, Some(&attempted.outcome));
+        Ok(attempted)
+    }
+
+    /// What really happens out there.
+    async fn take_effect(
         &self,
         environment: Arc<()>,
         phase: Phase,
@@ -185,12 +240,20 @@ impl FaultInjector {
             };
             return Ok(outcome.into());
         }
-        let (asked, there, own_key) = (world.asked(), world.holds(&key), world.sent_as(&cx.key));
+        let (there, own_key) = (world.holds(&key), world.sent_as(&cx.key));
         let sent = world.sent(&key);
         let may_lag = self.may_lag(phase, &cx).await;
         world.begins(&key);
         let place = format!("{} ({})", contract.name, cx.call);
-        let own = caught(self.step.attempt(environment, phase, cx, material));
+        let mut own = std::pin::pin!(caught(self.step.attempt(environment, phase, cx, material)));
+        // Counted only while its own code runs: others use the world whenever it waits.
+        let mut has_spoken = false;
+        let own = std::future::poll_fn(|context| {
+            let asked = world.asked();
+            let polled = own.as_mut().poll(context);
+            has_spoken |= world.asked() > asked;
+            polled
+        });
         let wrong = match tokio::time::timeout(contract.timeout.min(LONGEST), own).await {
             Ok(Ok(attempted)) => Ok(attempted?.outcome),
             Ok(Err(words)) => Err(format!("{} panics: {words}", of(phase, &place))),
@@ -209,7 +272,7 @@ impl FaultInjector {
                 return Ok(Outcome::Failed(report, None).into());
             }
         };
-        if world.asked() > asked + 1 {
+        if has_spoken || was_alone && world.sent(&key) > sent {
             world.speaks(contract.name);
         }
         if phase == Phase::Forward && was_alone && world.sent(&key) > sent + 1 {
@@ -288,7 +351,7 @@ impl FaultInjector {
         };
         let output = || declared().map_err(|source| DecodeError::Input { name: "the declared output", source });
         let outcome = if phase == Phase::Undo { Outcome::Undone } else { Outcome::Done(output()?) };
-        let store = SimulatedStore { stage: self.stage.clone(), worker: self.worker };
+        let store = SimulatedStore { stage: self.stage.clone(), worker: self.worker, generation: self.generation };
         let world = self.stage.world.clone();
         // Not by its key: it takes place as often as it is committed.
         let effect = move || match phase {

@@ -18,21 +18,32 @@
 //! virtual; a worker dies by having its store and its steps never answer it again, because a task cannot be killed from outside;
 //! chance is counted; sealing and notifying are left out, since they decide nothing about a saga.
 //!
-//! This room asks all others and none may ask it.
+//! With [`Explore::everything`], operators, providers, other runs and deploys act too, through the functions that they use in production.
 
 mod alike;
 mod caller;
 mod cast;
 mod choice;
+mod coverage;
+mod declarations;
 mod director;
 mod drive;
+mod event;
+mod events;
 mod exploration;
 mod explore;
 mod fault_injector;
+mod fleet;
+mod invariants;
+mod other_store;
+mod pace;
+mod record;
 mod report;
+mod runs;
 #[cfg(feature = "schedules")]
 mod scheduled;
 mod setup;
+mod stage;
 mod store;
 mod verdict;
 mod walk;
@@ -40,6 +51,7 @@ mod ways;
 mod world;
 
 pub use choice::Choice;
+pub use event::Event;
 pub use explore::{Explore, explore};
 pub use report::{Counterexample, Summary};
 pub use verdict::End;

@@ -22,6 +22,11 @@ pub struct Summary {
     pub ends: BTreeMap<String, usize>,
     /// Steps that no schedule came to: an input, a message or an output that leads there is missing, or nothing can.
     pub never_ran: Vec<&'static str>,
+    /// What the saga uses, or can meet in production, and the exploration did not play. [`Explore::everything`](super::Explore::everything) plays
+    /// most of it.
+    pub skipped: Vec<&'static str>,
+    /// How many of the played schedules had each kind of event, by its name in a schedule.
+    pub events: BTreeMap<&'static str, usize>,
     /// How long it took.
     pub took: Duration,
 }
@@ -43,7 +48,14 @@ impl fmt::Display for Summary {
         if !self.never_ran.is_empty() {
             writeln!(f, "  never ran: {}", self.never_ran.join(", "))?;
         }
-        Ok(())
+        if !self.events.is_empty() {
+            writeln!(f, "  events: {}", Vec::from_iter(self.events.keys().copied()).join(", "))?;
+        }
+        writeln!(
+            f,
+            "  skipped: {}",
+            if self.skipped.is_empty() { "nothing".to_owned() } else { self.skipped.join(", ") }
+        )
     }
 }
 

@@ -1,20 +1,19 @@
 //! A schedule in the simulator. Decides what can happen around its commits, and what must hold of its runs.
 
-use super::cast::Cast;
 use super::choice::Choice;
-use super::store::{SimulatedStore, Stage};
+use super::stage::Stage;
+use super::store::SimulatedStore;
 use super::verdict::End;
 use crate::engine::Client;
 use crate::run::Timestamp;
 use crate::schedule::{Cron, Overlap, Repeated, Skipped};
-use crate::store::{Clock, ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
-use std::sync::Arc;
+use crate::store::{ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
 use std::time::Duration;
 
-pub(super) async fn declare(stage: &Stage, cast: &dyn Cast, overlap: Overlap) -> Result<(), String> {
+pub(super) async fn declare(stage: &Stage, overlap: Overlap) -> Result<(), String> {
     let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
-    let schedule = cast.schedule(&Client::new(Arc::new(stage.store.clone())), each_minute).overlap(overlap);
-    let declared = schedule.not_after(stage.clock.reading().plus(Duration::from_secs(120))).await;
+    let schedule = stage.cast.schedule(&Client::new(stage.store.clone()), each_minute).overlap(overlap);
+    let declared = schedule.not_after(stage.now().plus(Duration::from_secs(120))).await;
     declared.map(drop).map_err(|error| error.to_string())
 }
 
@@ -35,9 +34,16 @@ pub(super) fn verdict(first: &End, overlap: Overlap) -> Option<String> {
     Some(words.to_owned())
 }
 
+impl SimulatedStore {
+    fn schedule_store(&self) -> Result<&dyn ScheduleStore, StoreError> {
+        self.stage.store.schedules().ok_or_else(|| StoreError::Unavailable("the store keeps no schedules".to_owned()))
+    }
+}
+
 impl ScheduleStore for SimulatedStore {
     fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
-        self.stage.store.schedules_from(from, limit)
+        let from = from.to_owned();
+        Box::pin(async move { self.schedule_store()?.schedules_from(&from, limit).await })
     }
 
     fn due_schedules(
@@ -46,12 +52,12 @@ impl ScheduleStore for SimulatedStore {
         at: Timestamp,
         limit: u32,
     ) -> StoreFuture<'_, Vec<ScheduleRow>> {
-        self.stage.store.due_schedules(sagas, at, limit)
+        Box::pin(async move { self.schedule_store()?.due_schedules(sagas, at, limit).await })
     }
 
     fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
         Box::pin(async move {
-            let Stage { director, store, lease, .. } = &*self.stage;
+            let (Stage { director, lease, .. }, store) = (&*self.stage, self.schedule_store()?);
             director.gate(self.worker).await;
             let place = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
             let options = vec![
@@ -65,12 +71,18 @@ impl ScheduleStore for SimulatedStore {
             let Some(choice) = self.stage.choose(None, place, options).await else {
                 return std::future::pending().await;
             };
+            if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
+                self.stage.lose_a_worker();
+            }
             if choice == Choice::Freeze {
                 director.freeze(self.worker, *lease / 2, write.starts.len() as u64);
                 director.gate(self.worker).await;
             }
             let is_written =
                 !matches!(choice, Choice::DieBefore | Choice::StoreFails) && store.write_schedule(write).await?;
+            if is_written {
+                self.stage.change();
+            }
             director.happened.notify_one();
             match choice {
                 Choice::DieBefore | Choice::DieAfter => director.die(self.worker).await,

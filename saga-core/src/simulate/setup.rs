@@ -1,10 +1,13 @@
 //! What every schedule is played with, besides the saga.
 
 use super::fault_injector::Declared;
-use super::store::Message;
+use super::other_store::OtherStore;
+use super::stage::Message;
 use super::verdict::End;
 use super::world::Form;
+use crate::store::DefinitionRow;
 use std::collections::HashMap;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 type Check = Box<dyn Fn(&End) -> bool + Send + Sync>;
@@ -23,9 +26,16 @@ pub(crate) struct Setup {
     /// With a blob store: the size above which payloads go there.
     pub(crate) blobs_above: Option<usize>,
     pub(crate) faults: usize,
+    /// The most events in one schedule; `None` if events are off.
+    pub(crate) events: Option<usize>,
     pub(crate) walks: u64,
     pub(crate) seed: u64,
     pub(crate) most: usize,
+    /// Whether only the random schedules are played.
+    pub(crate) only_walks: bool,
+    pub(crate) other_store: Option<OtherStore>,
+    /// The definitions of old and of new workers as text. Making it takes as long as a short schedule.
+    pub(crate) described: [OnceLock<Vec<(DefinitionRow, String)>>; 2],
 }
 
 /// Who starts the run.
@@ -38,4 +48,11 @@ pub(crate) enum Starter {
     /// A schedule with two times.
     #[cfg(feature = "schedules")]
     Schedule(crate::schedule::Overlap),
+}
+
+impl Starter {
+    /// Whether a program starts the run, and no schedule.
+    pub(crate) fn is_a_program(self) -> bool {
+        matches!(self, Starter::Worker | Starter::Caller(_))
+    }
 }

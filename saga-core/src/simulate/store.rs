@@ -3,156 +3,46 @@
 //! Decides what may happen around a commit. The store behind it is the real one.
 
 use super::choice::Choice;
-use super::director::Director;
-use super::world::{KEY, World};
-use crate::decide::{Command, State};
+use super::events::{self, deploys};
+use super::invariants::{self, Commit};
+use super::record::{Generation, Rollout};
+use super::stage::Stage;
+use crate::decide::State;
 use crate::definition::Definition;
-use crate::engine::codec::{LoadError, load_behind, post};
-use crate::engine::seal::Seal;
-use crate::journal::{Reason, Run};
-use crate::run::{CallNumber, RunId, Timestamp};
+use crate::journal::Reason;
+use crate::run::{RunId, Timestamp};
 use crate::store::{
-    Append, Claim, Claimed, Clock, DefinitionRow, Due, Health, InboxItem, InboxKind, InboxPost, Lease, LeaseAction,
-    MemoryStore, NewEntry, NewRun, Notice, Page, Quarantined, Refused, ReviewRow, RunFilter, RunRow, ScheduleStore,
-    SetAside, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
+    Append, Claim, Claimed, DefinitionRow, Due, Health, InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page,
+    PausedRow, Quarantined, Refused, RegisterStore, Relative, ReviewRow, RunFilter, RunRow, SetAside, Store,
+    StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-/// A message that the test has at hand: the signal's name and the body of its inbox item.
-#[derive(Debug, Clone)]
-pub(crate) struct Message {
-    pub(crate) name: &'static str,
-    pub(crate) body: Vec<u8>,
-    /// How often it comes at most.
-    pub(crate) times: Option<usize>,
-}
-
-/// What all simulated workers and the driver share.
-#[derive(Debug)]
-pub(crate) struct Stage {
-    pub(crate) director: Director,
-    pub(crate) store: MemoryStore,
-    pub(crate) clock: VirtualClock,
-    pub(crate) world: World,
-    pub(crate) messages: Vec<Message>,
-    /// The runs as they were last read: what was read once is not read again.
-    pub(crate) folded: Mutex<HashMap<RunId, Run>>,
-    /// That of the saga and those of its children, by name.
-    pub(crate) definitions: HashMap<&'static str, &'static Definition>,
-    /// Whether one of them has branches.
-    pub(crate) has_branches: bool,
-    pub(crate) lease: Duration,
-    pub(crate) turns: u64,
-    /// It has the blob store, if there is one.
-    pub(crate) seal: Seal,
-}
-
-impl Stage {
-    /// All runs, in the order in which they began: first that which is simulated, then its children and theirs.
-    pub(crate) async fn family(&self) -> Vec<RunRow> {
-        let mut rows = Vec::new();
-        for row in self.store.list(RunFilter::default(), Page::first(1_000)).await.unwrap_or_default() {
-            let is_endless =
-                self.definitions.get(&*row.definition.saga).is_some_and(|definition| definition.is_endless());
-            let turn = if is_endless { self.with_run(row.run, |run| run.turn).await.unwrap_or(1) } else { 1 };
-            // Time may stand still between two beginnings.
-            rows.push(((!row.key.starts_with(KEY), row.created, turn), row));
-        }
-        rows.sort_by(|(left, one), (right, other)| (left, &one.key).cmp(&(right, &other.key)));
-        rows.into_iter().map(|(_, row)| row).collect()
-    }
-
-    /// When a worker has to look at the schedule next, if there is one.
-    pub(crate) async fn schedule_due(&self) -> Option<Timestamp> {
-        let now = self.clock.reading();
-        let row = self.store.schedules_from("", 1).await.ok()?.pop()?;
-        if self.store.due_schedules(None, now, 1).await.ok()?.is_empty() { row.due } else { Some(now) }
-    }
-
-    /// What is asked of a run, as its journal has it now.
-    pub(crate) async fn with_run<T>(&self, id: RunId, ask: impl FnOnce(&Run) -> T) -> Result<T, LoadError> {
-        let known = self.folded.lock().unwrap_or_else(PoisonError::into_inner).remove(&id);
-        let run = load_behind(known, &self.store, &self.seal, id).await?;
-        let answer = ask(&run);
-        self.folded.lock().unwrap_or_else(PoisonError::into_inner).insert(id, run);
-        Ok(answer)
-    }
-
-    /// The machine that a run follows.
-    pub(crate) async fn definition(&self, run: RunId) -> Option<&'static Definition> {
-        self.with_run(run, |run| self.definitions.get(&*run.saga).copied()).await.ok().flatten()
-    }
-
-    /// Whether an attempt of another call is under way.
-    pub(crate) async fn goes_on_beside(&self, run: RunId, call: CallNumber) -> bool {
-        let beside = |run: &Run| run.running().any(|(other, _)| other != call);
-        self.has_branches && self.with_run(run, beside).await.unwrap_or(false)
-    }
-
-    /// The messages that may still come for somebody who waits for signals of these names.
-    pub(crate) fn messages_for(&self, waits_for: impl Fn(&str) -> bool) -> Vec<usize> {
-        let messages = self.messages.iter().enumerate();
-        let left = |(number, message): &(usize, &Message)| {
-            waits_for(message.name) && message.times.is_none_or(|times| self.director.times(*number) < times)
-        };
-        messages.filter(left).map(|(number, _)| number).collect()
-    }
-
-    /// The cancel or the signal that a choice stands for.
-    pub(crate) fn item(&self, run: RunId, choice: Choice) -> Option<InboxPost> {
-        let (by, note) = ("the test".to_owned(), "simulated".to_owned());
-        let (kind, body) = match choice {
-            Choice::Cancel => (
-                InboxKind::Cancel,
-                post(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Seal::default()).ok()?,
-            ),
-            Choice::Post(message) | Choice::Receive(message) => {
-                let Message { name, body, .. } = self.messages.get(message)?.clone();
-                (InboxKind::Signal { name: name.to_owned() }, body)
-            }
-            _ => return None,
-        };
-        Some(InboxPost { run, kind, body, by, note, once: None })
-    }
-
-    pub(crate) async fn post(&self, item: InboxPost) {
-        // Refused where it comes too late: that too is an ordinary day.
-        let _ = self.store.commit(vec![Write::Post(item)]).await;
-        self.director.happened.notify_one();
-    }
-
-    pub(crate) async fn cancel(&self, run: RunId) {
-        if let Some(item) = self.item(run, Choice::Cancel) {
-            self.post(item).await;
-        }
-    }
-
-    pub(crate) async fn send(&self, run: RunId, message: usize) {
-        if let Some(item) = self.item(run, Choice::Post(message)) {
-            self.post(item).await;
-        }
-    }
-
-    /// What happens at a place outside of the workers; nothing if the play need not be followed further.
-    pub(crate) async fn choose(&self, run: Option<RunId>, place: String, options: Vec<Choice>) -> Option<Choice> {
-        let run = run.unwrap_or(RunId(uuid::Uuid::nil()));
-        let state = if self.director.asks_for_the_state() { self.state(run, &place, &[]).await } else { 0 };
-        tokio::time::timeout(Duration::ZERO, self.director.at(place, options, state)).await.ok()
-    }
-}
+type Answers = Result<Vec<Result<Written, Refused>>, StoreError>;
 
 /// The store of one worker.
-#[derive(Debug)]
 pub(crate) struct SimulatedStore {
     pub(crate) stage: Arc<Stage>,
     pub(crate) worker: u32,
+    pub(crate) generation: Generation,
 }
 
 impl SimulatedStore {
-    async fn committed(&self, writes: Vec<Write>) -> Result<Vec<Result<Written, Refused>>, StoreError> {
-        self.committed_with(writes, None, &|| ()).await
+    async fn committed(&self, writes: Vec<Write>) -> Answers {
+        if !self.stage.has_events {
+            return self.committed_with(writes, None, &|| ()).await;
+        }
+        // One by one, so that events can come between the writes of different runs.
+        let mut answers = Vec::new();
+        for write in writes {
+            match self.committed_with(vec![write], None, &|| ()).await {
+                Ok(answer) => answers.extend(answer),
+                Err(error) if answers.is_empty() => return Err(error),
+                Err(_) => break,
+            }
+        }
+        Ok(answers)
     }
 
     /// An append, and an effect that takes place if it is accepted.
@@ -170,14 +60,9 @@ impl SimulatedStore {
         writes: Vec<Write>,
         next_turn: Option<NewRun>,
         effect: &(impl Fn() + Sync),
-    ) -> Result<Vec<Result<Written, Refused>>, StoreError> {
+    ) -> Answers {
         let commit = async |writes: Vec<Write>| {
-            let answers = match (&writes[..], &next_turn) {
-                ([Write::Append(append)], Some(next)) => {
-                    vec![self.stage.store.begin_again(append.clone(), next.clone()).await?]
-                }
-                _ => self.stage.store.commit(writes).await?,
-            };
+            let answers = self.write(writes, next_turn.clone()).await?;
             if matches!(answers.first(), Some(Ok(_))) {
                 effect();
             }
@@ -187,15 +72,28 @@ impl SimulatedStore {
         stage.director.gate(self.worker).await;
         let (run, entries) = match writes.first() {
             Some(Write::Create(new)) => (new.run, &new.entries),
-            Some(Write::Append(Append { run, entries, .. })) => (*run, entries),
-            _ => return commit(writes).await,
+            Some(Write::Append(append)) if !stage.pace().is_poll(append) && events::is_explored(stage, append.run) => {
+                (append.run, &append.entries)
+            }
+            _ => {
+                let written = commit(writes).await;
+                stage.director.happened.notify_one();
+                return written;
+            }
         };
         let words = words(entries);
         let definition = stage.definition(run).await;
-        let options = self.options(&writes, definition);
+        let mut options = self.options(&writes, definition);
+        if let Some(Write::Append(append)) = writes.first().filter(|_| stage.has_events) {
+            options.extend(events::before_a_commit(stage, append).await);
+        }
         // What is about to be written is known nowhere else: it belongs to the state.
         let state = if stage.director.asks_for_the_state() { stage.state(run, &words, entries).await } else { 0 };
-        match stage.director.at(format!("worker {} commits {words}", self.worker), options, state).await {
+        let choice = stage.director.at(format!("worker {} commits {words}", self.worker), options, state).await;
+        if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
+            stage.lose_a_worker();
+        }
+        match choice {
             Choice::DieBefore => return stage.director.die(self.worker).await,
             Choice::DieAfter => {
                 commit(writes).await?;
@@ -211,17 +109,68 @@ impl SimulatedStore {
                 if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
                     // A worker that is well keeps its leases meanwhile.
                     stage.clock.skip(deadline + Duration::from_secs(1));
+                    // Its timers do not see the jump.
+                    stage.lose_a_worker();
                     if let Some(worker) = stage.store.run(run).await?.and_then(|row| row.worker) {
                         stage.store.renew(&worker, stage.lease).await?;
                     }
                 }
             }
             Choice::Post(message) => stage.send(run, message).await,
+            Choice::Event(event) => events::perform(stage, event).await,
             _ => {}
         }
         let written = commit(writes).await;
         stage.director.happened.notify_one();
         written
+    }
+
+    /// Passes writes on to the store, and has the invariants look at those that it accepts.
+    async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> Answers {
+        let stage = &self.stage;
+        let commit = if stage.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
+        let answers = match (&writes[..], next_turn) {
+            ([Write::Append(append)], Some(next)) => vec![stage.store.begin_again(append.clone(), next).await?],
+            _ => stage.store.commit(writes.clone()).await?,
+        };
+        for (write, _) in writes.iter().zip(&answers).filter(|(_, answer)| answer.is_ok()) {
+            match write {
+                Write::Append(append) => stage.pace().appended(append, stage.now()),
+                _ => stage.change(),
+            }
+        }
+        stage.changed.notify_waiters();
+        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, answers.first())
+            && let Some(fault) = invariants::after_commit(stage, &commit).await
+        {
+            stage.director.fault(fault);
+        }
+        Ok(answers)
+    }
+
+    /// What the invariants need to know of a write. Also notes the runs that a competitor begins with it.
+    async fn describe_commit(&self, writes: &[Write], next_turn: Option<&NewRun>) -> Option<Commit> {
+        let stage = &self.stage;
+        let (run, entries, previous) = match writes.first()? {
+            Write::Create(new) => (new.run, &new.entries, None),
+            Write::Append(append) => {
+                if !events::is_explored(stage, append.run) {
+                    let begun = append.relatives.iter().filter_map(|relative| match relative {
+                        Relative::Begin(new) => Some(&**new),
+                        Relative::Tell(_) => None,
+                    });
+                    stage.record().competitors.extend(begun.chain(next_turn).map(|new| new.run));
+                }
+                (append.run, &append.entries, stage.store.run(append.run).await.ok()?.map(|row| row.updated))
+            }
+            Write::Post(_) => return None,
+        };
+        let entries: Vec<_> = entries.iter().map(|entry| (entry.kind, entry.call)).collect();
+        (!entries.is_empty()).then_some(Commit { run, entries, previous, generation: self.generation })
+    }
+
+    fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
+        self.stage.store.registers().ok_or_else(|| StoreError::Unavailable("the store keeps no registers".to_owned()))
     }
 
     fn options(&self, writes: &[Write], definition: Option<&Definition>) -> Vec<Choice> {
@@ -276,7 +225,6 @@ impl Store for SimulatedStore {
 
     passed_on! {
         now() -> Timestamp;
-        claim(claim: Claim) -> Vec<Claimed>;
         journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
         inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
         run(run: RunId) -> Option<RunRow>;
@@ -287,13 +235,43 @@ impl Store for SimulatedStore {
         quarantined(page: Page) -> Vec<Quarantined>;
         workers() -> Vec<WorkerRow>;
         health() -> Health;
+        paused() -> Vec<PausedRow>;
+    }
+
+    fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        Box::pin(async move {
+            let stage = &self.stage;
+            stage.director.gate(self.worker).await;
+            claim.definitions.retain(|definition| stage.record().is_served_by(self.generation, definition));
+            let (worker, lease) = (claim.worker.clone(), claim.lease);
+            let claimed = stage.store.claim(claim).await?;
+            if !claimed.is_empty() {
+                stage.pace().claim(stage.now());
+                deploys::claimed(stage, self.generation);
+                // An idle worker does not renew here, and others would take its share of a limit for a lost one.
+                if stage.has_events && stage.limits().next().is_some() {
+                    stage.store.renew(&worker, lease).await?;
+                    stage.changed.notify_waiters();
+                }
+            }
+            Ok(claimed)
+        })
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
     }
 
     fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
             self.stage.director.gate(self.worker).await;
-            // Here every journal can be read and every definition is known. Only who dies again and again is set aside for a reason.
-            if aside.reason != Reason::CrashLoop {
+            // An old worker has to leave a run that a new one has taken further.
+            let is_outdated = self.generation == Generation::Old && self.stage.record().rollout != Rollout::Before;
+            if is_outdated {
+                self.stage.record().excuse_until(self.stage.now().plus(retry_in));
+                self.stage.director.happened.notify_one();
+            } else if aside.reason != Reason::CrashLoop {
+                // Otherwise every journal can be read and every definition is known.
                 self.stage.director.fault(match aside.cause.split_once(": run the code that fits") {
                     // It is the same code here.
                     Some((difference, _)) => format!(
@@ -320,7 +298,7 @@ impl Store for SimulatedStore {
     }
 
     #[cfg(feature = "schedules")]
-    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+    fn schedules(&self) -> Option<&dyn crate::store::ScheduleStore> {
         Some(self)
     }
 
@@ -329,10 +307,35 @@ impl Store for SimulatedStore {
     }
 
     fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
+        if self.generation == Generation::Old {
+            self.stage.record().old_definitions.clone_from(&definitions);
+        }
         self.stage.store.enroll(worker, definitions, lease)
     }
 
     fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
         self.stage.store.leave(worker)
+    }
+}
+
+impl RegisterStore for SimulatedStore {
+    fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        let (stage, from) = (&self.stage, from.to_owned());
+        Box::pin(async move {
+            let delay = stage.pace().throttle(stage.now());
+            if let Some(delay) = delay {
+                let _ = tokio::time::timeout(delay, stage.changed.notified()).await;
+            }
+            stage.director.gate(self.worker).await;
+            self.register_store()?.registers_from(&from, limit).await
+        })
+    }
+
+    fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
+        let name = name.to_owned();
+        Box::pin(async move {
+            self.stage.director.gate(self.worker).await;
+            self.register_store()?.swap_register(&name, expected, value).await
+        })
     }
 }

@@ -2,19 +2,19 @@
 //!
 //! Decides right and wrong from the ledger and the journal alone; knows nothing of schedules.
 
-use super::director::Director;
-use super::store::Stage;
+use super::invariants::liveness;
+use super::runs::{Runs, Stored, detached_by, effect_key};
+use super::stage::Stage;
 use super::world::World;
 use crate::contract::{Idempotency, Reversibility, StepContract};
 use crate::decide::State;
 use crate::definition::Definition;
 use crate::engine::key_of;
-use crate::journal::{CallState, ChildState, Phase, Reason, Run, RunPhase, StepStatus, start_of};
-use crate::run::{CallNumber, RunId};
+use crate::journal::{ChildState, Phase, Reason, Run, RunPhase, StepStatus};
+use crate::run::CallNumber;
 use crate::saga::AttemptCx;
 use crate::saga::table::UNRECORDABLE;
-use crate::store::{Page, ReviewRow, RunRow, Store};
-use std::collections::HashMap;
+use crate::store::{ReviewRow, RunRow};
 
 /// Where a run came to rest, for the user's own checks.
 #[derive(Debug)]
@@ -85,15 +85,17 @@ fn of_attempt(
     }
 }
 
+/// The keys under which the world may have the effects of a run and their undos.
+fn keys_of(world: &World, run: &Run) -> impl Iterator<Item = String> {
+    let keys =
+        run.steps().flat_map(|(call, step)| [effect_key(run, call), key_of(run.id, call, &step.step, Phase::Undo)]);
+    keys.map(|key| world.sent_as(&key))
+}
+
 /// What is wrong with the end of a run.
-pub(crate) fn after(end: &End, definitions: &HashMap<&str, &'static Definition>) -> Option<String> {
+pub(crate) fn after(stage: &Stage, end: &End, runs: &Runs, reviews: &[ReviewRow]) -> Option<String> {
     let all = || std::iter::once(end).chain(&end.children);
-    let known: Vec<String> = all()
-        .flat_map(|end| end.run.steps().map(|(call, step)| (end.run.id, call, step)))
-        .flat_map(|(run, call, step)| {
-            [Phase::Forward, Phase::Undo].map(|phase| end.world.sent_as(&key_of(run, call, &step.step, phase)))
-        })
-        .collect();
+    let known: Vec<String> = all().flat_map(|end| keys_of(&end.world, &end.run)).collect();
     if end.world.has_form() {
         let mut forms: Vec<&String> = known.iter().collect();
         forms.sort_unstable();
@@ -110,18 +112,20 @@ pub(crate) fn after(end: &End, definitions: &HashMap<&str, &'static Definition>)
         ));
     }
     all().find_map(|run| {
-        of_run(run, definitions.get(&*run.run.saga)?)
-            .or_else(|| of_children(run, &end.children))
+        let definition = stage.definitions.get(&*run.run.saga)?;
+        let is_held = |end: &End| {
+            runs.by_id(end.run.id).is_some_and(|run| liveness::is_held_by_others(stage, runs, run, reviews))
+        };
+        of_rest(stage, run, is_held(run))
+            .or_else(|| of_run(stage, run, definition))
+            .or_else(|| of_children(run, &end.children, &is_held))
             .or_else(|| of_detached(run, &end.children))
     })
 }
 
 /// What a person is asked although nothing outside went wrong that could have led to it: the saga's own code did.
-pub(crate) fn unprovoked(
-    end: &End,
-    definitions: &HashMap<&str, &'static Definition>,
-    director: &Director,
-) -> Option<String> {
+pub(crate) fn unprovoked(stage: &Stage, end: &End) -> Option<String> {
+    let (definitions, director) = (&stage.definitions, &stage.director);
     std::iter::once(end).chain(&end.children).find_map(|end| {
         let unrecordable = end.run.steps().find_map(|(call, step)| {
             let unknown = step.first_unknown.as_ref().filter(|seen| seen.code.as_deref() == Some(UNRECORDABLE))?;
@@ -130,7 +134,7 @@ pub(crate) fn unprovoked(
         if unrecordable.is_some() {
             return unrecordable;
         }
-        let review = end.review.as_ref()?;
+        let review = end.review.as_ref().filter(|review| review.reason != Reason::AnswerWanted)?;
         let (saga, message) = (&review.saga, &review.last.message);
         let code = review.last.code.as_deref().unwrap_or_default();
         if code == "body_stuck" {
@@ -142,6 +146,8 @@ pub(crate) fn unprovoked(
             && (undoing || review.reason == Reason::ForwardExhausted)
             && !FROM_OUTSIDE.contains(&code)
             && !director.has_disturbed((end.run.id, call, phase))
+            // A pause, for one, lets the time limits of steps run out.
+            && !director.has_played_an_event()
         {
             let what = if undoing { "the undo of " } else { "" };
             let contract = definitions.get(&*end.run.saga).and_then(|definition| definition.step(step));
@@ -164,7 +170,7 @@ pub(crate) fn unprovoked(
 const FROM_OUTSIDE: &[&str] = &["simulated", "worker_lost"];
 
 /// What is wrong with what a run knows of its children.
-fn of_children(end: &End, children: &[End]) -> Option<String> {
+fn of_children(end: &End, children: &[End], is_held: &dyn Fn(&End) -> bool) -> Option<String> {
     end.run.steps().filter_map(|(call, step)| Some((call, step, step.child?))).find_map(|(call, step, asked)| {
         let name = format!("the child `{}` ({call})", step.step);
         let Some(child) = children.iter().find(|known| known.run.id == asked.run) else {
@@ -172,12 +178,15 @@ fn of_children(end: &End, children: &[End]) -> Option<String> {
         };
         let undone = matches!(child.state, State::Refused | State::Cancelled);
         let fits = match (&step.status, end.state) {
-            _ if child.state == State::Abandoned => true,
+            _ if child.state == State::Abandoned || end.state == State::Abandoned => true,
             // Asked to undo what it did, it answers, or a person is asked before it does.
-            _ if asked.recalled && !asked.gone => child.state == State::Review,
+            _ if asked.recalled && !asked.gone => {
+                let is_below = |other: &&End| is_descendant(other, child, children);
+                children.iter().filter(is_below).any(|other| other.state == State::Review || is_held(other))
+            }
             (StepStatus::Failed { .. }, _) => undone,
             _ if step.undone.is_some() => undone,
-            (StepStatus::Done { .. }, State::Completed) => child.state == State::Completed,
+            (StepStatus::Done { .. }, State::Completed) => child.state == State::Completed || is_held(child),
             (StepStatus::Done { .. }, State::Refused | State::Cancelled) => false,
             (StepStatus::Done { .. }, _) => !undone,
             (StepStatus::Open, state) => !state.is_terminal() || state == State::Abandoned,
@@ -188,26 +197,25 @@ fn of_children(end: &End, children: &[End]) -> Option<String> {
     })
 }
 
+/// Whether `end` is `ancestor` or one of its descendants.
+fn is_descendant(end: &End, ancestor: &End, all: &[End]) -> bool {
+    let parent = |end: &&End| all.iter().find(|other| Some(other.run.id) == end.run.parent.map(|parent| parent.run));
+    std::iter::successors(Some(end), parent).any(|end| end.run.id == ancestor.run.id)
+}
+
 /// What is wrong with the runs that a run has started detached.
 fn of_detached(end: &End, others: &[End]) -> Option<String> {
-    end.run.calls.iter().find_map(|call| {
-        let CallState::Value(start) = call else { return None };
-        let run: RunId = start.value.read().ok().filter(|_| start.kind.starts_with(&start_of("")))?;
-        others
-            .iter()
-            .all(|other| other.run.id != run)
-            .then(|| format!("`{}` is in the journal, and that run never began", start.kind))
+    (0..).map(CallNumber).take(end.run.calls.len()).find_map(|call| {
+        let (saga, run) = detached_by(&end.run, call)?;
+        let is_missing = others.iter().all(|other| other.run.id != run);
+        is_missing.then(|| format!("`start {saga}` is in the journal, and that run never began"))
     })
 }
 
-fn of_run(end: &End, definition: &Definition) -> Option<String> {
-    let key = |call, step: &str, phase| end.world.sent_as(&key_of(end.run.id, call, step, phase));
-    if let Some(wrong) = of_rest(end) {
-        return Some(wrong);
-    }
+fn of_run(stage: &Stage, end: &End, definition: &Definition) -> Option<String> {
     for (call, step) in end.run.steps().filter(|(_, step)| step.child.is_none()) {
         let Some(contract) = definition.step(&step.step) else { continue };
-        let undone = end.world.times(&key(call, &step.step, Phase::Undo));
+        let undone = end.world.times(&end.world.sent_as(&key_of(end.run.id, call, &step.step, Phase::Undo)));
         if undone > 1 {
             return Some(format!(
                 "the undo of {} ({call}) took effect {undone} times: an undo may be sent again after a lost reply, so let the other side drop \
@@ -215,7 +223,11 @@ fn of_run(end: &End, definition: &Definition) -> Option<String> {
                 step.step
             ));
         }
-        let there = end.world.times(&key(call, &step.step, Phase::Forward));
+        let there = end.world.times(&stage.world_key(&end.run, call));
+        // The provider has lost it, and a review has told a person.
+        if there == 0 && stage.record().missing.contains(&(end.run.id, call)) {
+            continue;
+        }
         if let Some(wrong) = of_call(end, contract, call, there) {
             return Some(format!("`{}` ({call}): {wrong}", step.step));
         }
@@ -227,9 +239,12 @@ fn of_run(end: &End, definition: &Definition) -> Option<String> {
 }
 
 /// What is wrong with where a run rests, whatever it did.
-fn of_rest(end: &End) -> Option<String> {
+fn of_rest(stage: &Stage, end: &End, is_held: bool) -> Option<String> {
     let run = &end.run;
     let mut taken = run.inbox_taken.clone();
+    // Several entries of one commit may name the item of an operator or a provider. A signal has only one.
+    let is_a_signal = |item: u64| stage.record().messages.iter().any(|sent| (sent.run, sent.item) == (run.id, item));
+    taken.dedup_by(|item, before| stage.has_events && item == before && !is_a_signal(*item));
     taken.sort_unstable();
     if taken.windows(2).any(|two| two[0] == two[1]) {
         return Some("one message was taken up twice".to_owned());
@@ -240,6 +255,7 @@ fn of_rest(end: &End) -> Option<String> {
     let asks = |child: &ChildState| child.recalled && !child.gone;
     let waits_for_child = run.steps().filter_map(|(_, step)| step.child).any(|child| asks(&child));
     match end.state {
+        _ if is_held => None,
         State::Running => Some("it rests, and nothing will ever move it".to_owned()),
         State::Unwinding if !waits_for_child => Some("its unwind rests, and nothing will ever move it".to_owned()),
         _ => None,
@@ -286,7 +302,7 @@ fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> 
     }
     match &step.status {
         // An undo that was sent and never answered for leaves it open whether the effect is still there.
-        StepStatus::Done { .. } if asked && step.undo.started > 0 => None,
+        StepStatus::Done { .. } if (asked || end.run.paused().is_some()) && step.undo.started > 0 => None,
         // The undo of what had consumed it may have undone it too.
         StepStatus::Done { .. }
             if there == 0
@@ -318,32 +334,39 @@ fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> 
     }
 }
 
-/// The end of a run and of its children, as it lies in the store.
-pub(crate) async fn end(stage: &Stage, run: RunId) -> Result<End, String> {
-    let mut end = alone(stage, run).await?;
-    for child in stage.family().await.iter().filter(|child| child.run != run) {
-        end.children.push(alone(stage, child.run).await?);
-    }
-    Ok(end)
+/// The end of the first run, with all others as its children.
+pub(crate) fn end(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Result<End, String> {
+    let mut ends = runs.iter().map(|run| alone(stage, runs, run, reviews));
+    let first = ends.next().ok_or("the run is not in the store")??;
+    Ok(End { children: ends.collect::<Result<_, _>>()?, ..first })
 }
 
-async fn alone(stage: &Stage, run: RunId) -> Result<End, String> {
-    let folded = stage.with_run(run, Run::clone).await.map_err(|error| error.to_string())?;
-    let row = stage.store.run(run).await.ok().flatten().ok_or("the run is not in the store")?;
-    if row.quarantined.is_some() {
-        return Err(format!("the run was set aside: {}", row.quarantined.unwrap_or_default()));
+/// The end as the user's own checks expect it: without the competing runs and their effects.
+pub(crate) fn without_competitors(stage: &Stage, mut end: End) -> End {
+    let competitors = stage.record().competitors.clone();
+    let theirs = end.children.extract_if(.., |child| competitors.contains(&child.run.id));
+    let keys: Vec<String> = theirs.flat_map(|child| keys_of(&stage.world, &child.run).collect::<Vec<_>>()).collect();
+    if !keys.is_empty() {
+        end.world = stage.world.without(&keys);
+        end.children.iter_mut().for_each(|child| child.world = end.world.clone());
     }
-    if let Some(next) = folded.next_turn
-        && (row.unconsumed_signals > 0 || stage.store.run(next).await.ok().flatten().is_none())
-    {
+    end
+}
+
+fn alone(stage: &Stage, runs: &Runs, stored: &Stored, reviews: &[ReviewRow]) -> Result<End, String> {
+    let row = &stored.row;
+    if let Some(cause) = &row.quarantined {
+        return Err(format!("the run was set aside: {cause}"));
+    }
+    if stored.next_turn.is_some_and(|next| row.unconsumed_signals > 0 || runs.by_id(next).is_none()) {
         return Err("a turn ended, and the next one did not begin with its unread signals".to_owned());
     }
-    let open = stage.store.reviews(true, Page::first(10)).await.map_err(|error| error.to_string())?;
-    let review = open.into_iter().find(|review| review.run == run);
+    // The review that stops the run has the lowest number.
+    let review = reviews.iter().filter(|review| review.run == row.run).min_by_key(|review| review.review).cloned();
     Ok(End {
         state: row.state,
         cancelled: row.cancel_requested,
-        run: folded,
+        run: Run::clone(stored),
         world: stage.world.clone(),
         review,
         children: Vec::new(),

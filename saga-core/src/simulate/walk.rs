@@ -3,7 +3,7 @@
 //! Decides their order, the fewest faults first, and which of them need not be followed: those that come to a state from which everything was played.
 //! What is known changes only between two batches, and in the order of the schedules, so that a walk finds the same on any number of processors.
 
-use super::choice::{Choice, Schedule};
+use super::choice::{Budget, Choice, Schedule};
 use super::ways::{Next, Ways};
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -20,19 +20,19 @@ pub(crate) struct Visited {
     pub(crate) state: u64,
 }
 
-/// States from which everything was played, each with the faults that could still happen then.
+/// States from which everything was played, each with the faults and events that could still happen then.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Known(Arc<RwLock<HashMap<u64, usize>>>);
+pub(crate) struct Known(Arc<RwLock<HashMap<u64, Vec<Budget>>>>);
 
 impl Known {
     /// Whether no more can happen from this state than was played already.
-    pub(crate) fn has(&self, state: u64, left: usize) -> bool {
+    pub(crate) fn has(&self, state: u64, left: Budget) -> bool {
         let known = self.0.read().unwrap_or_else(PoisonError::into_inner);
-        known.get(&state).is_some_and(|before| *before >= left)
+        known.get(&state).is_some_and(|before| before.iter().any(|before| before.covers(left)))
     }
 
-    fn add(&self, state: u64, left: usize) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(state, left);
+    fn add(&self, state: u64, left: Budget) {
+        self.0.write().unwrap_or_else(PoisonError::into_inner).entry(state).or_default().push(left);
     }
 }
 
@@ -61,7 +61,7 @@ impl Seen {
 /// Everything about a walk but its playing.
 #[derive(Debug, Default)]
 pub(crate) struct Walk {
-    faults: usize,
+    budget: Budget,
     pub(crate) known: Known,
     ways: Ways,
     first: Option<u64>,
@@ -69,12 +69,12 @@ pub(crate) struct Walk {
 }
 
 impl Walk {
-    pub(crate) fn new(faults: usize) -> Walk {
+    pub(crate) fn new(budget: Budget) -> Walk {
         let waiting = BTreeMap::from([(0, VecDeque::from([Waiting::default()]))]);
-        Walk { faults, waiting, ..Walk::default() }
+        Walk { budget, waiting, ..Walk::default() }
     }
 
-    /// The next schedules, at most so many, all with the same number of faults.
+    /// The next schedules, at most so many, all with the same number of faults and events.
     pub(crate) fn next(&mut self, most: usize) -> Vec<Waiting> {
         while let Some(mut bucket) = self.waiting.first_entry() {
             if bucket.get().is_empty() {
@@ -87,9 +87,9 @@ impl Walk {
         Vec::new()
     }
 
-    /// How many faults may still happen behind a schedule.
-    pub(crate) fn left(&self, waiting: &Waiting) -> usize {
-        self.faults - waiting.schedule.price()
+    /// How many faults and events may still happen behind a schedule.
+    pub(crate) fn left(&self, waiting: &Waiting) -> Budget {
+        self.budget.minus(waiting.schedule.price())
     }
 
     /// Takes in what a schedule came to, up to the first state that is known; `cut` is one at which it was given up.
@@ -103,10 +103,12 @@ impl Walk {
             }
             self.known.add(visited.state, left);
             seen.choices.push((visited.state, visited.taken));
-            for option in visited.options.iter().filter(|option| **option != visited.taken && option.price() <= left) {
+            for option in
+                visited.options.iter().filter(|option| **option != visited.taken && left.covers(option.price()))
+            {
                 let schedule = waiting.schedule.with(place, *option);
                 let next = Waiting { schedule, new: Some((visited.state, *option)) };
-                self.waiting.entry(next.schedule.price()).or_default().push_back(next);
+                self.waiting.entry(next.schedule.price().total()).or_default().push_back(next);
             }
         }
         self.first = self.first.or(seen.choices.first().map(|(state, _)| *state));
@@ -124,6 +126,6 @@ impl Walk {
 
     /// How many schedules there are with up to so many faults, by their ends; and how many states, each with the faults that may still happen.
     pub(crate) fn ends(&self) -> (BTreeMap<String, usize>, usize) {
-        self.first.map(|first| self.ways.ends(first, self.faults)).unwrap_or_default()
+        self.first.map(|first| self.ways.ends(first, self.budget)).unwrap_or_default()
     }
 }

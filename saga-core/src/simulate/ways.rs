@@ -2,7 +2,7 @@
 //!
 //! Decides the numbers of a summary, and nothing about what is played.
 
-use super::choice::Choice;
+use super::choice::{Budget, Choice};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// What a schedule comes to next.
@@ -29,16 +29,18 @@ impl Ways {
         }
     }
 
-    /// The ends of all schedules from a state with at most so many faults, and the number of states on their ways.
-    pub(crate) fn ends(&self, state: u64, faults: usize) -> (Ends, usize) {
-        let mut counted: HashMap<(u64, usize), Ends> = HashMap::new();
+    /// The ends of all schedules from a state with at most so many faults and events, and the number of states on their ways.
+    pub(crate) fn ends(&self, state: u64, budget: Budget) -> (Ends, usize) {
+        let mut counted: HashMap<(u64, Budget), Ends> = HashMap::new();
         let mut entered = HashSet::new();
-        let mut ahead = vec![(state, faults)];
+        let mut ahead = vec![(state, budget)];
         // Not by calling itself: a schedule may have a thousand places.
-        while let Some(&(state, faults)) = ahead.last() {
-            let affordable = self.0.get(&state).into_iter().flatten().filter(|(choice, _)| choice.price() <= faults);
-            let ways: Vec<(usize, &Next)> = affordable.map(|(choice, next)| (faults - choice.price(), next)).collect();
-            if entered.insert((state, faults)) {
+        while let Some(&(state, budget)) = ahead.last() {
+            let affordable =
+                self.0.get(&state).into_iter().flatten().filter(|(choice, _)| budget.covers(choice.price()));
+            let ways: Vec<(Budget, &Next)> =
+                affordable.map(|(choice, next)| (budget.minus(choice.price()), next)).collect();
+            if entered.insert((state, budget)) {
                 let places = ways.iter().filter_map(|(left, next)| match next {
                     Next::Place(next) => Some((*next, *left)),
                     Next::End(_) => None,
@@ -63,9 +65,9 @@ impl Ways {
                     }
                 }
             }
-            counted.insert((state, faults), ends);
+            counted.insert((state, budget), ends);
         }
-        (counted.remove(&(state, faults)).unwrap_or_default(), entered.len())
+        (counted.remove(&(state, budget)).unwrap_or_default(), entered.len())
     }
 }
 
@@ -83,7 +85,8 @@ mod tests {
         ways.add(1, Choice::StoreFails, Next::Place(1));
         ways.add(2, Choice::Go, end("completed"));
         ways.add(2, Choice::DieAfter, end("completed"));
-        assert_eq!(ways.ends(1, 0), (Ends::from([("completed".to_owned(), 2)]), 2));
-        assert_eq!(ways.ends(1, 1).0, Ends::from([("completed".to_owned(), 6), ("refused".to_owned(), 1)]));
+        let faults = |faults| Budget { faults, events: 0 };
+        assert_eq!(ways.ends(1, faults(0)), (Ends::from([("completed".to_owned(), 2)]), 2));
+        assert_eq!(ways.ends(1, faults(1)).0, Ends::from([("completed".to_owned(), 6), ("refused".to_owned(), 1)]));
     }
 }

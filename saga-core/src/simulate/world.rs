@@ -137,6 +137,35 @@ impl World {
         self.ledger().effects.iter().filter_map(there).collect()
     }
 
+    pub(crate) fn is_under_way(&self, key: &str) -> bool {
+        self.0.locked().effects.get(key).is_some_and(|effect| effect.under_way > 0)
+    }
+
+    /// Whether any request has not arrived yet.
+    pub(crate) fn has_requests_under_way(&self) -> bool {
+        self.0.locked().effects.values().any(|effect| effect.under_way > 0)
+    }
+
+    /// The other side loses an effect that it has confirmed.
+    pub(crate) fn lose(&self, key: &str) {
+        self.0.locked().effects.entry(key.to_owned()).or_default().there = 0;
+    }
+
+    /// It makes that effect after all, unless it was undone meanwhile.
+    pub(crate) fn restore(&self, key: &str) {
+        let mut ledger = self.0.locked();
+        let effect = ledger.effects.entry(key.to_owned()).or_default();
+        effect.there = u32::from(!effect.reverted);
+    }
+
+    /// A copy without the effects under these keys.
+    pub(crate) fn without(&self, keys: &[String]) -> World {
+        let mut effects = self.0.locked().effects.clone();
+        effects.retain(|key, _| !keys.contains(key));
+        let ledger = Mutex::new(Ledger { effects, ..Ledger::default() });
+        World(Arc::new(Outside { ledger, form: self.0.form.clone() }))
+    }
+
     /// How many requests were sent under this key, or one that begins with it.
     pub(crate) fn sent(&self, key: &str) -> u32 {
         let ledger = self.0.locked();

@@ -6,6 +6,7 @@
 mod beside;
 mod broken;
 mod children;
+mod events;
 mod starts;
 
 use saga_core::simulate::{World, explore};

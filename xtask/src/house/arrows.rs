@@ -39,7 +39,23 @@ const ROOMS: &[Room] = &[
         pure: false,
     },
     Room { name: "operator", may_name: UP_TO_THE_ENGINE, pure: false },
-    Room { name: "simulate", may_name: UP_TO_THE_ENGINE, pure: false },
+    Room {
+        name: "simulate",
+        may_name: &[
+            "contract",
+            "definition",
+            "exchange",
+            "journal",
+            "decide",
+            "schedule",
+            "store",
+            "blobs",
+            "saga",
+            "engine",
+            "operator",
+        ],
+        pure: false,
+    },
     Room { name: "shards", may_name: UP_TO_THE_ENGINE, pure: false },
     // It asks all of them; built for the fuzzer only.
     Room {

@@ -14,6 +14,8 @@ pub(super) use amounts::amounts_loop;
 pub(super) use claim::claim_loop;
 pub(super) use continued::wake_continued;
 pub(super) use limits::{limit_loop, release_shares};
+#[cfg(feature = "simulate")]
+pub(super) use renew::read_paused;
 pub(super) use renew::renew_loop;
 pub(super) use sweep::{clean_loop, sweep_loop};
 

@@ -59,7 +59,7 @@ pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<
             return;
         }
         if shared.random.is_counted() {
-            // Nobody pauses a saga there, or looks at figures.
+            // The simulator tells its workers when a saga is paused, and nobody looks at figures.
             if shared.leases.count() == 0 {
                 shared.leases.taken.notified().await;
             }
@@ -74,20 +74,25 @@ pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<
             // Not here: a renewal must not wait for what is only told to people.
             tokio::spawn(tell(shared.clone(), claims));
         }
-        // The next renewal must not wait for it for too long.
-        match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
-            Ok(Ok(paused)) => {
-                if shared.paused.see(paused) {
-                    shared.due.notify_one();
-                }
-            }
-            Ok(Err(error)) => tracing::warn!(%error, "could not read which sagas are paused"),
-            Err(_) => tracing::warn!("could not read which sagas are paused: the store does not answer"),
-        }
+        read_paused(&shared).await;
         let pause = shared.settings.renew;
         let idle = shared.leases.count() == 0;
         let pause = if idle { shared.skipping.instead_of(pause, shared.clock.now()) } else { pause };
         tokio::time::sleep(pause).await;
+    }
+}
+
+/// Reads which sagas are paused.
+pub(in crate::engine) async fn read_paused<P: Send + Sync + 'static>(shared: &Shared<P>) {
+    // The next renewal must not wait for it for too long.
+    match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
+        Ok(Ok(paused)) => {
+            if shared.paused.see(paused) {
+                shared.due.notify_one();
+            }
+        }
+        Ok(Err(error)) => tracing::warn!(%error, "could not read which sagas are paused"),
+        Err(_) => tracing::warn!("could not read which sagas are paused: the store does not answer"),
     }
 }
 

@@ -1,0 +1,63 @@
+//! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or `Unanswered`.
+
+use crate::decide::State;
+use crate::definition::{ANSWERS, NodeKind};
+use crate::journal::Entry;
+use crate::run::CallNumber;
+use crate::simulate::runs::{Runs, Stored};
+use crate::simulate::stage::Stage;
+use std::time::Duration;
+
+/// The inbox items that the run's waits have received, each with its wait.
+async fn received(stage: &Stage, run: &Stored) -> Vec<(u64, CallNumber)> {
+    let received = |entry| match entry {
+        Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
+        _ => None,
+    };
+    stage.entries(run.id, 0).await.into_iter().filter_map(received).collect()
+}
+
+/// Marks the messages whose waits a rewind has undone.
+pub(super) async fn note_dropped_messages(stage: &Stage, run: &Stored) {
+    let received = received(stage, run).await;
+    for sent in stage.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
+        sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
+    }
+}
+
+pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String> {
+    let answers = |run: &&Stored| {
+        let nodes = stage.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
+        !stage.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
+    };
+    for run in runs.iter().filter(answers) {
+        for (item, call) in received(stage, run).await {
+            let can_be_answered = run.is_forward() && run.held.is_none() && !run.has_lost(call);
+            let asking = tokio::time::timeout(
+                Duration::ZERO,
+                (stage.declarations(run)?.answer_of)(&stage.operators.client, run.id, item),
+            );
+            if !can_be_answered && asking.await.is_err() {
+                return Some(format!(
+                    "a request that `{}` received in call {call} gets neither its answer nor `Unanswered`",
+                    run.saga
+                ));
+            }
+        }
+    }
+    None
+}
+
+pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> {
+    let accepted = stage.record().accepted.clone();
+    for (id, item, event) in accepted {
+        let run = runs.by_id(id)?;
+        let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned || run.next_turn.is_some();
+        let is_unread =
+            stage.store.inbox(id, item - 1, 1).await.ok()?.first().is_some_and(|first| first.number == item);
+        if is_unread && !may_wait {
+            return Some(format!("`{event}` was accepted, and `{}` never took it up", run.saga));
+        }
+    }
+    None
+}

@@ -1,0 +1,85 @@
+//! The invariants of [`Explore::everything`](super::Explore::everything), and when each is checked.
+//!
+//! They compare the journals with the simulator's own record and with the world. Each returns what is wrong, if anything.
+
+mod accepted;
+pub(super) mod alone;
+pub(super) mod approvals;
+mod commit;
+pub(super) mod limits;
+pub(super) mod liveness;
+mod pauses;
+mod pivots;
+mod reviews;
+mod rewinds;
+mod timers;
+mod turns;
+mod versions;
+
+pub(super) use commit::Commit;
+
+use super::runs::Runs;
+use super::stage::Stage;
+
+/// Checks a commit that the store has accepted, and brings the record up to date.
+pub(super) async fn after_commit(stage: &Stage, commit: &Commit) -> Option<String> {
+    let runs = stage.runs().await;
+    let run = runs.by_id(commit.run)?;
+    let check = || {
+        pivots::check(stage, &runs, run, commit)
+            .or_else(|| pauses::check(stage, &runs, run, commit))
+            .or_else(|| alone::check(stage, &runs, run, commit))
+            .or_else(|| limits::check_delay(stage, run, commit))
+            .or_else(|| timers::check(stage, run, commit))
+            .or_else(|| rewinds::check_starts(&runs, run, commit))
+            .or_else(|| versions::check(stage, run, commit))
+            .or_else(|| turns::check(&runs, run, commit))
+    };
+    let wrong = stage.director.is_new_ground().then(check).flatten();
+    if commit.makes_a_call() {
+        stage.record().active.insert(run.id, commit.generation);
+    }
+    if commit.has("went_back") {
+        accepted::note_dropped_messages(stage, run).await;
+    }
+    wrong
+}
+
+/// Checks what must hold once the workers have taken up all that has arrived.
+pub(super) async fn when_settled(stage: &Stage, runs: &Runs) -> Option<String> {
+    pauses::note_settled(stage, runs);
+    if !stage.director.is_new_ground() {
+        // An earlier schedule has checked all this.
+        let mut record = stage.record();
+        record.needs_review.clear();
+        record.late_answers.clear();
+        return None;
+    }
+    if let Some(wrong) = reviews::check(stage, runs).await {
+        return Some(wrong);
+    }
+    if let Some(wrong) = timers::check_late_answers(stage, runs).await {
+        return Some(wrong);
+    }
+    if let Some(wrong) = rewinds::check(stage, runs).await {
+        return Some(wrong);
+    }
+    accepted::check_requests(stage, runs).await
+}
+
+/// Checks what must hold when no more time can pass, before an operator ends the remaining pauses.
+pub(super) fn before_release(stage: &Stage, runs: &Runs) -> Option<String> {
+    pauses::check_ends(stage, runs)
+}
+
+/// Checks the end of a schedule.
+pub(super) async fn at_the_end(stage: &Stage, runs: &Runs) -> Option<String> {
+    let reviews = stage.open_reviews().await;
+    let wrong = liveness::check(stage, runs, &reviews)
+        .or_else(|| rewinds::check_races(runs))
+        .or_else(|| versions::check_deadlines(stage, runs));
+    match wrong {
+        None => accepted::check_inboxes(stage, runs).await,
+        wrong => wrong,
+    }
+}

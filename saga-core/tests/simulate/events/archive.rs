@@ -1,0 +1,43 @@
+//! Archiving beside open parents and open turns, and the labels of turns.
+
+use super::*;
+use saga_core::simulate::explore;
+use saga_core::{again, show_state};
+
+#[saga(version = 1, owner = "shop")]
+pub async fn after_sale(cx: &mut Saga) -> Result<(), PlainFailure> {
+    child(cx, delivery()).await?;
+    signal::<Paid>(cx).forever().await;
+    Ok(())
+}
+
+#[test]
+fn archiving_leaves_what_an_open_parent_needs() {
+    assert_played(&explore(after_sale).child::<delivery>().signal(Paid).everything().faults(0).prove(), &["archive"]);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn member(cx: &mut Saga, turn: u32) -> Result<(), PlainFailure> {
+    if turn == 1 {
+        show_state::<String>(cx, "gold".to_owned()).await;
+    }
+    signal::<Paid>(cx).forever().await;
+    again(cx, member(turn + 1)).await
+}
+
+#[test]
+fn archiving_leaves_the_state_that_an_open_turn_shows() {
+    assert_played(&explore(|| member(1)).signal(Paid).everything().faults(0).prove(), &["archive"]);
+}
+
+#[saga(version = 1, owner = "shop", labels(customer: String = customer))]
+pub async fn mailbox(cx: &mut Saga, customer: String) -> Result<(), PlainFailure> {
+    signal::<Paid>(cx).forever().await;
+    again(cx, mailbox(customer)).await
+}
+
+#[test]
+fn each_turn_has_its_labels_from_its_start() {
+    let summary = explore(|| mailbox("anna".to_owned())).signal(Paid).everything().faults(0).prove();
+    assert!(summary.ends.keys().any(|end| end.matches("began again").count() == 2), "{summary}");
+}

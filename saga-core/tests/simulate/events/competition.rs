@@ -1,0 +1,112 @@
+//! Runs that compete for a limit or for an `alone` key.
+
+use super::*;
+use saga_core::decide::State;
+use saga_core::simulate::explore;
+use saga_core::time::{hours, seconds};
+use saga_core::{Limit, again, all, first, join, sleep, start_detached};
+
+#[saga(version = 1, owner = "payments", alone(account))]
+pub async fn deposit(cx: &mut Saga, account: u32) -> Result<u32, PlainFailure> {
+    quote(cx).await?;
+    reserve(cx).await?;
+    Ok(account)
+}
+
+#[saga(version = 1, owner = "payments")]
+pub async fn payroll(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailure> {
+    all!(cx, account in accounts => { Ok(child(cx, deposit(account)).await?) }).await?;
+    Ok(())
+}
+
+#[test]
+fn siblings_with_one_key_take_turns() {
+    assert_played(&explore(|| payroll(vec![7, 7])).child::<deposit>().everything().faults(0).prove(), &["compete"]);
+}
+
+#[test]
+fn a_key_has_one_holder_whatever_fails() {
+    assert_played(&explore(|| deposit(7)).everything().faults(1).prove(), &["compete"]);
+}
+
+#[saga(version = 1, owner = "devices", alone(device))]
+pub async fn poller(cx: &mut Saga, device: u32) -> Result<(), PlainFailure> {
+    sleep(cx, hours(1)).await;
+    again(cx, poller(device)).await
+}
+
+#[test]
+fn an_endless_saga_keeps_its_key_from_turn_to_turn() {
+    assert_played(&explore(|| poller(1)).everything().faults(0).prove(), &["compete"]);
+}
+
+#[saga(version = 1, owner = "payments", alone(account))]
+pub async fn closing(cx: &mut Saga, account: u32) -> Result<(), PlainFailure> {
+    sleep(cx, seconds(60)).await;
+    start_detached(cx, deposit(account)).await;
+    Ok(())
+}
+
+#[test]
+fn the_oldest_run_gets_the_key() {
+    assert_played(&explore(|| closing(7)).child::<deposit>().everything().faults(0).prove(), &["compete"]);
+}
+
+const TERMINAL: Limit = Limit::named("terminal").at_once(1);
+
+#[step(compensable(undo = take_back), idempotent, limit = TERMINAL)]
+pub async fn card(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(3)
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn invoice(cx: &mut Saga) -> Result<bool, PlainFailure> {
+    first!(cx, { Ok(card(cx).await?.into_inner() > 0) }, {
+        sleep(cx, seconds(5)).await;
+        Ok(false)
+    })
+    .await
+}
+
+#[test]
+fn the_timer_of_a_race_runs_while_another_branch_waits_at_a_limit() {
+    assert_played(&explore(invoice).everything().faults(0).prove(), &["compete"]);
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn card_and_room(cx: &mut Saga) -> Result<(), PlainFailure> {
+    join!(cx, { Ok(card(cx).await?.into_inner()) }, { Ok(reserve(cx).await?.into_inner()) }).await?;
+    Ok(())
+}
+
+#[test]
+fn a_step_without_a_limit_does_not_wait_behind_one_at_its_limit() {
+    assert_played(&explore(card_and_room).everything().faults(0).prove(), &["compete"]);
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn card_only(cx: &mut Saga) -> Result<(), PlainFailure> {
+    card(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_limit_is_neither_exceeded_nor_leaked_and_own_checks_see_no_competitor() {
+    let card = explore(card_only).check("an undone run has left nothing", |end| {
+        end.children.is_empty() && (end.state != State::Cancelled || end.world.keys().is_empty())
+    });
+    assert_played(&card.everything().faults(1).prove(), &["compete"]);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn reminder(cx: &mut Saga) -> Result<(), PlainFailure> {
+    pauses::text(cx).await?;
+    sleep(cx, hours(1)).await;
+    pauses::text(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_rate_is_free_again_after_a_clean_restart() {
+    assert_played(&explore(reminder).everything().faults(0).prove(), &["restart"]);
+}

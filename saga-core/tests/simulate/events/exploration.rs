@@ -1,0 +1,48 @@
+//! The exploration itself: its bounds, its summary, replays and random schedules.
+
+use super::*;
+use crate::{Decision, approval};
+use saga_core::simulate::{World, explore};
+
+#[test]
+fn the_summary_lists_what_the_saga_uses_and_was_not_played() {
+    let plain = explore(competition::card_only).faults(0).prove();
+    let skipped =
+        ["provider reports", "disputes", "pauses", "rewinds", "review decisions", "competition for limits", "adoption"];
+    assert_eq!(plain.skipped, skipped);
+    assert!(plain.to_string().ends_with(&format!("  skipped: {}\n", skipped.join(", "))), "{plain}");
+    let everything = explore(competition::card_only).everything().faults(0).prove();
+    assert!(everything.to_string().ends_with("  skipped: nothing\n"), "{everything}");
+}
+
+#[test]
+fn the_summary_lists_a_signal_of_a_child_that_the_test_does_not_send() {
+    let summary = explore(pauses::purchase).child::<pauses::deposit_later>().faults(0).prove();
+    assert!(summary.skipped.contains(&"signals that the test does not send"), "{summary}");
+}
+
+#[test]
+fn an_approval_meets_each_event_with_each_fault() {
+    let approval = || explore(approval).environment(World::clone).signal(Decision(true)).signal(Decision(false));
+    let (plain, everything) = (approval().faults(1).prove(), approval().everything().faults(1).prove());
+    assert!(everything.schedules > 10 * plain.schedules && everything.skipped.is_empty(), "{everything}");
+    assert!(plain.ends.keys().all(|end| everything.ends.contains_key(end)), "{plain}{everything}");
+}
+
+#[test]
+fn a_schedule_with_events_is_found_and_replayed() {
+    let twice =
+        || explore(order).signal(Packed).everything().faults(0).check("one charge", |end| end.run.steps().count() < 3);
+    let found = twice().run().unwrap_err();
+    assert!(found.schedule.contains("=rewind-0.0"), "{found}");
+    assert_eq!(twice().replay(&found.schedule).unwrap_err().fault, "not so: one charge");
+}
+
+#[test]
+fn random_schedules_mix_events_and_faults_and_repeat_with_their_seed() {
+    let walk = || explore(order_with_child).child::<payment>().signal(Packed).events(0).faults(0).walks(100, 5).prove();
+    let [mut one, mut two] = [walk(), walk()];
+    assert_played(&one, &["pause", "rewind", "report-missing", "mark"]);
+    (one.took, two.took) = Default::default();
+    assert_eq!(one, two);
+}

@@ -1,0 +1,88 @@
+//! Sagas in which features meet, explored with `everything()`. Each test also asserts that the events which it is about were played.
+
+mod archive;
+mod competition;
+mod deploys;
+mod exploration;
+mod pauses;
+mod people;
+mod reports;
+mod rewinds;
+
+use saga_core::simulate::Summary;
+use saga_core::{Made, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};
+use serde::{Deserialize, Serialize};
+
+#[track_caller]
+fn assert_played(summary: &Summary, events: &[&str]) {
+    for event in events {
+        assert!(summary.events.contains_key(event), "`{event}` was not played: {summary}");
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Packed;
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub struct Paid;
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(ask = "editors")]
+pub struct Approved;
+
+#[step(compensable(undo = take_back), not_idempotent, unknown = review, retry(times = 3, base = "1s"))]
+pub async fn charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(1)
+}
+
+#[step(compensable(undo = take_back), idempotent)]
+pub async fn reserve(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(2)
+}
+
+pub async fn take_back(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(irreversible, idempotent)]
+pub async fn ship(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(read_only, idempotent)]
+pub async fn quote(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(may_stay, idempotent)]
+pub async fn notify(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order(cx: &mut Saga) -> Result<(), PlainFailure> {
+    charge(cx).await?;
+    signal::<Packed>(cx).forever().await;
+    ship(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "accounting")]
+pub async fn payment(cx: &mut Saga) -> Result<(), PlainFailure> {
+    charge(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "warehouse")]
+pub async fn delivery(cx: &mut Saga) -> Result<(), PlainFailure> {
+    ship(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn order_with_child(cx: &mut Saga) -> Result<(), PlainFailure> {
+    child(cx, payment()).await?;
+    signal::<Packed>(cx).forever().await;
+    ship(cx).await?;
+    Ok(())
+}

@@ -1,0 +1,52 @@
+//! Answers by people, adopted runs, and deduplication IDs.
+
+use super::*;
+use saga_core::simulate::explore;
+use saga_core::time::hours;
+use saga_core::{first, sleep};
+
+#[saga(version = 1, owner = "platform")]
+pub async fn article(cx: &mut Saga) -> Result<bool, PlainFailure> {
+    first!(
+        cx,
+        {
+            signal::<Approved>(cx).forever().await;
+            Ok(true)
+        },
+        {
+            sleep(cx, hours(1)).await;
+            Ok(false)
+        },
+    )
+    .await
+}
+
+#[test]
+fn a_late_answer_does_not_win_a_race() {
+    assert_played(&explore(article).signal(Approved).everything().faults(0).prove(), &["answer", "answer-late"]);
+}
+
+#[saga(version = 1, owner = "platform")]
+pub async fn submission(cx: &mut Saga) -> Result<(), PlainFailure> {
+    reserve(cx).await?;
+    signal::<Approved>(cx).forever().await;
+    Ok(())
+}
+
+#[test]
+fn an_adopted_run_asks_for_the_answer_that_it_waits_for() {
+    let summary = explore(submission).signal(Approved).everything().faults(0).prove();
+    assert_played(&summary, &["adopt", "adopt-in-doubt", "answer"]);
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn two_signals(cx: &mut Saga) -> Result<(), PlainFailure> {
+    signal::<Paid>(cx).forever().await;
+    signal::<Packed>(cx).forever().await;
+    Ok(())
+}
+
+#[test]
+fn another_message_under_a_used_id_is_not_dropped_silently() {
+    assert_played(&explore(two_signals).signal(Paid).signal(Packed).everything().faults(0).prove(), &["resend"]);
+}
