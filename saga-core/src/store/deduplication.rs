@@ -1,4 +1,4 @@
-//! Deduplication IDs, as a contract: how long a store remembers one, and how a client reads the message behind it.
+//! Deduplication IDs, as a contract: how long a store remembers one, and how a client reads the message that has it.
 
 use super::{InboxItem, StoreFuture};
 use crate::run::RunId;

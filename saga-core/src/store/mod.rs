@@ -286,7 +286,7 @@ pub trait Store: Any + Send + Sync {
         None
     }
 
-    /// The part of the store that reads the message behind a deduplication ID, if it has one. Without it, a client
+    /// The part of the store that reads the message with a deduplication ID, if it has one. Without it, a client
     /// cannot tell a different message under a used ID from a duplicate.
     fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
         None
