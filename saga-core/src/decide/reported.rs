@@ -13,7 +13,7 @@ use crate::run::{CallNumber, Timestamp};
 
 impl EffectReport {
     /// Whether the reported event came after `instant`; `None` if that cannot be told.
-    fn is_after(&self, instant: Timestamp) -> Option<bool> {
+    pub(crate) fn is_after(&self, instant: Timestamp) -> Option<bool> {
         let earliest = self.at?;
         let is_before = self.at_latest.unwrap_or(earliest) < instant;
         (earliest > instant || is_before).then_some(!is_before)
@@ -103,9 +103,9 @@ pub(crate) fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureR
 }
 
 /// The reason for a pause with the cause [`PauseCause::MissingEffect`].
-pub(crate) fn missing_effect(run: &Run, call: CallNumber) -> String {
+pub(crate) fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String {
     let step = run.step(call).map_or("", |step| &step.step);
-    let (review, id) = (Discrepancy::OnlyHere.review(call), run.id);
+    let id = run.id;
     format!(
         "the other side does not have the effect of `{step}`: settle review {review} of run {id}, then resume or \
          cancel the run"
@@ -139,9 +139,11 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
             ));
         }
         Verdict::Contradicts(kind) => {
-            let cause = PauseCause::MissingEffect { run: run.id, call };
+            let review = kind.review(call);
+            let cause = PauseCause::MissingEffect { run: run.id, review };
             let is_relied_on = kind == Discrepancy::OnlyHere && run.goes_forward(call);
-            let pause = is_relied_on.then(|| pauses::join(run, item, cause, by, &missing_effect(run, call), None));
+            let pause =
+                is_relied_on.then(|| pauses::join(run, item, cause, by, &missing_effect(run, call, review), None));
             return Some([heard(Some(kind))].into_iter().chain(pause.flatten()).collect());
         }
         Verdict::Settles => {}

@@ -1,28 +1,16 @@
 //! Side reviews as a store takes them: a person is asked for a signal, or about a discrepancy. Decides what they offer.
 
 use crate::exchange::FailureReport;
-use crate::journal::{Action, Discrepancy, Reason, Run, side};
+use crate::journal::{Action, Reason, Run, side};
 use crate::run::CallNumber;
 use crate::store::{ReviewChange, ReviewRow};
 
 /// Opens the review about a discrepancy of a step.
-pub(crate) fn discrepancy(
-    run: &Run,
-    call: CallNumber,
-    kind: Discrepancy,
-    owner: &str,
-    last: FailureReport,
-) -> ReviewChange {
+pub(crate) fn discrepancy(run: &Run, call: CallNumber, review: u32, owner: &str, last: FailureReport) -> ReviewChange {
     let step = run.step(call).map(|step| step.step.clone());
     let actions = vec![Action::MarkUndone, Action::Escalate];
     let asked = asked(run, call, owner, last);
-    ReviewChange::Open(Box::new(ReviewRow {
-        review: kind.review(call),
-        step,
-        reason: Reason::Discrepancy,
-        actions,
-        ..asked
-    }))
+    ReviewChange::Open(Box::new(ReviewRow { review, step, reason: Reason::Discrepancy, actions, ..asked }))
 }
 
 /// Opens the review that asks for the signal of a wait.

@@ -45,6 +45,12 @@ pub(crate) fn asking(call: CallNumber) -> u32 {
     call.0.saturating_mul(TOPICS).saturating_add(FIRST)
 }
 
+/// An unused number for the review about a discrepancy that has come back after its review was settled. Such numbers
+/// are higher than those of any call.
+pub(crate) fn recurrence_after(used: impl Iterator<Item = u32>) -> u32 {
+    used.fold(1_000 * FIRST + 1, u32::max).saturating_add(TOPICS)
+}
+
 /// The wait that a review asks for, if it is such a review.
 pub(crate) fn asked_by(review: u32) -> Option<CallNumber> {
     review.checked_sub(FIRST).filter(|place| place % TOPICS == 0).map(|place| CallNumber(place / TOPICS))

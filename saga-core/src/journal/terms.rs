@@ -174,8 +174,8 @@ pub enum PauseCause {
     MissingEffect {
         /// The run that has the effect, and the review about it.
         run: RunId,
-        /// The call that made the effect.
-        call: CallNumber,
+        /// The number of that review.
+        review: u32,
     },
 }
 

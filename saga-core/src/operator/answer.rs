@@ -1,7 +1,7 @@
 //! The answers to an operator: done, done by somebody else before, or refused for a reason.
 
 use crate::journal::Action;
-use crate::run::Timestamp;
+use crate::run::{RunId, Timestamp};
 use serde::Serialize;
 use std::fmt;
 
@@ -73,4 +73,39 @@ pub enum CarriedOut {
     },
     /// No worker has carried it out yet.
     NotYet,
+}
+
+/// What a [`Report`](super::Report) has done.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case", tag = "reported")]
+#[non_exhaustive]
+pub enum Reported {
+    /// The journal says the same, or the report is about an attempt that is known to be over. Nothing was written.
+    Agrees,
+    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it.
+    Settles {
+        /// The run.
+        run: RunId,
+    },
+    /// The step is in doubt after several attempts, and the report does not show which of them failed. The run's
+    /// history has the report. The engine finds out as the step declares, or a person decides.
+    #[non_exhaustive]
+    Inconclusive {
+        /// The run.
+        run: RunId,
+    },
+    /// The journal says something else, and a review asks a person about it.
+    Contradicts {
+        /// The run.
+        run: RunId,
+        /// The number of the review.
+        review: u32,
+    },
+    /// No run in the store has sent that step under that key. The audit records have the report.
+    UnknownKey,
+    /// The report was refused, and nothing was done.
+    Refused {
+        /// The reason.
+        why: String,
+    },
 }

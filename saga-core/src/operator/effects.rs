@@ -1,12 +1,9 @@
 //! The effects of one step, as the journals have them, for a comparison with the other side's books. Decides when an effect counts as in doubt.
 
-use super::{Answer, Operator, Right};
-use crate::contract::Class;
-use crate::engine::{ClientError, codec, key_of, side_reviews};
-use crate::exchange::FailureReport;
-use crate::journal::{Amount, Discrepancy, Phase, Run, StepState, StepStatus};
+use super::Operator;
+use crate::engine::{ClientError, codec, key_of};
+use crate::journal::{Amount, Phase, Run, StepState, StepStatus};
 use crate::run::{CallNumber, RunId, Timestamp};
-use crate::store::audit::AuditRecord;
 use crate::store::limits::LONGEST_BATCH;
 use crate::store::{RunFilter, RunRow, RunWalk};
 use serde::{Deserialize, Serialize};
@@ -182,62 +179,5 @@ impl Operator {
                 (undone, _) => return Ok(undone.map(|entry| entry.at)),
             }
         }
-    }
-
-    /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say what the books have. Each
-    /// discrepancy gets one review: the answer to a second request is [`Answer::Already`]. [`Discrepancy::OnlyHere`]
-    /// also pauses the open runs that rely on the effect.
-    ///
-    /// # Errors
-    /// When the store does not answer, or the run cannot be read; then nothing was done.
-    pub async fn dispute(
-        &self,
-        effect: &Effect,
-        kind: Discrepancy,
-        words: &str,
-        why: &str,
-    ) -> Result<Answer, ClientError> {
-        let detail = format!("{}: {}", effect.key, kind.name().replace('_', " "));
-        let deed = AuditRecord { detail, ..self.deed("dispute", Some(effect.run), why) };
-        if let Some(why) = self.hindrance(Right::Act, why) {
-            return self.refuse(deed, why).await;
-        }
-        let run = self.desk.client.inspect(effect.run).await?;
-        self.open_discrepancy(&run, effect.call, kind, FailureReport::seen(Class::Unknown, kind.name(), words), deed)
-            .await
-    }
-
-    /// Opens the review about a discrepancy unless it exists. Until a missing effect is settled, it pauses the runs that
-    /// rely on it.
-    pub(super) async fn open_discrepancy(
-        &self,
-        run: &Run,
-        call: CallNumber,
-        kind: Discrepancy,
-        last: FailureReport,
-        deed: AuditRecord,
-    ) -> Result<Answer, ClientError> {
-        let existing = self.desk.question(run.id, kind.review(call)).await?.map(|question| question.review);
-        // The pause comes first: if this process is lost in between, the repeated request finds no review.
-        if kind == Discrepancy::OnlyHere && existing.as_ref().is_none_or(|review| review.settled.is_none()) {
-            self.pause_for_missing_effect(run, call, &deed).await?;
-        }
-        if let Some(review) = existing {
-            let (what, by, at) =
-                review.settled.unwrap_or(("a review".to_owned(), "somebody".to_owned(), review.opened));
-            return Ok(Answer::Already { by, at, what });
-        }
-        let blueprint = self.desk.blueprint_of(run.id).await?;
-        let promise = blueprint.as_ref().zip(run.step(call)).and_then(|(known, step)| known.step(&step.step));
-        let owner = promise.and_then(|promise| promise.owner.as_ref()).or(blueprint.as_ref().map(|known| &known.owner));
-        let change = side_reviews::discrepancy(
-            run,
-            call,
-            kind,
-            owner.map_or(crate::store::rules::OPERATORS, String::as_str),
-            last,
-        );
-        let deed = AuditRecord { review: Some(change.review()), ..deed };
-        Ok(super::act::answered(self.desk.store.change_review(run.id, change, deed).await?))
     }
 }

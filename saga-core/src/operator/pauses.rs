@@ -118,9 +118,10 @@ impl Operator {
         &self,
         run: &Run,
         call: CallNumber,
+        review: u32,
         record: &AuditRecord,
     ) -> Result<(), ClientError> {
-        let (cause, why) = (PauseCause::MissingEffect { run: run.id, call }, missing_effect(run, call));
+        let (cause, why) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
         for _ in 0..TRIES {
             let Some(top) = self.desk.topmost_relying_on(run, call).await? else { break };
             if self.desk.client.pauses(top).await?.contains(&cause) {

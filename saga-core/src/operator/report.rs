@@ -3,19 +3,18 @@
 
 use super::act::NO_CODEC;
 use super::effects::place_of;
-use super::{Answer, Operator, Right};
+use super::{Answer, Operator, Reported, Right};
 use crate::contract::Idempotency;
 use crate::decide::directive::{Directive, EffectReport};
-use crate::decide::reported::{Verdict, contradiction, judge};
+use crate::decide::reported::{Verdict, judge};
 use crate::engine::ClientError;
 use crate::exchange::cut;
-use crate::journal::{Discrepancy, Run};
+use crate::journal::Run;
 use crate::payload::Payload;
-use crate::run::{RunId, Timestamp};
+use crate::run::Timestamp;
 use crate::saga::Step;
 use crate::store::audit::{ActorKind, AuditRecord};
 use crate::store::{Change, InboxPost};
-use serde::Serialize;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -68,41 +67,6 @@ impl Report {
     pub fn evidence(self, evidence: impl Into<String>) -> Report {
         Report { evidence: evidence.into(), ..self }
     }
-}
-
-/// What a [`Report`] has done.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case", tag = "reported")]
-#[non_exhaustive]
-pub enum Reported {
-    /// The journal says the same, or the report is about an attempt that is known to be over. Nothing was written.
-    Agrees,
-    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it.
-    Settles {
-        /// The run.
-        run: RunId,
-    },
-    /// The step is in doubt after several attempts, and the report does not show which of them failed. The run's
-    /// history has the report. The engine finds out as the step declares, or a person decides.
-    #[non_exhaustive]
-    Inconclusive {
-        /// The run.
-        run: RunId,
-    },
-    /// The journal says something else, and a review asks a person about it.
-    Contradicts {
-        /// The run.
-        run: RunId,
-        /// The number of the review.
-        review: u32,
-    },
-    /// No run in the store has sent that step under that key. The audit records have the report.
-    UnknownKey,
-    /// The report was refused, and nothing was done.
-    Refused {
-        /// The reason.
-        why: String,
-    },
 }
 
 impl Operator {
@@ -203,23 +167,5 @@ impl Operator {
         let item = self.desk.client.directive_item(run.id, &Directive::Report(report), &self.id())?;
         let once = (!self.desk.client.seal.has_codec()).then_some(id);
         Ok(InboxPost { once, note: record.why.clone(), ..item })
-    }
-
-    async fn contradicted(
-        &self,
-        run: &Run,
-        report: &EffectReport,
-        kind: Discrepancy,
-        deed: AuditRecord,
-    ) -> Result<Reported, ClientError> {
-        let (call, review) = (report.call, kind.review(report.call));
-        let message = contradiction(run.step(call).map_or("", |step| &step.step), kind, &report.by);
-        // Another copy of the report may have opened the review at the same time.
-        if let Answer::Refused { why } = self.open_discrepancy(run, call, kind, message, deed).await?
-            && self.desk.question(run.id, review).await?.is_none()
-        {
-            return Ok(Reported::Refused { why });
-        }
-        Ok(Reported::Contradicts { run: run.id, review })
     }
 }

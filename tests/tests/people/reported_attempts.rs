@@ -2,7 +2,7 @@
 
 use super::{Failed, Go, Office, a_while, done, outcome, ship};
 use crate::fixtures::{Act, FakeRemote, RemoteError};
-use saga_core::journal::{Discrepancy, Reason};
+use saga_core::journal::{Decision, Discrepancy, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::store::Store;
 use saga_core::time::seconds;
@@ -162,7 +162,31 @@ async fn a_missing_payment_of_an_earlier_turn_pauses_the_current_one() {
     assert_eq!(office.remote.count("ship"), 1);
 
     let (anna, review) = (office.anna(), office.review(run.run()).await.review);
-    done(anna.decide(run.run(), review, saga_core::journal::Decision::MarkUndone, "paid", None).await.unwrap());
+    done(anna.decide(run.run(), review, Decision::MarkUndone, "paid", None).await.unwrap());
     done(anna.resume_run(run.status().await.unwrap().run, "").await.unwrap());
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payment_that_goes_missing_again_after_its_correction_is_reviewed_again() {
+    let office = Office::new();
+    let (engine, anna) = (office.worker().saga::<sale>().start().await.unwrap(), office.anna());
+    let run = engine.start(sale(1)).await.unwrap();
+    let mut bounces = Vec::new();
+    for (event, is_dated) in [("evt_1", true), ("", true), ("evt_3", false)] {
+        a_while().await;
+        let bounce = Report::not_applied::<debit>(office.remote.keys("debit").remove(0)).evidence(event);
+        bounces.push(if is_dated { bounce.at(office.store.now().await.unwrap()) } else { bounce });
+        report(&office, bounces.last().unwrap().clone()).await;
+        assert!(anna.is_paused(run.run()).await.unwrap(), "bounce {}", bounces.len());
+        let review = office.review(run.run()).await.review;
+        done(anna.decide(run.run(), review, Decision::MarkUndone, "collected again", None).await.unwrap());
+        done(anna.resume_run(run.run(), "").await.unwrap());
+    }
+    for repeated in bounces {
+        report(&office, repeated).await;
+    }
+    run.send(Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert_eq!(office.reviews(run.run()).await, []);
 }

@@ -101,7 +101,7 @@ impl<P> RunDriver<P> {
         let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
         let (definition, step) = (self.registered.definition, &self.run.step(*call)?.step);
         let owner = definition.step(step).and_then(|step| step.owner).unwrap_or(definition.owner);
-        Some(discrepancy(&self.run, *call, *kind, owner, reported::contradiction(step, *kind, by)))
+        Some(discrepancy(&self.run, *call, kind.review(*call), owner, reported::contradiction(step, *kind, by)))
     }
 
     /// Why a person's answer is not what this wait is for.

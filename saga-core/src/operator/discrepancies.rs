@@ -1,0 +1,125 @@
+//! Opens the reviews about effects that the other side contradicts.
+//!
+//! A discrepancy gets one review, however often it is found. Only a report of a new event after that review was
+//! settled, such as a second bounce of a debit that was collected again, opens another one.
+
+use super::{Answer, Effect, Operator, Reported, Right};
+use crate::contract::Class;
+use crate::decide::directive::EffectReport;
+use crate::decide::reported::contradiction;
+use crate::engine::{ClientError, side_reviews};
+use crate::exchange::FailureReport;
+use crate::journal::{Discrepancy, Reason, Run, side};
+use crate::run::{CallNumber, RunId};
+use crate::store::audit::AuditRecord;
+use crate::store::{Page, QuestionFilter, ReviewRow, limits, rules};
+
+/// A discrepancy that somebody has found.
+struct Finding {
+    call: CallNumber,
+    kind: Discrepancy,
+    message: FailureReport,
+}
+
+impl Finding {
+    fn is_subject_of(&self, review: &ReviewRow) -> bool {
+        review.call == Some(self.call) && review.last.code.as_deref() == Some(self.kind.name())
+    }
+}
+
+impl Operator {
+    /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say
+    /// what the books have. Each discrepancy gets one review: the answer to a second request is [`Answer::Already`].
+    /// [`Discrepancy::OnlyHere`] also pauses the open runs that rely on the effect.
+    ///
+    /// # Errors
+    /// When the store does not answer, or the run cannot be read; then no review was opened.
+    pub async fn dispute(
+        &self,
+        effect: &Effect,
+        kind: Discrepancy,
+        words: &str,
+        why: &str,
+    ) -> Result<Answer, ClientError> {
+        let detail = format!("{}: {}", effect.key, kind.name().replace('_', " "));
+        let record = AuditRecord { detail, ..self.deed("dispute", Some(effect.run), why) };
+        if let Some(why) = self.hindrance(Right::Act, why) {
+            return self.refuse(record, why).await;
+        }
+        let run = self.desk.client.inspect(effect.run).await?;
+        let message = FailureReport::seen(Class::Unknown, kind.name(), words);
+        let finding = Finding { call: effect.call, kind, message };
+        Ok(self.review_finding(&run, &finding, |_| false, record).await?.1)
+    }
+
+    /// Has a person look at a report that contradicts the journal.
+    pub(super) async fn contradicted(
+        &self,
+        run: &Run,
+        report: &EffectReport,
+        kind: Discrepancy,
+        record: AuditRecord,
+    ) -> Result<Reported, ClientError> {
+        let mut message = contradiction(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
+        message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
+        let finding = Finding { call: report.call, kind, message };
+        let evidence = &finding.message.reference;
+        let is_new_event = |earlier: &[&ReviewRow]| {
+            let is_known = evidence.is_some() && earlier.iter().any(|review| review.last.reference == *evidence);
+            let settled = earlier.iter().filter_map(|review| Some(review.settled.as_ref()?.2)).max();
+            !is_known && settled.and_then(|settled| report.is_after(settled)).unwrap_or(evidence.is_some())
+        };
+        let (review, answer) = self.review_finding(run, &finding, is_new_event, record).await?;
+        // Another copy of the report may have opened the review at the same time.
+        if let Answer::Refused { why } = answer
+            && !self.desk.question(run.id, review).await?.is_some_and(|known| finding.is_subject_of(&known.review))
+        {
+            return Ok(Reported::Refused { why });
+        }
+        Ok(Reported::Contradicts { run: run.id, review })
+    }
+
+    /// Finds or opens the review about a finding, and returns its number. Until the review about a missing effect is
+    /// settled, the runs that rely on it are paused. `has_recurred` is asked if all earlier reviews are settled.
+    async fn review_finding(
+        &self,
+        run: &Run,
+        finding: &Finding,
+        has_recurred: impl Fn(&[&ReviewRow]) -> bool,
+        record: AuditRecord,
+    ) -> Result<(u32, Answer), ClientError> {
+        let (Finding { call, kind, message }, all) = (finding, self.discrepancies(run.id).await?);
+        let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
+        let latest = earlier.iter().max_by_key(|review| review.review);
+        let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
+        let number = match (current, latest) {
+            (Some(review), _) => review.review,
+            (None, Some(_)) => side::recurrence_after(all.iter().map(|review| review.review)),
+            (None, None) => kind.review(*call),
+        };
+        // The pause comes first: if this process is lost in between, the repeated request finds no review.
+        if *kind == Discrepancy::OnlyHere && current.is_none_or(|review| review.settled.is_none()) {
+            self.pause_for_missing_effect(run, *call, number, &record).await?;
+        }
+        if let Some(review) = current {
+            let open = || ("a review".to_owned(), "somebody".to_owned(), review.opened);
+            let (what, by, at) = review.settled.clone().unwrap_or_else(open);
+            return Ok((number, Answer::Already { by, at, what }));
+        }
+        let blueprint = self.desk.blueprint_of(run.id).await?;
+        let promise = blueprint.as_ref().zip(run.step(*call)).and_then(|(known, step)| known.step(&step.step));
+        let owner = promise.and_then(|promise| promise.owner.as_ref()).or(blueprint.as_ref().map(|known| &known.owner));
+        let owner = owner.map_or(rules::OPERATORS, String::as_str);
+        let change = side_reviews::discrepancy(run, *call, number, owner, message.clone());
+        let record = AuditRecord { review: Some(number), ..record };
+        Ok((number, super::act::answered(self.desk.store.change_review(run.id, change, record).await?)))
+    }
+
+    /// All reviews of a run about discrepancies, open and settled.
+    async fn discrepancies(&self, run: RunId) -> Result<Vec<ReviewRow>, ClientError> {
+        let filter =
+            QuestionFilter { settled: true, run: Some(run), reason: Some(Reason::Discrepancy), ..Default::default() };
+        let rows = self.desk.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
+        Ok(rows.into_iter().map(|row| row.review).collect())
+    }
+}
