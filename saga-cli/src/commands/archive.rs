@@ -30,8 +30,14 @@ struct Archived {
     kept_for_blobs: u64,
     kept_for_reviews: u64,
     kept_for_codec: u64,
+    /// Left out if there are none: scripts may compare the whole object.
+    #[serde(skip_serializing_if = "is_zero")]
     kept_for_open_runs: u64,
     files: Vec<PathBuf>,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 pub(super) async fn perform(operator: &Operator, asked: &Archive, screen: Screen) -> Result<(), Exit> {
