@@ -59,7 +59,7 @@ impl Operator {
         let added = async {
             let (row, now) = (existing(&*self.desk.store, name).await?, self.desk.now().await?);
             let after = self.desk.client.schedule_after(&row, action, ("", ""), now).await?;
-            Ok(after.map_or(0, |after| after.plan.added_by(action)))
+            Ok(after.map_or(0, |after| after.plan.added))
         };
         match added.await {
             Err(refused @ ClientError::Schedule { .. }) => Ok(Err(refused.to_string())),

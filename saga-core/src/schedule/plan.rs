@@ -119,6 +119,12 @@ impl Period {
             self.cron.times_after(self.first.instant()).take_while(|time| time.instant() <= self.last.instant());
         std::iter::once(self.first).chain(later)
     }
+
+    fn contains(&self, time: ScheduledTime) -> bool {
+        let instant = time.instant();
+        (self.first.instant()..=self.last.instant()).contains(&instant)
+            && self.cron.times_after(instant.minus(MICROSECOND)).next().is_some_and(|next| next.instant() == instant)
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -139,6 +145,9 @@ pub(crate) struct Plan {
     /// No worker with the declared version has been seen yet: its rollout is still to come.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) awaits_rollout: bool,
+    /// How many times the last action has added to the backlog.
+    #[serde(skip)]
+    pub(crate) added: usize,
 }
 
 /// The key of a time's run: no time can get two.
@@ -158,6 +167,7 @@ impl Plan {
             skipped: None,
             problem: None,
             awaits_rollout: true,
+            added: 0,
         }
     }
 
@@ -257,14 +267,6 @@ impl Plan {
         })
     }
 
-    /// How many times the action, which was just done, has added to the backlog.
-    pub(crate) fn added_by(&self, action: ScheduleAction) -> usize {
-        match action {
-            ScheduleAction::Backfill { .. } => self.backlog.back().map_or(0, |period| period.times().count()),
-            _ => usize::from(action == ScheduleAction::RunNow),
-        }
-    }
-
     /// The plan after an action at `now`, up to which it has been advanced; none after a delete.
     pub(crate) fn after(
         mut self,
@@ -280,7 +282,10 @@ impl Plan {
                 self.paused = self.paused.or(Some(Pause { by: by.to_owned(), why: why.to_owned() }))
             }
             ScheduleAction::Resume => self.paused = None,
-            ScheduleAction::RunNow => self.requested.push_back(calendar?.time(now)),
+            ScheduleAction::RunNow => {
+                self.requested.push_back(calendar?.time(now));
+                self.added = 1;
+            }
             ScheduleAction::Backfill { from, to } => {
                 let (from, cron) = (from.max(self.declared.from), self.declared.cron.clone());
                 let times = calendar?.between(from.minus(MICROSECOND), to.min(now).min(self.declared.until));
@@ -289,7 +294,11 @@ impl Plan {
                 if period.times().nth(LONGEST_BACKFILL).is_some() {
                     return Err(format!("the period has more than {LONGEST_BACKFILL} times: backfill it in parts"));
                 }
-                self.backlog.push_back(period);
+                // The key of a run cannot stop a second one for its time once that run has been archived.
+                let is_new = |time: &ScheduledTime| !self.backlog.iter().any(|queued| queued.contains(*time));
+                let times: Vec<ScheduledTime> = period.times().filter(is_new).collect();
+                self.added = times.len();
+                times.into_iter().for_each(|time| self.queue(time, time));
             }
         }
         Ok(Some(self))

@@ -114,3 +114,12 @@ fn the_time_replaces_its_placeholder_and_no_text_that_looks_like_it() {
     let not_replaced = inputs.read::<(ScheduledTime, String)>().unwrap_err().to_string();
     assert!(not_replaced.contains("only a schedule replaces"), "{not_replaced}");
 }
+
+#[test]
+fn overlapping_backfills_queue_each_time_once() {
+    let backfill = |from, to| ScheduleAction::Backfill { from: minute(from), to: minute(to) };
+    let plan = act(hourly(Missed::RunNone, Overlap::SideBySide), backfill(120, 180), 330).unwrap();
+    let mut plan = act(plan, backfill(60, 300), 331).unwrap();
+    assert_eq!(plan.added, 3);
+    assert_eq!(started(&mut plan, 332, false), [120, 180, 60, 240, 300]);
+}
