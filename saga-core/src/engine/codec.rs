@@ -278,6 +278,7 @@ pub(crate) fn taken(entry: &Entry) -> Option<u64> {
         | Entry::BeganAgain { .. }
         | Entry::Detached { .. }
         | Entry::StateCarriedOver { .. }
+        | Entry::FirstTurn { .. }
         | Entry::UsesBlobs { .. }
         | Entry::Labelled { .. }
         | Entry::Traced { .. }

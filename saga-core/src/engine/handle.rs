@@ -26,7 +26,7 @@ impl Client {
     /// When there is no such run, or it belongs to another saga.
     pub async fn run<S: SagaType>(&self, run: RunId) -> Result<Handle<S>, ClientError> {
         let row = self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
-        self.handle(row)
+        self.handle(row).await
     }
 
     /// Finds the run that was started with this key, if there is one. For a run of a tenant: `client.find(key).tenant("t").await`.
@@ -37,9 +37,21 @@ impl Client {
         FindRun { client: self, tenant: "", key, saga: PhantomData }
     }
 
-    pub(super) fn handle<S: SagaType>(&self, row: RunRow) -> Result<Handle<S>, ClientError> {
+    pub(super) async fn handle<S: SagaType>(&self, row: RunRow) -> Result<Handle<S>, ClientError> {
         let origin = Origin::of(&row);
-        Ok(Handle { origin, ..self.handle_of(row.run, row.definition, row.tenant, row.key)? })
+        let first_turn = if definition_of::<S>().is_endless() { self.first_turn_of(row.run).await? } else { None };
+        Ok(Handle { origin, first_turn, ..self.handle_of(row.run, row.definition, row.tenant, row.key)? })
+    }
+
+    /// The first turn of the endless saga that a run belongs to, if its journal tells.
+    pub(crate) async fn first_turn_of(&self, run: RunId) -> Result<Option<RunId>, ClientError> {
+        let seal = self.seal.clone().lenient();
+        let stored = self.store.journal(run, 1, 2).await?;
+        Ok(match &stored[..] {
+            [_, third] if let Ok(Entry::FirstTurn { run: first }) = codec::decode(third, &seal) => Some(first),
+            [second, ..] if second.kind == "turn_began" => None,
+            _ => Some(run),
+        })
     }
 
     pub(super) fn handle_of<S: SagaType>(
@@ -54,7 +66,16 @@ impl Client {
             return Err(ClientError::OtherSaga { run, found: definition.saga, expected });
         }
         let key = rules::original_key(&key, run).to_owned();
-        Ok(Handle { client: self.clone(), run, definition, tenant, key, origin: Origin::Existing, saga: PhantomData })
+        Ok(Handle {
+            client: self.clone(),
+            run,
+            definition,
+            tenant,
+            key,
+            origin: Origin::Existing,
+            first_turn: None,
+            saga: PhantomData,
+        })
     }
 }
 
@@ -86,7 +107,10 @@ impl<'a, S: SagaType> IntoFuture for FindRun<'a, S> {
 
     fn into_future(self) -> Self::IntoFuture {
         let FindRun { client, tenant, key, .. } = self;
-        Box::pin(async move { client.store.find(tenant, key).await?.map(|row| client.handle(row)).transpose() })
+        Box::pin(async move {
+            let Some(row) = client.store.find(tenant, key).await? else { return Ok(None) };
+            client.handle(row).await.map(Some)
+        })
     }
 }
 
@@ -101,6 +125,8 @@ pub struct Handle<S> {
     pub(super) tenant: String,
     pub(super) key: String,
     pub(super) origin: Origin,
+    /// Identifies an endless saga that was found, not created: its key may pass to another one after it has ended.
+    pub(super) first_turn: Option<RunId>,
     pub(super) saga: PhantomData<fn() -> S>,
 }
 
@@ -133,6 +159,7 @@ impl<S> Clone for Handle<S> {
             tenant: self.tenant.clone(),
             key: self.key.clone(),
             origin: self.origin,
+            first_turn: self.first_turn,
             saga: PhantomData,
         }
     }
@@ -258,7 +285,15 @@ impl<S: SagaType> Handle<S> {
             // The turn has handed its key over, and may be purged.
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
         };
-        Ok(row.ok_or(Refused::NoSuchRun(self.run))?)
+        let row = row.ok_or(Refused::NoSuchRun(self.run))?;
+        if row.run != self.run
+            && let Some(ours) = self.first_turn.or((self.origin == Origin::Created).then_some(self.run))
+            && self.client.first_turn_of(row.run).await?.is_some_and(|theirs| theirs != ours)
+        {
+            // The saga has ended and was removed, and a new one has its key.
+            return Err(Refused::NoSuchRun(self.run).into());
+        }
+        Ok(row)
     }
 
     /// Posts to a run, and again to the next turn if it has begun meanwhile. Returns that run, and the number in its inbox.

@@ -126,6 +126,7 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
                     tenant,
                     key,
                     origin: Origin::Created,
+                    first_turn: None,
                     saga: PhantomData,
                 };
                 (handle, inputs, created(&engine.worker, beginning, registered, slot))

@@ -68,7 +68,7 @@ impl Client {
         wanted: &Wanted,
     ) -> Result<Handle<S>, ClientError> {
         let row = match answer {
-            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(*row),
+            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(*row).await,
             Ok(row) => *row,
             // The digests also differ if the other start was before there was a codec.
             Err(Refused::KeyTaken { run, other, .. })
@@ -81,6 +81,6 @@ impl Client {
         let entries = &self.seal.journal(&*self.store, row.run, 0, 2).await?;
         wanted
             .check(Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries }, &self.seal)?;
-        self.handle(row)
+        self.handle(row).await
     }
 }

@@ -116,7 +116,16 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
                 Ok(_) => {
                     metrics::counter!("saga_runs_started_total", "saga" => definition.saga.clone()).increment(1);
                     client.due.notify_one();
-                    Ok(Handle { client, run, definition, tenant, key, origin: Origin::Created, saga: PhantomData })
+                    Ok(Handle {
+                        client,
+                        run,
+                        definition,
+                        tenant,
+                        key,
+                        origin: Origin::Created,
+                        first_turn: None,
+                        saga: PhantomData,
+                    })
                 }
             }
         })

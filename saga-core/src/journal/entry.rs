@@ -354,6 +354,12 @@ pub enum Entry {
         /// The answer.
         answer: Payload,
     },
+    /// Identifies the endless saga that this later turn belongs to. Only as the third entry. Since journal format 4.
+    #[non_exhaustive]
+    FirstTurn {
+        /// The run of its first turn.
+        run: RunId,
+    },
     /// The run is a later turn, and shows the state of the turn before until it shows its own. Since journal format 4.
     StateCarriedOver {
         /// The value.
@@ -521,6 +527,7 @@ impl Entry {
             Entry::Detached { .. } => "detached",
             Entry::StateShown { .. } => "state_shown",
             Entry::RequestAnswered { .. } => "request_answered",
+            Entry::FirstTurn { .. } => "first_turn",
             Entry::StateCarriedOver { .. } => "state_carried_over",
             Entry::UsesBlobs { .. } => "uses_blobs",
             Entry::Labelled { .. } => "labelled",

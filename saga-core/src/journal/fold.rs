@@ -276,6 +276,7 @@ impl Run {
             }
             Entry::WaitStarted { call, wait } => self.begin_wait(*call, wait.clone(), wait.until(at)),
             Entry::WaitStartedUntil { call, signal, until } => self.begin_wait_until(*call, signal.clone(), *until, at),
+            Entry::FirstTurn { run } => self.name_first_turn(*run),
             Entry::StateCarriedOver { state } => self.carry_state_over(state),
             Entry::UsesBlobs { owners } => {
                 self.rare().blob_owners.extend(owners);

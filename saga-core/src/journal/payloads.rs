@@ -42,6 +42,7 @@ impl Entry {
             | Entry::Undone { .. }
             | Entry::Kept { .. }
             | Entry::StartDelayed { .. }
+            | Entry::FirstTurn { .. }
             | Entry::UsesBlobs { .. }
             | Entry::Labelled { .. }
             | Entry::Traced { .. }

@@ -408,6 +408,8 @@ pub(super) struct Rare {
     pub(super) races: Vec<(CallNumber, CallNumber)>,
     /// When the last attempt to undo a step began, by call.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
+    /// The first turn of the endless saga that this later turn belongs to.
+    pub(super) first_turn: Option<RunId>,
     /// The state that the turn before showed last.
     pub(super) carried_state: Option<Payload>,
     /// The other runs whose blobs this one was given.

@@ -287,6 +287,7 @@ fn words(entry: &Entry) -> String {
         Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
         Entry::Dismissed { why, .. } => why.clone(),
         Entry::StateShown { .. } => "shows its state".to_owned(),
+        Entry::FirstTurn { run } => format!("the first turn was run {run}"),
         Entry::StateCarriedOver { .. } => "shows the state of the previous turn".to_owned(),
         Entry::UsesBlobs { owners } => match owners.as_slice() {
             [owner] => format!("uses blobs of run {owner}"),

@@ -110,7 +110,14 @@ impl Operator {
             None => Some(Refused::NoSuchRun(run)),
             Some(row) => row.state.is_terminal().then_some(Refused::AlreadyEnded { run, state: row.state }),
         };
-        Ok(self.hindrance(Right::Act, why).or(refused.map(|refused| refused.to_string())))
+        let refused = match refused {
+            Some(refused) => Some(match self.desk.current_turn(run).await? {
+                Some(current) => format!("{refused}, and its saga goes on as run {current}"),
+                None => refused.to_string(),
+            }),
+            None => None,
+        };
+        Ok(self.hindrance(Right::Act, why).or(refused))
     }
 
     /// Pauses the open runs that rely on the effect of this call, which the other side does not have.
@@ -200,7 +207,7 @@ impl OperatorClient {
             match &run.phase {
                 _ if !is_wanted => break,
                 RunPhase::Forward => top = Some(id),
-                RunPhase::Ended(_) if run.next_turn.is_some() => return Ok(self.current_turn(&run).await?.or(top)),
+                RunPhase::Ended(_) if run.next_turn.is_some() => return Ok(self.current_turn(id).await?.or(top)),
                 RunPhase::Ended(End::Completed { .. }) => {}
                 _ => break,
             }
@@ -210,14 +217,14 @@ impl OperatorClient {
         Ok(top)
     }
 
-    /// The open turn that has taken over the key of this one.
-    async fn current_turn(&self, earlier: &Run) -> Result<Option<RunId>, ClientError> {
-        let Some(row) = self.store.run(earlier.id).await? else { return Ok(None) };
-        let Some(key) = row.key.strip_suffix(&rules::retired_key("", row.run)) else { return Ok(None) };
-        let current = self.store.find(&row.tenant, key).await?;
-        let is_open_turn = |current: &crate::store::RunRow| {
-            current.definition.saga == row.definition.saga && !current.state.is_terminal()
-        };
-        Ok(current.filter(is_open_turn).map(|current| current.run))
+    /// The open turn of the endless saga that this ended turn belongs to.
+    async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
+        let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
+        let current = self.store.find(&row.tenant, rules::original_key(&row.key, earlier)).await?;
+        let Some(current) = current.filter(|current| !current.state.is_terminal()) else { return Ok(None) };
+        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(current.run).await?);
+        let is_another_saga =
+            current.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
+        Ok((!is_another_saga).then_some(current.run))
     }
 }

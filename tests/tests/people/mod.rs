@@ -15,6 +15,7 @@ mod limits;
 mod reported_attempts;
 mod reports;
 mod safe_rewinds;
+mod stale_callers;
 mod storm;
 
 use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};

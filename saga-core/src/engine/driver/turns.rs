@@ -36,6 +36,9 @@ impl<P: Send + Sync> RunDriver<P> {
         let digest = run.first_input_digest();
         let first_input = Payload::from_bytes(digest.as_bytes());
         turn.add(Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input }, &shared.seal)?;
+        if let Some(first) = run.first_turn() {
+            turn.add(Entry::FirstTurn { run: first }, &shared.seal)?;
+        }
         let turn = turn.following(run, saga.labels, &shared.seal)?;
         Ok(if shared.seal.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
     }

@@ -1,0 +1,51 @@
+//! A caller that acts on what it knew earlier gets an error, and changes nothing silently.
+
+use super::{Failed, Go, Office, a_while, outcome, refused};
+use crate::fixtures::reserve;
+use saga_core::operator::Role;
+use saga_core::store::Refused;
+use saga_core::time::seconds;
+use saga_core::{ClientError, RunOutcome, Saga, again, saga, signal};
+
+#[saga(version = 1, owner = "shop", keeps(reserve))]
+pub async fn season(cx: &mut Saga, turns: u32) -> Result<(), Failed> {
+    reserve(cx, "a seat").await?;
+    signal::<Go>(cx).forever().await;
+    signal::<Go>(cx).forever().await;
+    if turns == 1 {
+        return Ok(());
+    }
+    again(cx, season(turns - 1)).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_handle_of_a_removed_endless_saga_does_not_reach_a_new_one_with_its_key() {
+    let office = Office::new();
+    let engine = office.worker().saga::<season>().start().await.unwrap();
+    let started = engine.start(season(2)).key("anna").await.unwrap();
+    for _ in 0..2 {
+        started.send(Go).await.unwrap();
+    }
+    a_while().await;
+    let found = engine.find::<season>("anna").await.unwrap().unwrap();
+    refused(office.anna().pause_run(started.run(), "x").await.unwrap(), &format!("goes on as run {}", found.run()));
+    for _ in 0..2 {
+        found.send(Go).await.unwrap();
+    }
+    assert_eq!(outcome!(started), RunOutcome::Completed(()));
+    a_while().await;
+    assert_eq!(office.person("ada", Role::Admin).purge(seconds(1), "old").await.unwrap().unwrap().len(), 2);
+
+    let new = engine.start(season(2)).key("anna").await.unwrap();
+    for _turn in 0..2 {
+        for old in [&started, &found] {
+            assert!(matches!(old.send(Go).await, Err(ClientError::Refused(Refused::NoSuchRun(_)))));
+            assert!(old.cancel("anna", "old").await.is_err());
+        }
+        for _ in 0..2 {
+            new.send(Go).await.unwrap();
+        }
+        a_while().await;
+    }
+    assert_eq!(outcome!(new), RunOutcome::Completed(()));
+}
