@@ -1,9 +1,9 @@
-//! Posts directives to a run, and reads the pauses that a run has or will have when it has read its inbox.
+//! Posts directives to a run, and reads what those that wait in its inbox will do.
 
 use super::{Client, ClientError, codec};
 use crate::decide::State;
 use crate::decide::directive::{DIRECTIVE, Directive};
-use crate::journal::PauseCause;
+use crate::journal::{Entry, PauseCause};
 use crate::run::RunId;
 use crate::store::{InboxKind, InboxPost, RunRow, limits};
 
@@ -46,6 +46,23 @@ impl Client {
             }
         }
         Ok(active)
+    }
+
+    /// Whether the run has received this item of its inbox, and a rewind that waits there will take that back.
+    pub(super) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
+        let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
+        let rewinds = later.iter().filter_map(|stored| match codec::item(stored, &self.seal).ok()?.directive()? {
+            Directive::GoBack { to, .. } => Some(to),
+            _ => None,
+        });
+        let Some(to) = rewinds.min() else { return Ok(false) };
+        let rows = Vec::from_iter(self.store.run(run).await?);
+        let journal = codec::journals(&*self.store, &rows).await?.pop().unwrap_or_default();
+        let mut later_entries = journal.iter().filter(|stored| stored.call >= Some(to));
+        let seal = self.seal.clone().lenient();
+        Ok(later_entries.any(
+            |stored| matches!(codec::decode(stored, &seal), Ok(Entry::SignalReceived { signal, .. }) if signal == item),
+        ))
     }
 
     /// If the run is unwinding and paused, returns the item with which a cancel ends the pause.

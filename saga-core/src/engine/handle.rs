@@ -440,6 +440,13 @@ impl<S: SagaType> Handle<S> {
         let (mut run, number) =
             self.post(client.signal_item(run, message.name, message.payload.clone(), once.clone())?).await?;
         let (Some(once), Some(ids)) = (once, client.store.deduplication()) else { return Ok((run, number)) };
+        if client.is_about_to_be_rewound(run, number).await? {
+            return Err(Refused::Rejected(format!(
+                "run {run} has received the message with the ID `{once}`, and an accepted rewind is about to take it \
+                 back: send it again when a worker has begun the rewind"
+            ))
+            .into());
+        }
         loop {
             if let Some((turn, stored)) = ids.sent_once(run, &once).await?.filter(|(_, stored)| stored.number == number)
             {

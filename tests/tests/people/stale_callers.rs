@@ -1,11 +1,11 @@
 //! A caller that acts on what it knew earlier gets an error, and changes nothing silently.
 
-use super::{Failed, Go, Office, a_while, outcome, refused};
+use super::{Failed, Go, Office, a_while, done, outcome, refused};
 use crate::fixtures::reserve;
 use saga_core::operator::Role;
 use saga_core::store::Refused;
 use saga_core::time::seconds;
-use saga_core::{ClientError, RunOutcome, Saga, again, saga, signal};
+use saga_core::{CallNumber, Client, ClientError, RunOutcome, Saga, again, saga, signal};
 
 #[saga(version = 1, owner = "shop", keeps(reserve))]
 pub async fn season(cx: &mut Saga, turns: u32) -> Result<(), Failed> {
@@ -48,4 +48,26 @@ async fn the_handle_of_a_removed_endless_saga_does_not_reach_a_new_one_with_its_
         a_while().await;
     }
     assert_eq!(outcome!(new), RunOutcome::Completed(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_that_a_pending_rewind_takes_back_is_not_dropped_as_a_duplicate() {
+    let office = Office::new();
+    let (engine, anna) = (office.worker().saga::<season>().start().await.unwrap(), office.anna());
+    let run = Client::new(office.store.clone()).start(season(1)).await.unwrap();
+    run.send_once("paid", Go).await.unwrap();
+    a_while().await;
+    engine.stop(seconds(1)).await;
+    done(anna.go_back(&anna.way_back(run.run(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap());
+    let error = run.send_once("paid", Go).await.unwrap_err().to_string();
+    assert!(error.contains("send it again"), "{error}");
+
+    // A signal that the run has not received is not affected, however often it is sent.
+    for _ in 0..2 {
+        run.send_once("packed", Go).await.unwrap();
+    }
+    let _engine = office.worker().saga::<season>().start().await.unwrap();
+    a_while().await;
+    run.send_once("paid", Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
