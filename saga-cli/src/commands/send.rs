@@ -151,7 +151,8 @@ async fn start(operator: &Operator, asked: &Start, screen: Screen) -> Result<(),
     let mut refused = preview.err();
     if let (None, Some(key)) = (&refused, &new.key) {
         let there = operator.desk().store().find(&new.tenant, key).await?;
-        refused = there.map(|there| format!("the key `{key}` belongs to run {}: choose another key", there.run));
+        refused = there
+            .map(|there| format!("the key `{key}` belongs to run {}: for a second run, choose another key", there.run));
     }
     if screen.dry_run {
         let would = Would { value: &value, two_people: false };

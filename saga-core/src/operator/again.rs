@@ -165,7 +165,10 @@ impl Operator {
         let from = started.iter().find(|recorded| recorded.deed.detail.starts_with(FROM_RUN));
         let by = from.map_or_else(String::new, |recorded| format!(" by {}", recorded.deed.actor.id));
         let at = self.desk.store.run(run).await?.map_or_else(String::new, |row| format!(" at {}", row.created));
-        let why = format!("the key `{key}` belongs to run {run}, which was started{by}{at}: choose another key");
+        let why = format!(
+            "the key `{key}` belongs to run {run}, which was started{by}{at}: if this repeats its start, nothing is \
+             left to do; for a second run, choose another key"
+        );
         Ok(Answer::Refused { why })
     }
 
