@@ -19,6 +19,8 @@ struct Finding {
     call: CallNumber,
     kind: Discrepancy,
     message: FailureReport,
+    /// Whether the runs that rely on the effect are paused until the review is settled.
+    pauses: bool,
 }
 
 impl Finding {
@@ -30,7 +32,7 @@ impl Finding {
 impl Operator {
     /// Opens a review about an effect that the other side's books contradict, also if its run has ended. `words` say
     /// what the books have. Each discrepancy gets one review: the answer to a second request is [`Answer::Already`].
-    /// [`Discrepancy::OnlyHere`] also pauses the open runs that rely on the effect.
+    /// It pauses no run: a statement may lack an effect only because it is older.
     ///
     /// # Errors
     /// When the store does not answer, or the run cannot be read; then no review was opened.
@@ -48,7 +50,7 @@ impl Operator {
         }
         let run = self.desk.client.inspect(effect.run).await?;
         let message = FailureReport::seen(Class::Unknown, kind.name(), words);
-        let finding = Finding { call: effect.call, kind, message };
+        let finding = Finding { call: effect.call, kind, message, pauses: false };
         Ok(self.review_finding(&run, &finding, |_| false, record).await?.1)
     }
 
@@ -62,7 +64,7 @@ impl Operator {
     ) -> Result<Reported, ClientError> {
         let mut message = contradiction(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
         message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
-        let finding = Finding { call: report.call, kind, message };
+        let finding = Finding { call: report.call, kind, message, pauses: kind == Discrepancy::OnlyHere };
         let evidence = &finding.message.reference;
         let is_new_event = |earlier: &[&ReviewRow]| {
             let is_known = evidence.is_some() && earlier.iter().any(|review| review.last.reference == *evidence);
@@ -79,8 +81,8 @@ impl Operator {
         Ok(Reported::Contradicts { run: run.id, review })
     }
 
-    /// Finds or opens the review about a finding, and returns its number. Until the review about a missing effect is
-    /// settled, the runs that rely on it are paused. `has_recurred` is asked if all earlier reviews are settled.
+    /// Finds or opens the review about a finding, and returns its number. `has_recurred` is asked if all earlier reviews
+    /// are settled.
     async fn review_finding(
         &self,
         run: &Run,
@@ -88,7 +90,7 @@ impl Operator {
         has_recurred: impl Fn(&[&ReviewRow]) -> bool,
         record: AuditRecord,
     ) -> Result<(u32, Answer), ClientError> {
-        let (Finding { call, kind, message }, all) = (finding, self.discrepancies(run.id).await?);
+        let (Finding { call, kind, message, pauses }, all) = (finding, self.discrepancies(run.id).await?);
         let earlier: Vec<&ReviewRow> = all.iter().filter(|review| finding.is_subject_of(review)).collect();
         let latest = earlier.iter().max_by_key(|review| review.review);
         let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
@@ -98,7 +100,7 @@ impl Operator {
             (None, None) => kind.review(*call),
         };
         // The pause comes first: if this process is lost in between, the repeated request finds no review.
-        if *kind == Discrepancy::OnlyHere && current.is_none_or(|review| review.settled.is_none()) {
+        if *pauses && current.is_none_or(|review| review.settled.is_none()) {
             self.pause_for_missing_effect(run, *call, number, &record).await?;
         }
         if let Some(review) = current {

@@ -18,6 +18,8 @@ pub(crate) struct Record {
     pub(crate) provider: BTreeMap<Call, Requests>,
     /// Effects that the provider does not have although it confirmed them. A report or a dispute has said so.
     pub(crate) missing: BTreeSet<Call>,
+    /// Those of them that only a reconciliation has found. A person is asked, and the run goes on.
+    pub(crate) only_disputed: BTreeSet<Call>,
     /// Calls about which a person must be asked, each with the reason.
     pub(crate) needs_review: Vec<(Call, &'static str)>,
     /// Calls with a report that the engine cannot tell from a contradiction.
@@ -186,7 +188,9 @@ impl Record {
         for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| has_turns && requests.has_settled) {
             add(7, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
         }
-        self.missing.iter().for_each(|(run, call)| add(1, *run, &|hasher| call.hash(hasher)));
+        self.missing.iter().for_each(|(run, call)| {
+            add(1, *run, &|hasher| (call, self.only_disputed.contains(&(*run, *call))).hash(hasher))
+        });
         self.needs_review.iter().for_each(|((run, call), _)| add(2, *run, &|hasher| call.hash(hasher)));
         for pause in &self.pauses {
             add(3, pause.run, &|hasher| (pause.is_effective, pause.is_handled, pause.is_cancelled).hash(hasher));

@@ -95,13 +95,15 @@ async fn a_missing_payment_holds_the_whole_family_until_any_of_its_runs_is_resum
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_payment_that_a_reconciliation_misses_holds_the_family_too() {
+async fn a_report_holds_the_family_also_if_a_reconciliation_has_opened_its_review() {
     let office = Office::new();
     let (engine, anna) = (engine(&office).await, office.anna());
     let run = engine.start(purchase()).await.unwrap();
     a_while().await;
     let effect = anna.effect(&office.remote.keys("charge")[0]).await.unwrap().unwrap();
     done(anna.dispute(&effect, Discrepancy::OnlyHere, "no line", "the statement").await.unwrap());
+    assert!(!anna.is_paused(run.run()).await.unwrap());
+    office.program(Role::Operator).report(Report::not_applied::<charge>(&effect.key)).await.unwrap();
     child_of::<delivery>(&engine, run.run(), 1).await.send(Go).await.unwrap();
     a_while().await;
     assert_eq!((office.remote.count("ship"), anna.is_paused(run.run()).await.unwrap()), (0, true));

@@ -154,6 +154,11 @@ async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Resu
     }
     let mut record = stage.record();
     record.missing.insert((run.id, call));
+    if kind == Kind::Dispute {
+        record.only_disputed.insert((run.id, call));
+    } else {
+        record.only_disputed.remove(&(run.id, call));
+    }
     record.needs_review.push(((run.id, call), "the provider does not have its effect"));
     Ok(())
 }

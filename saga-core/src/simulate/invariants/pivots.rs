@@ -17,7 +17,8 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
         let record = stage.record();
         let is_relied_on =
             |(owner, call): &&Call| runs.family(*owner) == runs.family(run.id) && runs.relies_on(*owner, *call);
-        let &(owner, missing) = record.missing.iter().filter(|_| step.pivot).find(is_relied_on)?;
+        let &(owner, missing) =
+            record.missing.difference(&record.only_disputed).filter(|_| step.pivot).find(is_relied_on)?;
         let missing = &runs.by_id(owner)?.step(missing)?.step;
         Some(format!("the pivot `{}` ({call}) is sent while the effect of `{missing}` is reported missing", step.step))
     })
