@@ -106,7 +106,7 @@ impl Director {
         }
     }
 
-    /// Whether the next place belongs to the exhaustive search. That leaves out events which differ little from the same one a moment later.
+    /// Whether the next place belongs to the exhaustive search.
     pub(crate) fn is_searching(&self) -> bool {
         let script = self.script();
         !matches!(script.beyond, Beyond::Chance(_)) && !script.schedule.contains_key(&script.visited.len())

@@ -7,6 +7,7 @@ use super::choice::Choice;
 use super::events::{self, reports};
 use super::invariants::limits;
 use super::record::Generation;
+use super::reduction;
 use super::stage::Stage;
 use super::store::SimulatedStore;
 use super::verdict;
@@ -110,6 +111,7 @@ impl FaultInjector {
         if stage.goes_on_beside(cx.run, cx.call).await {
             options.insert(1, Choice::Slow);
         }
+        reduction::faults_of_an_attempt(&stage, &mut options);
         let choice = stage.director.at(place, options, state).await;
         if !choice.is_free() {
             stage.director.disturbs((cx.run, cx.call, phase));

@@ -38,6 +38,7 @@ mod invariants;
 mod other_store;
 mod pace;
 mod record;
+mod reduction;
 mod report;
 mod runs;
 #[cfg(feature = "schedules")]

@@ -6,6 +6,7 @@ use super::choice::Choice;
 use super::events::{self, deploys};
 use super::invariants::{self, Commit};
 use super::record::{Generation, Rollout};
+use super::reduction;
 use super::stage::Stage;
 use crate::decide::State;
 use crate::definition::Definition;
@@ -85,6 +86,7 @@ impl SimulatedStore {
         let definition = stage.definition(run).await;
         let mut options = self.options(&writes, definition);
         if let Some(Write::Append(append)) = writes.first().filter(|_| stage.has_events) {
+            reduction::faults_of_a_commit(stage, append, &mut options);
             options.extend(events::before_a_commit(stage, append).await);
         }
         // What is about to be written is known nowhere else: it belongs to the state.

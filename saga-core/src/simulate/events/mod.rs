@@ -15,11 +15,12 @@ mod rewinds;
 use super::choice::Choice;
 use super::event::{Event, Kind};
 use super::record::Topic;
+use super::reduction;
 use super::runs::Runs;
 use super::stage::Stage;
 use crate::engine::ClientError;
 use crate::run::RunId;
-use crate::store::{Append, LeaseAction};
+use crate::store::Append;
 
 /// Whether the run takes part in the choice of faults and events. Competing runs meet none, or the schedules of two runs would multiply.
 pub(super) fn is_explored(stage: &Stage, run: RunId) -> bool {
@@ -37,16 +38,12 @@ pub(super) fn before_the_start(stage: &Stage, adoptable: &adoption::Adoptable) -
 
 /// The events that can happen just before a commit.
 pub(super) async fn before_a_commit(stage: &Stage, append: &Append) -> Vec<Choice> {
-    let rests = append.then != LeaseAction::Keep && !append.head.state.is_terminal();
-    let is_idle_next = rests && append.relatives.is_empty();
-    if !stage.director.may_play_an_event() || is_idle_next && stage.director.is_searching() {
+    if !stage.director.may_play_an_event() || reduction::skips_events_before(stage, append) {
         return Vec::new();
     }
-    let mut events = at_any_time(stage, &stage.runs().await);
-    if stage.director.is_searching() && stage.limits().next().is_none() {
-        // Without a limit, a worker goes on with the run that it has.
-        events.retain(|event| event.kind != Kind::PauseSaga);
-    }
+    let runs = stage.runs().await;
+    let mut events = at_any_time(stage, &runs);
+    reduction::events_of_a_commit(stage, &runs, &mut events);
     events.into_iter().map(Choice::Event).collect()
 }
 
@@ -65,9 +62,7 @@ fn at_any_time(stage: &Stage, runs: &Runs) -> Vec<Event> {
 /// The events that can happen while the workers are idle.
 pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
     let mut events = Vec::from_iter(deploys::next_step(stage, runs));
-    // The commits of the worker that takes over come next.
-    let is_outage = runs.iter().any(|run| run.row.worker.is_some() && !stage.is_at_work(&run.row));
-    if stage.director.may_play_an_event() && !(is_outage && stage.director.is_searching()) {
+    if stage.director.may_play_an_event() && !reduction::skips_events_when_idle(stage, runs) {
         events.extend(at_any_time(stage, runs));
         events.extend(deploys::options(stage, runs));
         events.extend(archive::options(stage, runs));
@@ -76,6 +71,7 @@ pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
             events.extend(reports::discrepancies(stage, runs, position, run));
             events.extend(messages::options(stage, runs, position, run, &reviews));
         }
+        reduction::events_when_idle(stage, &mut events);
     }
     events.into_iter().map(Choice::Event).collect()
 }
@@ -99,6 +95,9 @@ pub(super) async fn respond(stage: &Stage, runs: &Runs) -> bool {
 
 /// Forgets the responses to waits and reviews that are over, so that they do not make states differ.
 pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
+    if stage.record().handled.is_empty() {
+        return;
+    }
     let reviews = stage.open_reviews().await;
     stage.record().handled.retain(|(id, topic)| match topic {
         Topic::Wait(call) => {

@@ -2,7 +2,7 @@
 
 use super::{pauses, reports};
 use crate::engine::ClientError;
-use crate::journal::{Action, Decision, Reason, SET_ASIDE};
+use crate::journal::{Action, Decision, Discrepancy, Reason, SET_ASIDE};
 use crate::operator::Answer;
 use crate::run::{CallNumber, RunId};
 use crate::simulate::choice::Choice;
@@ -40,7 +40,12 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
             events.extend(reports::true_reports(stage, position, call, Kind::SettleApplied, Kind::SettleFailed));
         }
     }
-    let options = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
+    let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
+    // This review holds nothing up, so left open it would only double all states that follow.
+    if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
+        options.rotate_left(1);
+        options.truncate(if stage.director.is_searching() { 1 } else { options.len() });
+    }
     let about = review.step.as_ref().map(|step| format!(" of {step}")).unwrap_or_default();
     Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
 }

@@ -23,26 +23,27 @@ use super::stage::Stage;
 
 /// Checks a commit that the store has accepted, and brings the record up to date.
 pub(super) async fn after_commit(stage: &Stage, commit: &Commit) -> Option<String> {
-    let runs = stage.runs().await;
-    let run = runs.by_id(commit.run)?;
-    let check = || {
-        pivots::check(stage, &runs, run, commit)
-            .or_else(|| pauses::check(stage, &runs, run, commit))
-            .or_else(|| alone::check(stage, &runs, run, commit))
-            .or_else(|| limits::check_delay(stage, run, commit))
-            .or_else(|| timers::check(stage, run, commit))
-            .or_else(|| rewinds::check_starts(&runs, run, commit))
-            .or_else(|| versions::check(stage, run, commit))
-            .or_else(|| turns::check(&runs, run, commit))
-    };
-    let wrong = stage.director.is_new_ground().then(check).flatten();
+    // An earlier schedule has checked the commits up to the last choice.
+    let wrong = if stage.director.is_new_ground() { check_commit(stage, &stage.runs().await, commit) } else { None };
     if commit.makes_a_call() {
-        stage.record().active.insert(run.id, commit.generation);
+        stage.record().active.insert(commit.run, commit.generation);
     }
     if commit.has("went_back") {
-        accepted::note_dropped_messages(stage, run).await;
+        accepted::note_dropped_messages(stage, stage.runs().await.by_id(commit.run)?).await;
     }
     wrong
+}
+
+fn check_commit(stage: &Stage, runs: &Runs, commit: &Commit) -> Option<String> {
+    let run = runs.by_id(commit.run)?;
+    pivots::check(stage, runs, run, commit)
+        .or_else(|| pauses::check(stage, runs, run, commit))
+        .or_else(|| alone::check(stage, runs, run, commit))
+        .or_else(|| limits::check_delay(stage, run, commit))
+        .or_else(|| timers::check(stage, run, commit))
+        .or_else(|| rewinds::check_starts(runs, run, commit))
+        .or_else(|| versions::check(stage, run, commit))
+        .or_else(|| turns::check(runs, run, commit))
 }
 
 /// Checks what must hold once the workers have taken up all that has arrived.
