@@ -192,7 +192,9 @@ async fn report(
     at: Option<Timestamp>,
 ) -> Result<Reported, ClientError> {
     let step = stage.contract(run, call).map_or("", |contract| contract.name);
-    let report = Report::of(step, effect_key(run, call), output).evidence("simulated");
+    // Each event of a provider has an ID of its own, and a repetition has the same.
+    let id = format!("event {}", at.map_or(0, |at| at.0));
+    let report = Report::of(step, effect_key(run, call), output).evidence(id);
     let report = match at {
         Some(at) => report.at(at),
         None => report,
