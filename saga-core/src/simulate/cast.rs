@@ -52,7 +52,8 @@ pub(crate) trait Cast: Send + Sync {
     ) -> Result<Beginning, ClientError>;
     /// Starts the new version under this key, as a program does.
     fn start<'a>(&self, client: &'a Client, key: &str) -> ClientFuture<'a, RunId>;
-    /// What a program reads through the handle of the explored run: its shown state. Fails if the handle cannot be awaited.
+    /// What a program reads through the handle of the explored run: its shown state. Fails if the handle cannot be
+    /// awaited.
     fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>>;
     /// Adopts the run with this evidence. Returns whether that was accepted.
     fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool>;

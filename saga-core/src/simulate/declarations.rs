@@ -1,5 +1,5 @@
-//! What a saga declares outside its definition, without its types: its `alone` key, its limits, the signals that people give,
-//! and the functions of its handle.
+//! What a saga declares outside its definition, without its types: its `alone` key, its limits, the signals that people
+//! give, and the functions of its handle.
 
 use crate::contract::Limit;
 use crate::definition::Definition;

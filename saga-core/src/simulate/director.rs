@@ -95,7 +95,8 @@ impl Director {
         self.known.is_some() && self.is_new_ground()
     }
 
-    /// Whether an event that counts against the bound can be chosen at the next place. Finding the possible ones takes time.
+    /// Whether an event that counts against the bound can be chosen at the next place. Finding the possible ones takes
+    /// time.
     pub(crate) fn may_play_an_event(&self) -> bool {
         let script = self.script();
         let number = script.visited.len();

@@ -38,7 +38,8 @@ pub(crate) const MOST_PLACES: usize = 1_000;
 /// How long an effect may still be under way when a run has come to rest.
 const AFTERMATH: Duration = Duration::from_secs(3_600);
 
-/// The workers are idle if they have committed nothing for this long. It is longer than an attempt that nothing holds up.
+/// The workers are idle if they have committed nothing for this long. It is longer than an attempt that nothing holds
+/// up.
 const IDLE: Duration = Duration::from_millis(5);
 
 /// The machines of a saga and of all that can come of it, by name.

@@ -1,4 +1,5 @@
-//! The events that [`Explore::everything`](super::Explore::everything) adds, their names in a schedule, and which of them count against the bound.
+//! The events that [`Explore::everything`](super::Explore::everything) adds, their names in a schedule, and which of
+//! them count against the bound.
 
 use crate::run::CallNumber;
 use std::fmt;
@@ -6,7 +7,8 @@ use std::str::FromStr;
 
 /// Something that an operator, a provider, another run or a deploy does to a run.
 ///
-/// A schedule writes it as its name and up to three numbers, such as `rewind-0.2`: the run, the call, and the attempt or message.
+/// A schedule writes it as its name and up to three numbers, such as `rewind-0.2`: the run, the call, and the attempt
+/// or message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Event {
     pub(crate) kind: Kind,

@@ -107,24 +107,27 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Also plays what operators, providers and other runs do: reports and disputes, pauses, rewinds, review decisions and answers, competing runs,
-    /// adoption and archiving. Turns limits on, and checks the invariants that go with all this.
+    /// Also plays what operators, providers and other runs do: reports and disputes, pauses, rewinds, review decisions
+    /// and answers, competing runs, adoption and archiving. Turns limits on, and checks the invariants that go with all
+    /// this.
     ///
-    /// A schedule has up to one such event besides its faults: see [`Explore::events`]. A deploy needs the old code: see [`Explore::deploy_from`].
+    /// A schedule has up to one such event besides its faults: see [`Explore::events`]. A deploy needs the old code:
+    /// see [`Explore::deploy_from`].
     pub fn everything(mut self) -> Self {
         self.setup.events.get_or_insert(1);
         self
     }
 
-    /// As [`Explore::everything`], with up to this many events in one schedule. A response that a run asks for, such as the decision of a review,
-    /// does not count. Random schedules have any number of events.
+    /// As [`Explore::everything`], with up to this many events in one schedule. A response that a run asks for, such as
+    /// the decision of a review, does not count. Random schedules have any number of events.
     pub fn events(mut self, events: usize) -> Self {
         self.setup.events = Some(events);
         self
     }
 
-    /// Also starts the run on workers that have this earlier version, and then deploys the explored one: `.deploy_from(|| v1::order(7))`. Old and new
-    /// workers overlap, and the deploy may be rolled back. Implies [`Explore::everything`].
+    /// Also starts the run on workers that have this earlier version, and then deploys the explored one:
+    /// `.deploy_from(|| v1::order(7))`. Old and new workers overlap, and the deploy may be rolled back. Implies
+    /// [`Explore::everything`].
     pub fn deploy_from<Old: RunsOn<P>>(mut self, start: impl Fn() -> Start<Old> + Send + Sync + 'static) -> Self
     where
         P: Send + Sync + 'static,
@@ -139,8 +142,8 @@ impl<S: SagaType, P> Explore<S, P> {
         self.old_child::<Old>()
     }
 
-    /// Adds the version of a child that the workers have before a deploy, in place of the one from [`Explore::child`]. Implies
-    /// [`Explore::everything`].
+    /// Adds the version of a child that the workers have before a deploy, in place of the one from [`Explore::child`].
+    /// Implies [`Explore::everything`].
     pub fn old_child<Old: RunsOn<P>>(mut self) -> Self
     where
         P: Send + Sync + 'static,
@@ -242,10 +245,11 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// Plays each random schedule, and that of [`Explore::replay`], once more on another store, and fails if a run ends otherwise or leaves other
-    /// effects than on the memory store. For the authors of stores.
+    /// Plays each random schedule, and that of [`Explore::replay`], once more on another store, and fails if a run ends
+    /// otherwise or leaves other effects than on the memory store. For the authors of stores.
     ///
-    /// `open` makes an empty store that follows the given clock. The store's requests run on `runtime`, which needs threads of its own.
+    /// `open` makes an empty store that follows the given clock. The store's requests run on `runtime`, which needs
+    /// threads of its own.
     #[doc(hidden)]
     pub fn also_on(
         mut self,

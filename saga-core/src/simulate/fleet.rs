@@ -1,4 +1,5 @@
-//! The workers of one schedule. A worker that dies, stands still or stops is followed by another, and the newest one starts the run.
+//! The workers of one schedule. A worker that dies, stands still or stops is followed by another, and the newest one
+//! starts the run.
 
 use super::fault_injector::FaultInjector;
 use super::record::Generation;

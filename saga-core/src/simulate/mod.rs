@@ -18,7 +18,8 @@
 //! virtual; a worker dies by having its store and its steps never answer it again, because a task cannot be killed from outside;
 //! chance is counted; sealing and notifying are left out, since they decide nothing about a saga.
 //!
-//! With [`Explore::everything`], operators, providers, other runs and deploys act too, through the functions that they use in production.
+//! With [`Explore::everything`], operators, providers, other runs and deploys act too, through the functions that they
+//! use in production.
 
 mod alike;
 mod caller;

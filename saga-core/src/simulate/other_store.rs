@@ -1,8 +1,8 @@
 //! Lets a schedule play on a database.
 //!
-//! Virtual time passes whenever the simulator's runtime is idle, and the places of a schedule are numbered in the order in which they come. So the
-//! database must seem to answer at once, as the memory store does: each request sets the database's clock, runs on another runtime, and blocks the
-//! simulator's thread until it is answered.
+//! Virtual time passes whenever the simulator's runtime is idle, and the places of a schedule are numbered in the order
+//! in which they come. So the database must seem to answer at once, as the memory store does: each request sets the
+//! database's clock, runs on another runtime, and blocks the simulator's thread until it is answered.
 
 use crate::decide::State;
 use crate::run::{RunId, Timestamp};
@@ -75,7 +75,8 @@ fn lacks(part: &str) -> StoreError {
     StoreError::Unavailable(format!("the store has no {part}"))
 }
 
-/// Passes requests on. The first form is for a part of the store, named in brackets, and for arguments that the store borrows.
+/// Passes requests on. The first form is for a part of the store, named in brackets, and for arguments that the store
+/// borrows.
 macro_rules! blocking {
     ($([$part:ident])? $name:ident($($argument:ident: $type:ty),*) -> $answer:ty, $passed:tt) => {
         fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {

@@ -1,7 +1,8 @@
 //! Thins out polling, so that days of virtual time pass in a few steps.
 //!
-//! A run that waits for an `alone` key, and a worker that waits at a limit, look again every few moments. While nothing changes they would find the
-//! same each time, so the simulator lets them look at growing intervals, and at once after any change.
+//! A run that waits for an `alone` key, and a worker that waits at a limit, look again every few moments. While nothing
+//! changes they would find the same each time, so the simulator lets them look at growing intervals, and at once after
+//! any change.
 
 use crate::run::{RunId, Timestamp};
 use crate::store::{Append, Due, LeaseAction};
@@ -81,7 +82,8 @@ impl Pace {
         self.quiet_for(now).min(now.since(self.claimed))
     }
 
-    /// When the run is to be claimed, if its row says `due` and its journal has these timers; `None` if it would look in vain for ever.
+    /// When the run is to be claimed, if its row says `due` and its journal has these timers; `None` if it would look
+    /// in vain for ever.
     pub(crate) fn due(&self, run: RunId, due: Timestamp, timers: impl Iterator<Item = Timestamp>) -> Option<Timestamp> {
         let Some(&polled) = self.polled.get(&run).filter(|_| self.released.get(&run) == Some(&due)) else {
             return Some(due);

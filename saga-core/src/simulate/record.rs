@@ -171,7 +171,8 @@ impl Record {
         !is_paused && !is_left_to_new && self.rollout.generations().iter().any(is_served)
     }
 
-    /// A number for all of the record that can still change what happens. Runs count by their position, because their IDs differ in each schedule.
+    /// A number for all of the record that can still change what happens. Runs count by their position, because their
+    /// IDs differ in each schedule.
     pub(crate) fn digest(&self, runs: &[RunId], has_turns: bool) -> u64 {
         let position = |id: RunId| runs.iter().position(|run| *run == id);
         let mut parts: Vec<u64> = Vec::new();

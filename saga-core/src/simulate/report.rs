@@ -22,8 +22,8 @@ pub struct Summary {
     pub ends: BTreeMap<String, usize>,
     /// Steps that no schedule came to: an input, a message or an output that leads there is missing, or nothing can.
     pub never_ran: Vec<&'static str>,
-    /// What the saga uses, or can meet in production, and the exploration did not play. [`Explore::everything`](super::Explore::everything) plays
-    /// most of it.
+    /// What the saga uses, or can meet in production, and the exploration did not play.
+    /// [`Explore::everything`](super::Explore::everything) plays most of it.
     pub skipped: Vec<&'static str>,
     /// How many of the played schedules had each kind of event, by its name in a schedule.
     pub events: BTreeMap<&'static str, usize>,

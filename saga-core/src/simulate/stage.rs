@@ -1,4 +1,5 @@
-//! What all simulated workers, the events and the invariants of one schedule share: the store, the world, the director and the record.
+//! What all simulated workers, the events and the invariants of one schedule share: the store, the world, the director
+//! and the record.
 
 use super::cast::Cast;
 use super::choice::Choice;
@@ -92,7 +93,8 @@ impl Stage {
         self.changed.notify_waiters();
     }
 
-    /// Notes that runs may be late because a worker is lost or stands still: its lease has to end, and what it sent still counts against rates.
+    /// Notes that runs may be late because a worker is lost or stands still: its lease has to end, and what it sent
+    /// still counts against rates.
     pub(crate) fn lose_a_worker(&self) {
         let period = self.limits().filter_map(|limit| limit.rate).map(|(_, period)| period).max().unwrap_or_default();
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));

@@ -29,7 +29,8 @@ impl Ways {
         }
     }
 
-    /// The ends of all schedules from a state with at most so many faults and events, and the number of states on their ways.
+    /// The ends of all schedules from a state with at most so many faults and events, and the number of states on their
+    /// ways.
     pub(crate) fn ends(&self, state: u64, budget: Budget) -> (Ends, usize) {
         let mut counted: HashMap<(u64, Budget), Ends> = HashMap::new();
         let mut entered = HashSet::new();

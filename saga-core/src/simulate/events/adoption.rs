@@ -1,4 +1,5 @@
-//! The run has begun in another system, and is adopted after any of its first steps, or while the last of them is in doubt.
+//! The run has begun in another system, and is adopted after any of its first steps, or while the last of them is in
+//! doubt.
 
 use crate::contract::StepContract;
 use crate::definition::Definition;

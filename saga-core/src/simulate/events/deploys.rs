@@ -1,4 +1,5 @@
-//! Deploys: a run starts on old workers, new ones take over, an old one claims once more, or the deploy is rolled back. Also a clean restart.
+//! Deploys: a run starts on old workers, new ones take over, an old one claims once more, or the deploy is rolled back.
+//! Also a clean restart.
 //!
 //! This only says which generation gets claims. The driver starts and stops the workers.
 

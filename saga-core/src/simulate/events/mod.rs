@@ -1,6 +1,7 @@
 //! The events of [`Explore::everything`](super::Explore::everything): where each can happen, and how it is performed.
 //!
-//! Events go through the functions that operators and programs call. One that is refused changes nothing, so its schedule ends in a known state.
+//! Events go through the functions that operators and programs call. One that is refused changes nothing, so its
+//! schedule ends in a known state.
 
 pub(super) mod adoption;
 mod archive;
@@ -22,7 +23,8 @@ use crate::engine::ClientError;
 use crate::run::RunId;
 use crate::store::Append;
 
-/// Whether the run takes part in the choice of faults and events. Competing runs meet none, or the schedules of two runs would multiply.
+/// Whether the run takes part in the choice of faults and events. Competing runs meet none, or the schedules of two
+/// runs would multiply.
 pub(super) fn is_explored(stage: &Stage, run: RunId) -> bool {
     !stage.record().competitors.contains(&run)
 }
@@ -76,7 +78,8 @@ pub(super) async fn when_idle(stage: &Stage, runs: &Runs) -> Vec<Choice> {
     events.into_iter().map(Choice::Event).collect()
 }
 
-/// Lets somebody respond to the first wait, review or pause that nobody has responded to. Returns whether there was one.
+/// Lets somebody respond to the first wait, review or pause that nobody has responded to. Returns whether there was
+/// one.
 pub(super) async fn respond(stage: &Stage, runs: &Runs) -> bool {
     let reviews = stage.open_reviews().await;
     let prompt = messages::prompt(stage, runs, &reviews)
@@ -107,7 +110,8 @@ pub(super) async fn forget_closed_topics(stage: &Stage, runs: &Runs) {
     });
 }
 
-/// Ends what holds runs up when nothing else is left to happen: a pause, or a deploy that is not finished. Returns whether it did.
+/// Ends what holds runs up when nothing else is left to happen: a pause, or a deploy that is not finished. Returns
+/// whether it did.
 pub(super) async fn release(stage: &Stage, runs: &Runs) -> bool {
     let released = match deploys::finish(stage, runs) {
         true => Ok(true),

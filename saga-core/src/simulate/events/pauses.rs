@@ -1,4 +1,5 @@
-//! An operator pauses a run or a whole saga. The pause of a run ends by a resume, a cancel or the deadline; that of a saga after a fixed time.
+//! An operator pauses a run or a whole saga. The pause of a run ends by a resume, a cancel or the deadline; that of a
+//! saga after a fixed time.
 
 use crate::engine::ClientError;
 use crate::run::RunId;

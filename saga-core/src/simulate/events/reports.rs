@@ -1,5 +1,5 @@
-//! The provider: it remembers each request, and reports on it at any later time, any number of times and in any order. It can also lose an effect
-//! that it has confirmed, which a report or a reconciliation then brings to light.
+//! The provider: it remembers each request, and reports on it at any later time, any number of times and in any order.
+//! It can also lose an effect that it has confirmed, which a report or a reconciliation then brings to light.
 
 use crate::contract::StepContract;
 use crate::decide::Outcome;

@@ -1,4 +1,5 @@
-//! A truthful person decides reviews: marks say what the world has, and every other decision that the review offers is tried.
+//! A truthful person decides reviews: marks say what the world has, and every other decision that the review offers is
+//! tried.
 
 use super::{pauses, reports};
 use crate::engine::ClientError;

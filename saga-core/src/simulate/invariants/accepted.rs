@@ -1,4 +1,5 @@
-//! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or `Unanswered`.
+//! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or
+//! `Unanswered`.
 
 use crate::decide::State;
 use crate::definition::{ANSWERS, NodeKind};

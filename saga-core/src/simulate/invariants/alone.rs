@@ -5,7 +5,8 @@ use crate::simulate::record::Generation;
 use crate::simulate::runs::{Runs, Stored};
 use crate::simulate::stage::Stage;
 
-/// The other open runs with the same key. A run shares its key with its ancestors and descendants, or it would wait for itself.
+/// The other open runs with the same key. A run shares its key with its ancestors and descendants, or it would wait for
+/// itself.
 fn rivals<'a>(stage: &'a Stage, runs: &'a Runs, run: &'a Stored) -> impl Iterator<Item = &'a Stored> {
     let key = |run: &Stored| stage.declarations(run)?.key_of(run);
     let own = key(run);

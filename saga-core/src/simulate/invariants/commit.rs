@@ -62,7 +62,8 @@ impl Commit {
         self.was_ready_for("step_intended", call) || self.was_ready_for("attempt_started", call)
     }
 
-    /// Whether the commit has this entry with no outcome before it. The run has then been able to write it since its previous commit.
+    /// Whether the commit has this entry with no outcome before it. The run has then been able to write it since its
+    /// previous commit.
     pub(super) fn was_ready_for(&self, kind: &str, call: CallNumber) -> bool {
         let mut entries = self.entries.iter();
         let first = entries

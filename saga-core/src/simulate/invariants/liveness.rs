@@ -1,4 +1,5 @@
-//! Every open run has something that can move it: a due time, an awaited signal or a review, its own or that of a run which it waits for.
+//! Every open run has something that can move it: a due time, an awaited signal or a review, its own or that of a run
+//! which it waits for.
 
 use super::alone::waits_for_key;
 use crate::journal::{Reason, WaitKind};
@@ -6,7 +7,8 @@ use crate::simulate::runs::{Runs, Stored};
 use crate::simulate::stage::Stage;
 use crate::store::ReviewRow;
 
-/// Whether the run rests for a reason that its own journal does not show: another run has its key, or its family has an open discrepancy.
+/// Whether the run rests for a reason that its own journal does not show: another run has its key, or its family has an
+/// open discrepancy.
 pub(crate) fn is_held_by_others(stage: &Stage, runs: &Runs, run: &Stored, reviews: &[ReviewRow]) -> bool {
     let is_of_family = |review: &ReviewRow| runs.family(review.run) == runs.family(run.id);
     let has_a_discrepancy = reviews.iter().any(|review| review.reason == Reason::Discrepancy && is_of_family(review));

@@ -1,6 +1,7 @@
 //! The invariants of [`Explore::everything`](super::Explore::everything), and when each is checked.
 //!
-//! They compare the journals with the simulator's own record and with the world. Each returns what is wrong, if anything.
+//! They compare the journals with the simulator's own record and with the world. Each returns what is wrong, if
+//! anything.
 
 mod accepted;
 pub(super) mod alone;

@@ -1,4 +1,5 @@
-//! A paused run and its descendants send no step, a paused saga starts nothing that had to wait, and a cancel or the deadline ends a pause.
+//! A paused run and its descendants send no step, a paused saga starts nothing that had to wait, and a cancel or the
+//! deadline ends a pause.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::simulate::record::Pause;

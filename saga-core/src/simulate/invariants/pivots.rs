@@ -1,4 +1,5 @@
-//! No step is sent on evidence that is undone, and no pivot while an effect that its family relies on is reported missing.
+//! No step is sent on evidence that is undone, and no pivot while an effect that its family relies on is reported
+//! missing.
 
 use super::commit::Commit;
 use crate::simulate::record::Call;

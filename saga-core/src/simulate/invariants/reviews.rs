@@ -1,4 +1,5 @@
-//! A person is asked exactly when there is something to decide: about each discrepancy, and for each answer that a run waits for.
+//! A person is asked exactly when there is something to decide: about each discrepancy, and for each answer that a run
+//! waits for.
 
 use crate::decide::is_for;
 use crate::journal::{Discrepancy, Reason, WaitKind};

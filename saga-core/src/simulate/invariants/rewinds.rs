@@ -1,4 +1,5 @@
-//! No effect repeats unless the operator's preview said so, the shown state follows a rewind, and a branch that loses a race leaves no detached run.
+//! No effect repeats unless the operator's preview said so, the shown state follows a rewind, and a branch that loses a
+//! race leaves no detached run.
 
 use super::commit::Commit;
 use crate::journal::Entry;
@@ -38,7 +39,8 @@ pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
             };
             let is_announced = stage.record().rewinds.iter().any(|preview| announces(preview, contract.name));
             let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
-            // An effect that was sent between the preview and the rewind, or whose outcome is unknown, cannot be in the preview.
+            // An effect that was sent between the preview and the rewind, or whose outcome is unknown, cannot be in the
+            // preview.
             let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
             let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == crate::decide::State::Abandoned);
             if is_confirmed && !is_announced && !is_consumed && !is_abandoned {

@@ -1,5 +1,5 @@
-//! Timers start and fire on time, and steps without a limit are sent on time, whatever another branch waits for. An answer that comes after a timer
-//! has run out does not overtake it.
+//! Timers start and fire on time, and steps without a limit are sent on time, whatever another branch waits for. An
+//! answer that comes after a timer has run out does not overtake it.
 
 use super::commit::{Commit, TOLERANCE};
 use crate::journal::{CallState, Entry};

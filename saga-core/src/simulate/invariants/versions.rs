@@ -1,4 +1,5 @@
-//! Across a deploy, a body that returns has made every call in its journal, and open runs keep to the deadline of the version that runs them.
+//! Across a deploy, a body that returns has made every call in its journal, and open runs keep to the deadline of the
+//! version that runs them.
 
 use super::commit::Commit;
 use crate::decide::State;

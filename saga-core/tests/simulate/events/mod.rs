@@ -1,4 +1,5 @@
-//! Sagas in which features meet, explored with `everything()`. Each test also asserts that the events which it is about were played.
+//! Sagas in which features meet, explored with `everything()`. Each test also asserts that the events which it is about
+//! were played.
 
 mod archive;
 mod competition;
