@@ -16,6 +16,7 @@ mod outcomes;
 mod payloads;
 mod recovery;
 mod registry;
+mod replayed;
 mod signals;
 mod steps;
 mod table;

@@ -1,0 +1,99 @@
+//! Random schedules of the simulator, with faults and events, end on SQLite and on PostgreSQL as they do on the memory
+//! store.
+
+use saga_cluster::Cluster;
+use saga_core::simulate::{Counterexample, Summary, explore};
+use saga_core::store::{Clock, ManualClock, MemoryStore, OperatorStore, StoreFuture};
+use saga_core::time::{hours, seconds};
+use saga_core::{Limit, Made, PlainFailure, Saga, Signal, StepCx, Timestamp, UndoCx, again, child, saga, signal, step};
+use saga_postgres::PgOptions;
+use saga_sqlite::SqliteOptions;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const BANK: Limit = Limit::named("bank").rate(1, seconds(5));
+
+#[step(compensable(undo = refund), not_idempotent, unknown = review, limit = BANK)]
+pub async fn charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(1)
+}
+
+pub async fn refund(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[step(irreversible, idempotent)]
+pub async fn ship(_cx: &StepCx) -> Result<(), PlainFailure> {
+    Ok(())
+}
+
+#[derive(Debug, Serialize, Deserialize, Signal)]
+#[signal(ask = "warehouse")]
+pub struct Packed;
+
+#[saga(version = 1, owner = "accounting")]
+pub async fn payment(cx: &mut Saga) -> Result<(), PlainFailure> {
+    charge(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", alone(customer))]
+pub async fn subscription(cx: &mut Saga, customer: u32) -> Result<(), PlainFailure> {
+    child(cx, payment()).await?;
+    if signal::<Packed>(cx).within(hours(4)).await.is_none() {
+        return Err(PlainFailure::refused("not packed"));
+    }
+    ship(cx).await?;
+    again(cx, subscription(customer)).await
+}
+
+type Opening = StoreFuture<'static, Arc<dyn OperatorStore>>;
+
+fn compare(
+    walks: u64,
+    open: impl Fn(ManualClock) -> Opening + Send + Sync + 'static,
+) -> Result<Summary, Box<Counterexample>> {
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let subscription = explore(|| subscription(7)).child::<payment>().signal(Packed).everything();
+    subscription.walks(walks, 38).only_walks().also_on(runtime.handle().clone(), open).run()
+}
+
+#[test]
+fn random_schedules_end_on_sqlite_as_in_memory() {
+    let open = |clock| -> Opening {
+        Box::pin(async { Ok(Arc::new(SqliteOptions::in_memory().clock(clock).open()?) as Arc<dyn OperatorStore>) })
+    };
+    let summary = compare(40, open).unwrap_or_else(|found| panic!("{found}"));
+    assert!(summary.ends.len() > 10 && summary.events.len() > 8, "{summary}");
+}
+
+#[test]
+fn random_schedules_end_on_postgres_as_in_memory() {
+    let server = Cluster::start().unwrap();
+    let url = server.url();
+    let open = move |clock| -> Opening {
+        let options = PgOptions::url(&url).schema(&format!("saga_{}", uuid::Uuid::new_v4().simple())).clock(clock);
+        Box::pin(async { Ok(Arc::new(options.open().await?) as Arc<dyn OperatorStore>) })
+    };
+    let summary = compare(8, open).unwrap_or_else(|found| panic!("{found}"));
+    assert!(summary.ends.len() > 3 && summary.events.len() > 4, "{summary}");
+}
+
+/// Is a day ahead of the simulator.
+#[derive(Debug)]
+struct Ahead(ManualClock);
+
+impl Clock for Ahead {
+    fn now(&self) -> Timestamp {
+        self.0.now().plus(hours(24))
+    }
+}
+
+#[test]
+fn a_store_that_behaves_otherwise_is_found() {
+    let open = |clock| -> Opening {
+        Box::pin(async { Ok(Arc::new(MemoryStore::with_clock(Ahead(clock))) as Arc<dyn OperatorStore>) })
+    };
+    let found = compare(4, open).unwrap_err();
+    assert!(found.fault.starts_with("the stores differ"), "{found}");
+}
