@@ -16,10 +16,12 @@ fn an_approval_accounts_for_every_effect_whatever_goes_wrong() {
         .check("who is not published holds no slot", |end| {
             !matches!(end.state, State::Refused | State::Cancelled) || end.world.keys().is_empty()
         })
-        .faults(2)
+        .everything()
+        .faults(1)
         .run();
     let summary = walked.unwrap_or_else(|found| panic!("{found}"));
     assert!(summary.schedules > 1_000 && summary.ends.len() > 4, "{summary}");
+    assert!(summary.skipped.is_empty(), "{summary}");
 }
 // ANCHOR_END: walk
 
@@ -45,7 +47,7 @@ mod one_line {
     // ANCHOR: one_line
     #[test]
     fn a_trip_leaves_nothing_behind() {
-        explore(|| trip("Lisbon".to_owned())).prove();
+        explore(|| trip("Lisbon".to_owned())).everything().faults(1).prove();
     }
     // ANCHOR_END: one_line
 }
