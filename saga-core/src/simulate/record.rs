@@ -62,6 +62,8 @@ pub(crate) struct Requests {
     pub(crate) reported: BTreeSet<Option<usize>>,
     /// Whether one of them went to the run's inbox.
     pub(crate) has_settled: bool,
+    /// Whether the provider has lost the effect before.
+    pub(crate) was_lost: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -113,6 +113,9 @@ impl SimulatedStore {
                     stage.clock.skip(deadline + Duration::from_secs(1));
                     // Its timers do not see the jump.
                     stage.lose_a_worker();
+                    if stage.has_events {
+                        stage.change();
+                    }
                     if let Some(worker) = stage.store.run(run).await?.and_then(|row| row.worker) {
                         stage.store.renew(&worker, stage.lease).await?;
                     }
@@ -269,10 +272,12 @@ impl Store for SimulatedStore {
             self.stage.director.gate(self.worker).await;
             // An old worker has to leave a run that a new one has taken further.
             let is_outdated = self.generation == Generation::Old && self.stage.record().rollout != Rollout::Before;
+            // A worker that has stood still may have lost the run. The store refuses its quarantine.
+            let answer = self.stage.store.quarantine(aside.clone(), retry_in).await;
             if is_outdated {
                 self.stage.record().excuse_until(self.stage.now().plus(retry_in));
                 self.stage.director.happened.notify_one();
-            } else if aside.reason != Reason::CrashLoop {
+            } else if aside.reason != Reason::CrashLoop && matches!(answer, Ok(Ok(()))) {
                 // Otherwise every journal can be read and every definition is known.
                 self.stage.director.fault(match aside.cause.split_once(": run the code that fits") {
                     // It is the same code here.
@@ -283,7 +288,7 @@ impl Store for SimulatedStore {
                     None => format!("the run was set aside: {}", aside.cause),
                 });
             }
-            self.stage.store.quarantine(aside, retry_in).await
+            answer
         })
     }
 

@@ -103,7 +103,8 @@ pub(crate) async fn resume_saga_when_due(stage: &Stage) {
 
 /// Real workers hear of it with their next renewal, which comes only twice an hour here.
 async fn tell_workers(stage: &Stage) {
-    for worker in stage.workers() {
+    // The store never answers a worker that is lost.
+    for (_, worker) in (1..).zip(stage.workers()).filter(|(number, _)| stage.director.is_well(*number)) {
         worker.read_paused_sagas().await;
     }
 }

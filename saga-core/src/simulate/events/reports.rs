@@ -84,7 +84,9 @@ pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &S
     let mut events = Vec::new();
     for (call, step) in calls(stage, run).filter(|(call, step)| can_go_missing(stage, runs, run, *call, step)) {
         let other = step.output().and_then(another).map(|_| Kind::ReportOtherOutput);
-        let kinds = [Kind::Dispute, Kind::DisputeAndReport].into_iter().chain(other);
+        // A second dispute counts as a repetition of the first, so only a report can bring a second loss to light.
+        let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.was_lost);
+        let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
         events.extend(kinds.map(|kind| kind.of(position).at(call)));
     }
     events
@@ -143,6 +145,9 @@ pub(super) async fn perform(stage: &Stage, run: &Stored, event: Event) -> Result
 
 async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
     stage.world.lose(&stage.world_key(run, call));
+    let was_lost = std::mem::replace(&mut stage.record().provider.entry((run.id, call)).or_default().was_lost, true);
+    // A second loss comes after the review of the first was settled, even if virtual time has not moved since.
+    let at = if was_lost { stage.now().plus(LATENCY / 2) } else { stage.now() };
     let person = stage.person();
     if kind != Kind::ReportMissing
         && let Some(effect) = person.effect(&effect_key(run, call)).await?
@@ -150,7 +155,7 @@ async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Resu
         person.dispute(&effect, Discrepancy::OnlyHere, "the statement has no such line", "simulated").await?;
     }
     if kind != Kind::Dispute {
-        report(stage, run, call, None, Some(stage.now())).await?;
+        report(stage, run, call, None, Some(at)).await?;
     }
     let mut record = stage.record();
     record.missing.insert((run.id, call));

@@ -39,6 +39,10 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
     if !commit.makes_a_call() || commit.generation == Generation::Old || stage.record().has_rolled_back {
         return None;
     }
+    // A run that is cancelled in the queue starts the saga of its `after_undo` without the key.
+    if run.cause.is_some() {
+        return None;
+    }
     let (name, value) = stage.declarations(run)?.key_of(run)?;
     let is_active = |run: &Stored| stage.record().active.contains_key(&run.id);
     let began_on_old = |run: &Stored| stage.record().active.get(&run.id) == Some(&Generation::Old);

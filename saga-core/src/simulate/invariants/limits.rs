@@ -3,7 +3,7 @@
 use super::commit::{Commit, TOLERANCE};
 use crate::contract::Limit;
 use crate::run::Timestamp;
-use crate::simulate::record::LimitedAttempt;
+use crate::simulate::record::{LimitedAttempt, Rollout};
 use crate::simulate::runs::Stored;
 use crate::simulate::stage::Stage;
 use std::sync::Arc;
@@ -46,6 +46,10 @@ pub(super) fn check_delay(stage: &Stage, run: &Stored, commit: &Commit) -> Optio
     let (call, step) =
         commit.sends(run).find(|(call, step)| step.forward.started == 1 && commit.was_ready_to_send(*call))?;
     let (limit, record, now) = (stage.limit_of(run, &step.step)?, stage.record(), stage.now());
+    // The attempts of old workers take room too, and are not recorded.
+    if record.rollout != Rollout::None {
+        return None;
+    }
     if record.holds_runs_up() || stage.declarations(run)?.alone.is_some() && !record.active.contains_key(&run.id) {
         return None;
     }

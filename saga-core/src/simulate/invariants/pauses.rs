@@ -2,6 +2,7 @@
 //! deadline ends a pause.
 
 use super::commit::{Commit, TOLERANCE};
+use crate::journal::PauseCause;
 use crate::simulate::record::Pause;
 use crate::simulate::runs::{Runs, Stored};
 use crate::simulate::stage::Stage;
@@ -42,7 +43,9 @@ pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
 
 pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
     stage.record().pauses.iter().find_map(|pause| {
-        let run = runs.by_id(pause.run).filter(|run| run.paused().is_some() && run.open_review().is_none())?;
+        let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none())?;
+        // Its own pause may be over, and a later one of a relative hold it.
+        run.active_pauses().find(|own| matches!(own.cause, PauseCause::Operator { run, .. } if run == pause.run))?;
         let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);
         let cause = if pause.is_cancelled { Some("a cancel") } else { has_a_deadline.then_some("its deadline") };
         cause.map(|cause| format!("{cause} does not end the pause of `{}`", run.saga))
