@@ -3,8 +3,10 @@
 //! Says in one line, its parts parted by tabs, what it found: for a program. Decides nothing about what is broken.
 #![allow(clippy::print_stdout, reason = "a program speaks through its output")]
 
+mod combined;
 mod sagas;
 
+use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, v1};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
 use sagas::{Decision, approval, held, moved, pair, patience, payment, race, told, trip, twice, undone, waiting};
 use std::process::ExitCode;
@@ -28,6 +30,15 @@ const WALKS: &[Walk] = &[
         let setup = explore(waiting).environment(World::clone).child::<patience>();
         setup.signal_of::<patience, _>(Decision(true)).faults(1).run()
     }),
+    ("prepaid", || explore(prepaid).environment(World::clone).child::<payment>().everything().faults(0).run()),
+    ("throttled", || explore(throttled).environment(World::clone).everything().faults(0).run()),
+    ("payout", || explore(payout).environment(World::clone).everything().run()),
+    ("released", || explore(released).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
+    ("expiring", || {
+        let setup = explore(expiring).environment(World::clone).deploy_from(v1::expiring);
+        setup.signal(Decision(true)).everything().faults(0).run()
+    }),
+    ("deposits", || explore(deposits).environment(World::clone).child::<deposit>().everything().faults(0).run()),
 ];
 
 fn main() -> ExitCode {

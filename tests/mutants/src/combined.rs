@@ -1,0 +1,96 @@
+//! Correct sagas in which features meet. Only an exploration with `.everything()` shows the faults that they are for.
+#![allow(missing_docs, unreachable_pub, reason = "a step's name and its properties say all there is")]
+
+use crate::sagas::{Decision, Gone, Unhappy, announce, board, pack, payment, publish, reserve};
+use saga_core::simulate::World;
+use saga_core::time::{days, hours, minutes};
+use saga_core::{Limit, Saga, StepCx, child, first, saga, signal, sleep, start_detached, step, undo};
+
+/// Its pivot relies on an effect of its child.
+#[saga(version = 1, owner = "shop")]
+pub async fn prepaid(cx: &mut Saga) -> Result<(), Unhappy> {
+    child(cx, payment()).await?;
+    sleep(cx, days(1)).await;
+    announce(cx).await?;
+    Ok(())
+}
+
+const HOURLY: Limit = Limit::named("hourly").rate(1, hours(1));
+
+#[step(read_only, idempotent, limit = HOURLY)]
+pub async fn quote(_cx: &StepCx<World>) -> Result<u64, Gone> {
+    Ok(1)
+}
+
+/// One branch waits at a limit while the timer of the other runs out.
+#[saga(version = 1, owner = "shop")]
+pub async fn throttled(cx: &mut Saga) -> Result<u64, Unhappy> {
+    quote(cx).await?;
+    first!(cx, { Ok(*quote(cx).await?) }, {
+        sleep(cx, minutes(10)).await;
+        Ok(0)
+    })
+    .await
+}
+
+#[step(irreversible, not_idempotent, unknown = review, retry(times = 2, base = "20s"))]
+pub async fn transfer(cx: &StepCx<World>) -> Result<u64, Gone> {
+    cx.env().add(cx.key());
+    Ok(1)
+}
+
+/// A report about its first attempt can arrive during the second.
+#[saga(version = 1, owner = "shop")]
+pub async fn payout(cx: &mut Saga) -> Result<u64, Unhappy> {
+    Ok(*transfer(cx).await?)
+}
+
+/// After a rewind to `pack`, the body could use a reservation that it has released.
+#[saga(version = 1, owner = "shop")]
+pub async fn released(cx: &mut Saga) -> Result<u64, Unhappy> {
+    let slot = reserve(cx).await?;
+    pack(cx).await?;
+    if signal::<Decision>(cx).within(days(1)).await.is_some() {
+        return Ok(*publish(cx, slot).await?);
+    }
+    undo(cx, slot).await?;
+    sleep(cx, days(1)).await;
+    Err(Unhappy::No)
+}
+
+pub mod v1 {
+    use super::*;
+
+    #[saga(version = 1, owner = "shop")]
+    pub async fn expiring(cx: &mut Saga) -> Result<(), Unhappy> {
+        sleep(cx, hours(1)).await;
+        board(cx).await?;
+        let _ = signal::<Decision>(cx).forever().await;
+        Ok(())
+    }
+}
+
+/// Adds a deadline, which open runs of the first version get too.
+#[saga(version = 2, owner = "shop", deadline = "7d", continues = v1::expiring)]
+pub async fn expiring(cx: &mut Saga) -> Result<(), Unhappy> {
+    sleep(cx, hours(1)).await;
+    board(cx).await?;
+    let _ = signal::<Decision>(cx).forever().await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop", alone(account))]
+pub async fn deposit(cx: &mut Saga, account: u64) -> Result<u64, Unhappy> {
+    sleep(cx, hours(1)).await;
+    Ok(account)
+}
+
+/// Two deposits queue up while the first has their key.
+#[saga(version = 1, owner = "shop")]
+pub async fn deposits(cx: &mut Saga) -> Result<(), Unhappy> {
+    for _ in 0..3 {
+        start_detached(cx, deposit(7)).await;
+        sleep(cx, minutes(1)).await;
+    }
+    Ok(())
+}
