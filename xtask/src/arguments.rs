@@ -21,10 +21,12 @@ usage: cargo xtask <chore>
       --only TARGET      only this one
       --keep             then write what reached new code to fuzz/corpus, minimised
   mutants                break the core on purpose, and see that the simulator finds each fault
-  bodies [..]            write saga bodies by chance, and play those that compile: none may break the order of its steps
-      --count N          so many (default 300)
-      --seed N           other ones (default 22)
-      --library DIR      with the library of another checkout
+  bodies [..]            simulate random code: small bodies that may break the order of their steps, and families of sagas
+      --count N          the number of small bodies (default 300)
+      --families N       the number of families (default 100)
+      --walks N          the number of random schedules of each family (default 100)
+      --seed N           the seed of the bodies, and the number of the first family (default 22)
+      --library DIR      compile the small bodies with the library of another checkout; needs --families 0
   cluster [..]           break clusters of Patroni and etcd under load, and look for lost entries: about half an hour
       --only CASE        only this case; may be given more than once
       --rounds N         each case so often (default: 10 for the five fail-overs, 1 for the others)
@@ -148,6 +150,8 @@ fn bodies(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         match argument {
             Arg::Long("count") => options.count = parser.value()?.parse()?,
             Arg::Long("seed") => options.seed = parser.value()?.parse()?,
+            Arg::Long("families") => options.families = parser.value()?.parse()?,
+            Arg::Long("walks") => options.walks = parser.value()?.parse()?,
             Arg::Long("library") => {
                 // It is meant as whoever wrote it stands.
                 let library = std::path::absolute(parser.value()?).map_err(|error| error.to_string())?;

@@ -1,8 +1,9 @@
-//! Looks for saga bodies that compile and break the order of their steps: a hole in the compile-time checks.
+//! Searches generated code for faults: small bodies for holes in the compile-time checks, and families of sagas for faults of the engine.
 //!
-//! Decides nothing about order: the compiler sorts out what it refuses, and the simulator plays the rest against a ledger of effects.
+//! Decides nothing about order: the compiler sorts out the bodies that it refuses, and the simulator plays the rest against a ledger of effects.
 
 mod body;
+mod families;
 
 use crate::Outcome;
 use crate::files::{read, write};
@@ -18,14 +19,18 @@ use std::process::{Command, Stdio};
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Options {
     pub(crate) count: usize,
+    /// The seed of the bodies, and the number of the first family.
     pub(crate) seed: u64,
+    pub(crate) families: u64,
+    /// How many random schedules are played of each family.
+    pub(crate) walks: u64,
     /// A checkout with another version of the library.
     pub(crate) library: Option<PathBuf>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { count: 300, seed: 22, library: None }
+        Options { count: 300, seed: 22, families: 100, walks: 100, library: None }
     }
 }
 
@@ -43,8 +48,23 @@ pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
     Ok(cargo(workspace, &folder, &["build"]))
 }
 
-/// Writes the bodies, has them compiled and played; how many were accepted.
+/// Runs both searches. Returns how many bodies and families were played.
 pub(crate) fn check(workspace: &Workspace, options: &Options) -> Outcome<u64> {
+    if options.library.is_some() && options.families > 0 {
+        return Err("`--library` applies only to the small bodies: add `--families 0`".to_owned());
+    }
+    if options.count == 0 && options.families == 0 {
+        return Err("nothing to search: `--count` or `--families` must be above 0".to_owned());
+    }
+    let bodies = if options.count > 0 { check_order(workspace, options)? } else { 0 };
+    if options.families > 0 {
+        families::search(workspace, options.seed, options.families, options.walks)?;
+    }
+    Ok(bodies + options.families)
+}
+
+/// Writes the bodies, has them compiled and played; how many were accepted.
+fn check_order(workspace: &Workspace, options: &Options) -> Outcome<u64> {
     let folder = workspace.target.join("bodies");
     let library = options.library.as_deref().unwrap_or(&workspace.root);
     let mut left = written(workspace, &folder, library, options)?;

@@ -1,0 +1,167 @@
+//! Generates steps with random combinations of the properties that `#[step]` accepts together.
+
+use crate::random::Random;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Class {
+    Compensable,
+    /// Verifiable, without an undo.
+    Kept,
+    MayStay,
+    Irreversible,
+    ReadOnly,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Idempotency {
+    Natural,
+    ByKey,
+    None,
+    Transactional,
+}
+
+/// Evidence that a step takes, with the index of the step that gives it.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Takes {
+    Lent(usize),
+    Consumed(usize),
+}
+
+pub(crate) struct Step {
+    pub(crate) name: String,
+    pub(crate) class: Class,
+    pub(crate) takes: Option<Takes>,
+    pub(crate) is_retriable: bool,
+    pub(crate) needs_deadline: bool,
+    pub(crate) is_transactional: bool,
+    /// Whether a branch that loses a race would leave its effect behind.
+    pub(crate) is_lasting: bool,
+    pub(crate) source: String,
+}
+
+/// The first steps of a pool give the evidence that others take. They can be called anywhere before a pivot.
+const SOURCES: usize = 2;
+
+/// The class of each step of a pool, and whether it is retriable. The list repeats, so that each place in a body has
+/// steps to choose from.
+const PATTERN: [(Class, bool); 12] = [
+    (Class::Compensable, false),
+    (Class::Compensable, false),
+    (Class::Irreversible, false),
+    (Class::Compensable, true),
+    (Class::Kept, false),
+    (Class::Compensable, false),
+    (Class::MayStay, false),
+    (Class::Irreversible, true),
+    (Class::Compensable, false),
+    (Class::ReadOnly, false),
+    (Class::Irreversible, false),
+    (Class::Kept, true),
+];
+
+/// The steps that a group of families shares. A third of them take evidence.
+pub(crate) fn pool(random: &mut Random) -> Vec<Step> {
+    let mut pool = Vec::new();
+    for index in 0..3 * PATTERN.len() {
+        let (class, source) = (PATTERN[index % PATTERN.len()].0, random.below(SOURCES));
+        let can_consume = !matches!(class, Class::MayStay | Class::ReadOnly);
+        let takes = if can_consume && random.below(3) > 0 { Takes::Consumed(source) } else { Takes::Lent(source) };
+        pool.push(step(random, &pool, (index >= 2 * PATTERN.len()).then_some(takes)));
+    }
+    pool
+}
+
+fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
+    let index = earlier.len();
+    let (class, is_retriable) = PATTERN[index % PATTERN.len()];
+    let idempotency = match random.below(8) {
+        0 if matches!(class, Class::Compensable | Class::Irreversible) => Idempotency::Transactional,
+        0..3 => Idempotency::None,
+        3 => Idempotency::Natural,
+        _ if class == Class::ReadOnly => Idempotency::Natural,
+        _ => Idempotency::ByKey,
+    };
+    let is_transactional = idempotency == Idempotency::Transactional;
+    let can_be_in_doubt = !is_transactional && class != Class::ReadOnly;
+    let is_verifiable = class == Class::Kept || can_be_in_doubt && class != Class::MayStay && random.one_in(2);
+    let needs_review = idempotency == Idempotency::None && !is_verifiable && class != Class::MayStay;
+    let is_reviewed = can_be_in_doubt && (needs_review || random.one_in(5));
+    let needs_output = (is_verifiable || is_reviewed || is_transactional) && random.one_in(3);
+    let needs_deadline = class == Class::Compensable && index >= SOURCES && !is_retriable && random.one_in(4);
+
+    let kind = match class {
+        Class::Compensable => "reserve",
+        Class::Kept => "record",
+        Class::MayStay => "mail",
+        Class::Irreversible => "ship",
+        Class::ReadOnly => "look",
+    };
+    let name = format!("{kind}_{index}");
+    let when = |condition: bool, text: &'static str| if condition { text } else { "" };
+    let mut properties = vec![match class {
+        Class::Compensable => format!(
+            "compensable(undo = undo_{name}, retry(times = 2){}{})",
+            when(needs_output, ", needs = output"),
+            when(needs_deadline, ", until = \"11d\"")
+        ),
+        Class::Kept => when(takes.is_some(), "may_stay").to_owned(),
+        Class::MayStay => "may_stay".to_owned(),
+        Class::Irreversible => "irreversible".to_owned(),
+        Class::ReadOnly => "read_only".to_owned(),
+    }];
+    if is_verifiable {
+        // Without a window, the simulator rightly reports that a lagging lookup doubles an effect that has no key.
+        let window = when(idempotency == Idempotency::None || random.one_in(2), ", settle = \"10s\"");
+        properties.push(format!("verifiable(check = find_{name}, retry(times = 2){window})"));
+    }
+    let approval = random.pick(&[WORTH, WORTH_WITH_APPROVAL, "approval = \"two\"", "", "", ""]);
+    let others = [
+        match idempotency {
+            Idempotency::Natural => "idempotent",
+            Idempotency::ByKey if random.one_in(4) => "idempotent(key, remembered = \"30m\")",
+            Idempotency::ByKey => "idempotent(key)",
+            Idempotency::None => "not_idempotent",
+            Idempotency::Transactional => "transactional",
+        },
+        when(is_reviewed, "unknown = review"),
+        when(is_retriable, "retriable"),
+        random.pick(&["retry(times = 1)", "retry(times = 2)", "retry(times = 3, base = \"20s\")"]),
+        when(random.one_in(8), "within = \"30s\""),
+        when(class != Class::ReadOnly, approval),
+        random.pick(&["limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "", "", "", "", "", ""]),
+    ];
+    properties.extend(others.map(str::to_owned));
+    properties.retain(|property| !property.is_empty());
+
+    let inputs = match takes {
+        None => "cents: u64".to_owned(),
+        Some(Takes::Lent(source)) => format!("cents: u64, evidence: &Done<{}>", earlier[source].name),
+        Some(Takes::Consumed(source)) => format!("cents: u64, evidence: Done<{}>", earlier[source].name),
+    };
+    let (context, effect, undo) = match idempotency {
+        Idempotency::Transactional => ("<SqliteStore>, tx: &mut SqliteTransaction", "Ok(1)", "Ok(())"),
+        _ if class == Class::ReadOnly => ("<World>", "Ok(1)", ""),
+        Idempotency::None => ("<World>", "add(cx.env(), cx.key())", "revert(cx)"),
+        _ => ("<World>", "apply(cx.env(), cx.key())", "revert(cx)"),
+    };
+    let mut source = format!(
+        "#[step({})]\npub async fn {name}(cx: &StepCx{context}, {inputs}) -> Result<u64, Declined> {{ {effect} }}\n",
+        properties.join(", ")
+    );
+    if class == Class::Compensable {
+        let made = if needs_output { "&u64" } else { "Made<'_, u64>" };
+        source += &format!(
+            "pub async fn undo_{name}(cx: &UndoCx{context}, {inputs}, made: {made}) -> Result<(), Declined> {{ {undo} }}\n"
+        );
+    }
+    if is_verifiable {
+        source += &format!(
+            "pub async fn find_{name}(cx: &StepCx<World>, {inputs}) -> Result<Found<u64>, Declined> {{ find(cx) }}\n"
+        );
+    }
+    let is_lasting = matches!(class, Class::Kept | Class::Irreversible) || class == Class::MayStay && is_reviewed;
+    Step { name, class, takes, is_retriable, needs_deadline, is_transactional, is_lasting, source }
+}
+
+const WORTH: &str = "worth(amount = cents, currency = \"EUR\")";
+const WORTH_WITH_APPROVAL: &str = "worth(amount = cents, currency = \"EUR\"), approval(above = 1_000)";

@@ -1,0 +1,15 @@
+//! Random families of sagas, which the build script writes, and the search for schedules that break an invariant.
+
+mod family;
+mod prelude;
+
+#[allow(warnings, reason = "generated code has unused evidence and inputs, and the macros warn about its style")]
+mod generated {
+    use crate::family::Family;
+    use saga_core::SagaType;
+
+    include!(concat!(env!("OUT_DIR"), "/families.rs"));
+}
+
+pub use family::{Family, Finding, SecondStore};
+pub use generated::FAMILIES;

@@ -1,0 +1,98 @@
+//! The quick sample of generated sagas: it contains every construct, and no random schedule breaks an invariant.
+#![allow(clippy::unwrap_used, reason = "the helpers of tests may panic")]
+
+use saga_cluster::Cluster;
+use saga_core::definition::Definition;
+use saga_core::store::{ManualClock, OperatorStore, StoreFuture};
+use saga_generated::{FAMILIES, Family, SecondStore};
+use saga_postgres::PgOptions;
+use saga_sqlite::SqliteOptions;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// The text by which each construct shows in the source of a family.
+#[rustfmt::skip]
+const CONSTRUCTS: &[&str] = &[
+    // Steps.
+    "step(compensable(", "needs = output", "step(verifiable(", "step(may_stay, verifiable(", "fn mail_",
+    "step(irreversible", "step(read_only", ", idempotent,", "idempotent(key)", "remembered = ", "not_idempotent",
+    "transactional", "unknown = review", "retriable", "within = ", "worth(", "approval(above", "approval = \"two\"",
+    "until = ", "limit = ONE_AT_ONCE", "limit = ONE_A_MINUTE", "evidence: &Done<", "evidence: Done<",
+    // Bodies.
+    "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
+    "signal::<Countersign>", ".matching(", "request::<", "show_state::<", "join!(", "all!(", "at most", "fail fast",
+    "first!(cx, {", "first!(cx, _item", "for _ in", ".is_err() {", "#[part]", "child(cx", "start_detached(cx",
+    "again(cx", "if since(cx", "if !since(cx", "asked::Consent",
+    // Sagas.
+    "after_undo = ", "alone(account)", "alone(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
+    ".old_child::<",
+];
+
+#[test]
+fn the_sample_contains_every_construct() {
+    let is_missing = |construct: &&&str| !FAMILIES.iter().any(|family| family.source.contains(**construct));
+    let missing: Vec<_> = CONSTRUCTS.iter().filter(is_missing).collect();
+    assert!(missing.is_empty(), "choose another `QUICK` sample in build/main.rs; this one lacks {missing:?}");
+
+    let children = |saga: &Definition| Vec::from_iter(saga.children().filter(|child| child.name.starts_with("child")));
+    let has_grandchild = |root| children(root).into_iter().any(|child| !children(child).is_empty());
+    assert!(FAMILIES.iter().any(|family| has_grandchild(&family.root)), "the sample has no grandchild");
+}
+
+/// Returns the names of the events that were played.
+fn search<'a>(
+    families: impl IntoIterator<Item = &'a Family>,
+    walks: u64,
+    store: Option<&SecondStore>,
+) -> BTreeSet<&'static str> {
+    families.into_iter().flat_map(|family| family.search(walks, store).unwrap().events.into_keys()).collect()
+}
+
+#[test]
+fn no_random_schedule_breaks_an_invariant() {
+    let played = search(FAMILIES, 25, None);
+    let expected = [
+        "report-failed",
+        "report-missing",
+        "dispute",
+        "pause",
+        "rewind",
+        "mark",
+        "answer",
+        "compete",
+        "deploy",
+        "adopt",
+    ];
+    assert!(expected.iter().all(|event| played.contains(event)), "only these events were played: {played:?}");
+}
+
+type Opening = StoreFuture<'static, Arc<dyn OperatorStore>>;
+
+fn compare<'a>(
+    families: impl IntoIterator<Item = &'a Family>,
+    open: impl Fn(ManualClock) -> Opening + Send + Sync + 'static,
+) {
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let store = SecondStore { runtime: runtime.handle().clone(), open: Arc::new(open) };
+    let played = search(families, 1, Some(&store));
+    assert!(played.len() >= 3, "only these events were played: {played:?}");
+}
+
+#[test]
+fn random_schedules_end_on_sqlite_as_in_memory() {
+    compare(FAMILIES, |clock| {
+        Box::pin(async { Ok(Arc::new(SqliteOptions::in_memory().clock(clock).open()?) as Arc<dyn OperatorStore>) })
+    });
+}
+
+#[test]
+fn random_schedules_end_on_postgres_as_in_memory() {
+    let server = Cluster::start().unwrap();
+    let (url, schemas) = (server.url(), AtomicU64::new(0));
+    compare(FAMILIES.iter().step_by(3), move |clock| {
+        let schema = format!("saga_{}", schemas.fetch_add(1, Ordering::Relaxed));
+        let options = PgOptions::url(&url).schema(&schema).clock(clock);
+        Box::pin(async { Ok(Arc::new(options.open().await?) as Arc<dyn OperatorStore>) })
+    });
+}

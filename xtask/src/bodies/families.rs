@@ -1,0 +1,19 @@
+//! Builds `tests/generated` with many families of sagas, and runs its search.
+
+use crate::Outcome;
+use crate::stage::succeed;
+use crate::workspace::Workspace;
+
+const PACKAGE: &str = "saga-generated";
+
+/// Plays `walks` random schedules of each of `count` families, from the number `first` on.
+pub(super) fn search(workspace: &Workspace, first: u64, count: u64, walks: u64) -> Outcome<()> {
+    let mut run = workspace.cargo_optimised(&["run", "--quiet", "--package", PACKAGE]);
+    // A schedule spends its time in the engine. Optimizing the sagas, or SQLite, would cost more than it saves.
+    for package in [PACKAGE, "libsqlite3-sys"] {
+        run.args(["--config", &format!("profile.dev.package.{package}.opt-level=0")]);
+    }
+    run.env("SAGA_FIRST_FAMILY", first.to_string()).env("SAGA_FAMILIES", count.to_string());
+    run.args(["--", &walks.to_string()]);
+    succeed(run)
+}
