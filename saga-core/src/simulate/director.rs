@@ -176,6 +176,10 @@ impl Director {
         Some(taken)
     }
 
+    pub(crate) fn has_frozen_a_worker(&self) -> bool {
+        self.script().visited.iter().any(|visited| visited.taken == Choice::Freeze)
+    }
+
     /// Something goes wrong with an attempt that its own code has no part in.
     pub(crate) fn disturbs(&self, call: (RunId, CallNumber, Phase)) {
         self.script().disturbed.insert(call);

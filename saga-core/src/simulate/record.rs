@@ -62,8 +62,8 @@ pub(crate) struct Requests {
     pub(crate) reported: BTreeSet<Option<usize>>,
     /// Whether one of them went to the run's inbox.
     pub(crate) has_settled: bool,
-    /// Whether the provider has lost the effect before.
-    pub(crate) was_lost: bool,
+    /// How often the provider has lost the effect.
+    pub(crate) losses: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -75,7 +75,6 @@ pub(crate) enum Topic {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Pause {
     pub(crate) run: RunId,
-    pub(crate) since: Timestamp,
     /// Whether the workers have had time to take it up.
     pub(crate) is_effective: bool,
     /// Whether the operator has chosen how it ends.

@@ -185,7 +185,9 @@ impl SimulatedStore {
             if !self.stage.director.was_cancelled() {
                 options.push(Choice::Cancel);
             }
-            options.extend(definition.deadline.map(|_| Choice::Deadline));
+            // The clock would jump past a settle window, and leave the late request behind.
+            let can_jump = !(self.stage.has_events && self.stage.world.has_requests_under_way());
+            options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
             let signals = definition.signals();
             options.extend(self.stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
         }

@@ -85,7 +85,7 @@ pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &S
     for (call, step) in calls(stage, run).filter(|(call, step)| can_go_missing(stage, runs, run, *call, step)) {
         let other = step.output().and_then(another).map(|_| Kind::ReportOtherOutput);
         // A second dispute counts as a repetition of the first, so only a report can bring a second loss to light.
-        let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.was_lost);
+        let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
         let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
         events.extend(kinds.map(|kind| kind.of(position).at(call)));
     }
@@ -145,9 +145,13 @@ pub(super) async fn perform(stage: &Stage, run: &Stored, event: Event) -> Result
 
 async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
     stage.world.lose(&stage.world_key(run, call));
-    let was_lost = std::mem::replace(&mut stage.record().provider.entry((run.id, call)).or_default().was_lost, true);
-    // A second loss comes after the review of the first was settled, even if virtual time has not moved since.
-    let at = if was_lost { stage.now().plus(LATENCY / 2) } else { stage.now() };
+    let at = {
+        let mut record = stage.record();
+        let losses = &mut record.provider.entry((run.id, call)).or_default().losses;
+        *losses += 1;
+        // A further loss comes after the last review was settled, even if virtual time has not moved since.
+        stage.now().plus(Duration::from_micros(*losses - 1))
+    };
     let person = stage.person();
     if kind != Kind::ReportMissing
         && let Some(effect) = person.effect(&effect_key(run, call)).await?

@@ -31,7 +31,9 @@ fn excludes(stage: &Stage, runs: &Runs, holder: &Stored, run: &Stored, has_calls
 
 /// Whether the run has to wait because another one has its key.
 pub(crate) fn waits_for_key(stage: &Stage, runs: &Runs, run: &Stored) -> bool {
-    rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &|run| !run.calls.is_empty()))
+    // A paused run keeps the key, or its place in the queue, also before its first call.
+    let is_ahead = |run: &Stored| !run.calls.is_empty() || run.paused().is_some();
+    rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_ahead))
 }
 
 pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
@@ -46,8 +48,13 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
     let (name, value) = stage.declarations(run)?.key_of(run)?;
     let is_active = |run: &Stored| stage.record().active.contains_key(&run.id);
     let began_on_old = |run: &Stored| stage.record().active.get(&run.id) == Some(&Generation::Old);
+    let knew_the_key = |run: &Stored| {
+        stage.cast.old_declarations().iter().all(|old| old.definition.name != run.saga || old.alone.is_some())
+    };
     // Runs that were open side by side before the key was introduced have to go on.
-    let is_older_than_key = |other: &Stored| began_on_old(run) && began_on_old(other);
+    // So does a run that may have taken the key before the other's saga had one.
+    let is_older_than_key =
+        |other: &Stored| (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && began_on_old(other);
     if rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_active) && !is_older_than_key(other))
     {
         return Some(format!("`{}` makes a call while another run holds its key `{name}` = {value}", run.saga));

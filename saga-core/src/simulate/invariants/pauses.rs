@@ -22,6 +22,10 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
         return Some(format!("`{}` ({call}) is sent while {who} is paused", step.step));
     }
     let pause = record.saga_pause.as_ref().filter(|pause| pause.definition == run.row.definition)?;
+    // A worker that stood still when the pause began has not heard of it.
+    if record.excused_until > Some(pause.since) && stage.director.has_frozen_a_worker() {
+        return None;
+    }
     // A run that a worker has already goes on until it waits.
     let since = [commit.previous, Some(pause.since), record.excused_until].into_iter().flatten().max()?;
     (commit.was_ready_to_send(call) && now.since(since) > TOLERANCE)
@@ -45,8 +49,9 @@ pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
     stage.record().pauses.iter().find_map(|pause| {
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none())?;
         // Its own pause may be over, and a later one of a relative hold it.
-        run.active_pauses().find(|own| matches!(own.cause, PauseCause::Operator { run, .. } if run == pause.run))?;
-        let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);
+        let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
+        let since = run.active_pauses().find(|active| is_own(active.cause))?.since;
+        let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > since);
         let cause = if pause.is_cancelled { Some("a cancel") } else { has_a_deadline.then_some("its deadline") };
         cause.map(|cause| format!("{cause} does not end the pause of `{}`", run.saga))
     })

@@ -27,6 +27,12 @@ pub(super) fn check_deadlines(stage: &Stage, runs: &Runs) -> Option<String> {
         record.rollout != Rollout::None && record.active.get(&run.id) == Some(&Generation::New)
     };
     let has_a_deadline = |run: &&Stored| stage.declarations(run).is_some_and(|new| new.definition.deadline.is_some());
-    let run = runs.iter().filter(can_be_undone).filter(is_continued).find(has_a_deadline)?;
+    // A run that has its deadline may still wait for the undo of a child.
+    let run = runs
+        .iter()
+        .filter(|run| run.deadline.is_none())
+        .filter(can_be_undone)
+        .filter(is_continued)
+        .find(has_a_deadline)?;
     Some(format!("`{}` waits for ever, although the version that continues it has a deadline", run.saga))
 }
