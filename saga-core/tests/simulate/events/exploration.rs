@@ -46,3 +46,20 @@ fn random_schedules_mix_events_and_faults_and_repeat_with_their_seed() {
     (one.took, two.took) = Default::default();
     assert_eq!(one, two);
 }
+
+#[test]
+fn events_meet_a_run_that_starts_in_a_transaction_or_later() {
+    let order = || explore(order).signal(Packed).everything().faults(0);
+    assert_played(&order().in_a_transaction().prove(), &["pause", "rewind"]);
+    assert_played(&order().after(saga_core::time::hours(1)).prove(), &["pause", "rewind"]);
+}
+
+#[test]
+fn events_meet_the_runs_of_a_schedule() {
+    use saga_core::schedule::Overlap;
+    for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
+        let summary = explore(payment).on_a_schedule(overlap).everything().faults(0).prove();
+        assert_played(&summary, &["pause", "report-missing"]);
+        assert_eq!(summary.skipped, ["adoption"]);
+    }
+}
