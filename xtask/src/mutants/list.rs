@@ -249,9 +249,9 @@ pub(super) const MUTANTS: &[Mutant] = &[
         name: "missing_effect_stays_in_child",
         saga: "prepaid",
         breaks: "an effect of a child that is reported missing does not pause the parent",
-        file: "decide/pauses.rs",
-        right: "let goes_up = matches!(",
-        wrong: "let goes_up = !MUTANT && matches!(",
+        file: "operator/pauses.rs",
+        right: "self.desk.topmost_relying_on(run, call).await? else",
+        wrong: "self.desk.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) else",
     },
     Mutant {
         name: "limit_holds_up_timers",
