@@ -205,8 +205,11 @@ async fn people_answer(opened: &Opened) {
     let waiting = client.find::<waits>("waiting").tenant("north").await.unwrap().unwrap();
     let early = client.find::<waits>("signal-early").await.unwrap().unwrap();
     let address = Address { lines: vec!["here".to_owned()] };
-    // It came once, years ago.
-    early.send_once("address-1", address.clone()).await.unwrap();
+    // It came once, years ago. A repetition is dropped, and a different message under its ID is refused.
+    let stored = Address { lines: vec!["Anna \"A.\" Müller".to_owned(), String::new(), "1\u{0}2".to_owned()] };
+    early.send_once("address-1", stored).await.unwrap();
+    let refused = early.send_once("address-1", address.clone()).await.unwrap_err();
+    assert!(refused.to_string().contains("address-1"), "{refused}");
     waiting.send(address).await.unwrap();
     for run in [waiting, early] {
         run.send(Go { refuse: false }).await.unwrap();
