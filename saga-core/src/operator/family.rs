@@ -32,6 +32,21 @@ impl Member {
         preview(&self.run, |step| self.blueprint.as_ref()?.step(step).map(|promise| promise.reversibility))
     }
 
+    /// The effects that an earlier undo, such as that of a lost branch, has left. They are in no plan any more.
+    pub(super) fn already_kept(&self) -> impl Iterator<Item = Planned> {
+        let may_stay = |step: &str| {
+            let promise = self.blueprint.as_ref().and_then(|blueprint| blueprint.step(step));
+            promise.is_some_and(|promise| promise.reversibility == Reversibility::Kept)
+        };
+        let kept = self.run.steps().filter(move |(call, step)| {
+            // The outcome of such a step may be left unknown.
+            let may_be_there =
+                step.kept || step.output().is_none() && step.first_unknown.is_some() && step.settled.is_some();
+            may_be_there && may_stay(&step.step) && !self.run.is_rewound(*call)
+        });
+        kept.map(|(call, step)| Planned { call, step: step.step.clone(), plan: Plan::Keep })
+    }
+
     /// The steps whose effects would stay, and that the run or a new child of it may still send before it is recalled.
     fn may_still_keep(&self) -> impl Iterator<Item = &String> {
         let is_running = self.run.phase == RunPhase::Forward && self.run.held.is_none();
@@ -45,7 +60,8 @@ impl Descendants {
     /// Adds the effects that would stay in descendants to the plan of their ancestor, each after the call of its child.
     pub(super) fn add_what_stays(&self, plan: &mut Vec<Planned>) {
         for (call, member) in &self.members {
-            let stays = member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep);
+            let stays =
+                member.plan().into_iter().filter(|planned| planned.plan == Plan::Keep).chain(member.already_kept());
             let place = plan.iter().rposition(|planned| planned.call == *call).map_or(plan.len(), |last| last + 1);
             plan.splice(place..place, stays.map(|planned| Planned { call: *call, ..planned }));
             for step in member.may_still_keep() {

@@ -123,6 +123,7 @@ impl Operator {
         plan.retain(|planned| planned.call >= to);
         let affected: Vec<CallNumber> = plan.iter().map(|planned| planned.call).collect();
         let amounts = undone_amounts(&member, &plan, &descendants);
+        plan.extend(member.already_kept().filter(|planned| planned.call >= to));
         descendants.add_what_stays(&mut plan);
         let is_cancelled = self.desk.store.run(run).await?.is_some_and(|row| row.cancel_requested);
         let refused =

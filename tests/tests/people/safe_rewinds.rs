@@ -5,7 +5,7 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use saga_core::decide::Plan;
 use saga_core::journal::{Action, Decision};
 use saga_core::operator::{Answer, Role, WayBack};
-use saga_core::time::hours;
+use saga_core::time::{hours, seconds};
 use saga_core::{
     CallNumber, Done, Engine, Found, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, show_state,
     signal, sleep, start_detached, step, undo,
@@ -132,6 +132,26 @@ pub async fn seat_in_time(cx: &mut Saga) -> Result<(), PlainFailure> {
     Ok(())
 }
 
+#[saga(version = 1, owner = "shop")]
+pub async fn reminded(cx: &mut Saga) -> Result<(), Failed> {
+    reserve(cx, "a seat").await?;
+    first!(
+        cx,
+        {
+            sleep(cx, seconds(1)).await;
+            Ok(())
+        },
+        {
+            remind(cx).await?;
+            sleep(cx, hours(1)).await;
+            Ok(())
+        }
+    )
+    .await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
 async fn engine(office: &Office) -> Engine<FakeRemote> {
     let worker = office.worker().saga::<parcel>().saga::<deposit>().saga::<with_commission>().saga::<agency>();
     worker.saga::<tour>().start().await.unwrap()
@@ -236,4 +256,14 @@ async fn the_saga_after_an_undo_keeps_a_child_out_of_neither_a_race_nor_a_rewind
     done(office.anna().go_back(&way, "the wrong seat").await.unwrap());
     a_while().await;
     assert_eq!((office.remote.made("reserve"), office.remote.count("remind")), (2, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_preview_lists_what_a_lost_branch_has_left() {
+    let office = Office::new();
+    let engine = office.worker().saga::<reminded>().start().await.unwrap();
+    let run = engine.start(reminded()).await.unwrap();
+    let way = preview(&office, run.run(), "reserve").await;
+    let plan: Vec<_> = way.plan.iter().map(|planned| (&*planned.step, planned.plan)).collect();
+    assert_eq!(plan, [("reserve", Plan::Undo), ("remind", Plan::Keep)]);
 }
