@@ -4,7 +4,7 @@ use super::directive::Directive;
 use super::rewind::{self, UndoRules};
 use super::{Command, Item, Next, Situation, answers, pauses, reported, waits};
 use crate::exchange::StepErrorRecord;
-use crate::journal::{Action, By, Cause, Decision, End, Entry, Review, Run, WaitKind, WaitState, side};
+use crate::journal::{Action, By, Cause, Decision, End, Entry, PauseCause, Review, Run, WaitKind, WaitState, side};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
@@ -32,10 +32,17 @@ fn take_directive(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<Ve
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
     Some(vec![match serde_json::from_slice(payload.bytes()) {
-        Ok(Directive::Pause { by, why }) => Entry::Paused { item, by, why },
+        Ok(Directive::Pause { by, why }) => {
+            let cause = PauseCause::Operator { run: at.run.id, item };
+            return Some(pauses::begin(at, item, cause, Entry::Paused { item, by, why }));
+        }
         Ok(Directive::Resume { by }) => Entry::Resumed { item, by },
-        Ok(Directive::PauseWithFamily { cause, by, why, from }) => pauses::join(at.run, item, cause, &by, &why, from)
-            .unwrap_or_else(|| dismissed(format!("the pause by {by} changes nothing more in this run"))),
+        Ok(Directive::PauseWithFamily { cause, by, why, from }) => {
+            match pauses::join(at.run, item, cause, &by, &why, from) {
+                Some(paused) => return Some(pauses::begin(at, item, cause, paused)),
+                None => dismissed(format!("the pause by {by} changes nothing more in this run")),
+            }
+        }
         Ok(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
             ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
             ends => return Some(ends),

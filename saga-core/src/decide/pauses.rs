@@ -7,7 +7,9 @@
 use super::directive::Directive;
 use super::{ChildEffect, Next, Situation};
 use crate::journal::{End, Entry, PauseCause, Run, RunPhase};
-use crate::run::RunId;
+use crate::run::{RunId, Timestamp};
+
+const DEADLINE: &str = "the deadline";
 
 /// The decision for a paused run; `None` if the run may go on.
 ///
@@ -15,18 +17,30 @@ use crate::run::RunId;
 pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
     let run = at.run;
     run.paused()?;
-    let deadline = run.deadline.filter(|_| !run.past_pivot() && run.held.is_none());
+    let deadline = deadline_of(run);
     if run.phase == RunPhase::Forward {
         let only_ends = run.held.is_some() && run.released;
         return (!only_ends && at.stop_wanted().is_none()).then_some(Next::Rest { until: deadline });
     }
     // An operator may still pause an unwind that the deadline has caused.
     let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
-    let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, "the deadline")).collect();
+    let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, DEADLINE)).collect();
     Some(match deadline.filter(|_| !ends.is_empty()) {
         Some(deadline) if deadline <= at.now => Next::Write(ends),
         until => Next::Rest { until },
     })
+}
+
+fn deadline_of(run: &Run) -> Option<Timestamp> {
+    run.deadline.filter(|_| !run.past_pivot() && run.held.is_none())
+}
+
+/// The entries that begin a pause with `paused`. In an unwind it ends at once if the deadline has passed while the
+/// request waited in the inbox.
+pub(super) fn begin(at: &Situation<'_>, item: u64, cause: PauseCause, paused: Entry) -> Vec<Entry> {
+    let times = at.arrival_of(item).zip(deadline_of(at.run)).filter(|_| at.run.phase != RunPhase::Forward);
+    let is_overdue = times.is_some_and(|(arrived, deadline)| arrived < deadline && deadline <= at.now);
+    std::iter::once(paused).chain(is_overdue.then(|| ended(None, cause, DEADLINE))).collect()
 }
 
 /// The entries that take a cancel. The start of an unwind ends all pauses; during one, the cancel does.

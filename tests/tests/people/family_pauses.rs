@@ -192,3 +192,17 @@ async fn the_deadline_ends_a_pause_in_an_unwind() {
     assert!(matches!(outcome!(run), RunOutcome::Refused(_)));
     assert_eq!(office.remote.left(run.run()), 0);
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_deadline_ends_a_pause_that_no_worker_had_taken_by_then() {
+    let office = Office::new();
+    office.remote.script("refund", &[Act::Hang]);
+    let stopped = engine(&office).await;
+    let run = stopped.start(declined()).await.unwrap().run();
+    a_while().await;
+    stopped.stop(seconds(1)).await;
+    done(office.anna().pause_run(run, "wait").await.unwrap());
+    tokio::time::sleep(seconds(900)).await;
+    let engine = engine(&office).await;
+    assert!(matches!(outcome!(engine.run::<declined>(run).await.unwrap()), RunOutcome::Refused(_)));
+}
