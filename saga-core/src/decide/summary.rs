@@ -115,11 +115,12 @@ impl RunSummary {
             head.step = review.call.and_then(|call| run.step(call)).map(|step| step.step.clone());
             head.why = Some(format!("{} must decide: {}: {}", review.owner, review.reason.name(), review.last.message));
             head.error = Some(review.last.message.clone());
-        } else if let Some((by, why)) = run.paused() {
+        } else if run.paused().is_some() {
             if cause.is_none() {
                 head.state = State::Waiting;
             }
-            head.why = Some(crate::exchange::cut(&format!("is paused by {by}: {why}")));
+            let pauses: Vec<String> = run.active_pauses().map(|pause| format!("{}: {}", pause.by, pause.why)).collect();
+            head.why = Some(crate::exchange::cut(&format!("is paused by {}", pauses.join("; and by "))));
         } else if let Some(parent) = run.waits_for_parent() {
             head.state = State::Waiting;
             head.why = Some(format!("is completed, and ends with its parent (run {})", parent.run));

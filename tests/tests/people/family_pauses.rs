@@ -145,6 +145,8 @@ async fn a_pause_holds_a_child_at_once_although_its_parent_is_in_an_attempt() {
 
     // A pause of the child itself outlasts that of its parent.
     done(anna.pause_run(kid.run(), "wrong sum").await.unwrap());
+    a_while().await;
+    assert!(kid.status().await.unwrap().to_string().contains("suspected fraud; and by anna: wrong sum"));
     done(anna.resume_run(run.run(), "").await.unwrap());
     a_while().await;
     assert_eq!(office.remote.count("charge"), 1);
