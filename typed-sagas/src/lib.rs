@@ -30,7 +30,7 @@
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
 //! | `schedules` | `Client::schedule`, `cron!` and the module `schedule`: runs that start by the calendar |
 //! | `object-store` | `blobs::ObjectBlobs`: large payloads in S3, Google Cloud Storage, Azure or a folder |
-//! | `simulate` | the module `simulate`: a test plays every way in which a saga can go wrong |
+//! | `simulate` | the module `simulate`: a test plays faults and operator actions against a saga |
 //! | `console` | the module `console`: web pages for operators |
 //! | `webhook` | the module `webhook`: tells people that a run needs their decision, and receives what a provider reports |
 //! | `webhook-axum` | that receiver as a route of axum |

@@ -82,7 +82,8 @@ pub enum CarriedOut {
 pub enum Reported {
     /// The journal says the same, or the report is about an attempt that is known to be over. Nothing was written.
     Agrees,
-    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it.
+    /// The outcome of the step was open. The run has the report in its inbox, and a worker goes on with it. If the step
+    /// is settled otherwise before that, the worker opens a review.
     Settles {
         /// The run.
         run: RunId,
