@@ -59,7 +59,9 @@ pub async fn parcel(cx: &mut Saga, fate: Parcel) -> Result<(), Failed> {
     show_state::<u32>(cx, 3).await;
     match fate {
         Parcel::Unwrapped => undo(cx, wrapped).await?,
-        Parcel::HandedOut => drop(hand_out(cx, wrapped).await?),
+        Parcel::HandedOut => {
+            hand_out(cx, wrapped).await?;
+        }
         Parcel::Wired => {
             wire(cx).await?;
             signal::<Go>(cx).forever().await;
