@@ -167,7 +167,7 @@ pub(crate) fn unprovoked(stage: &Stage, end: &End) -> Option<String> {
 }
 
 /// The codes of answers that no code of the saga's has given.
-const FROM_OUTSIDE: &[&str] = &["simulated", "worker_lost"];
+const FROM_OUTSIDE: &[&str] = &["simulated", "worker_lost", "undo_too_late"];
 
 /// What is wrong with what a run knows of its children.
 fn of_children(end: &End, children: &[End], is_held: &dyn Fn(&End) -> bool) -> Option<String> {
@@ -226,6 +226,10 @@ fn of_run(stage: &Stage, end: &End, definition: &Definition) -> Option<String> {
         let there = end.world.times(&stage.world_key(&end.run, call));
         // The provider has lost it, and a review has told a person.
         if there == 0 && stage.record().missing.contains(&(end.run.id, call)) {
+            continue;
+        }
+        // Its undo has lost its reply, and waits for a key that an endless saga holds.
+        if there == 0 && step.undo.started > 0 && step.undone.is_none() && end.state == State::Unwinding {
             continue;
         }
         if let Some(wrong) = of_call(end, contract, call, there) {

@@ -70,7 +70,12 @@ async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<
         Err(ClientError::Refused(_)) => return Ok(None),
         Err(error) => return Err(error),
     }
-    let item = stage.inbox_last(run).await;
+    // Relatives may have written to the inbox meanwhile.
+    let stored = match stage.store.deduplication() {
+        Some(ids) => ids.sent_once(run, id).await?.map(|(_, stored)| stored.number),
+        None => None,
+    };
+    let item = stored.unwrap_or(stage.inbox_last(run).await);
     if item > before {
         stage.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
     }

@@ -1,8 +1,9 @@
 //! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or
 //! `Unanswered`.
 
-use crate::decide::State;
+use crate::decide::{Command, State};
 use crate::definition::{ANSWERS, NodeKind};
+use crate::engine::codec;
 use crate::journal::Entry;
 use crate::run::CallNumber;
 use crate::simulate::runs::{Runs, Stored};
@@ -54,8 +55,14 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned || run.next_turn.is_some();
-        let is_unread =
-            stage.store.inbox(id, item - 1, 1).await.ok()?.first().is_some_and(|first| first.number == item);
+        // A message that arrived during the action is not part of it, and may never be awaited.
+        let is_action = |stored| {
+            codec::item(stored, &stage.seal).is_ok_and(|item| {
+                item.is_directive() || !matches!(item.command, Command::Signal { .. } | Command::ChildReported { .. })
+            })
+        };
+        let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;
+        let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
         if is_unread && !may_wait {
             return Some(format!("`{event}` was accepted, and `{}` never took it up", run.saga));
         }

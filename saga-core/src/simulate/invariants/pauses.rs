@@ -47,7 +47,8 @@ pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
 
 pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
     stage.record().pauses.iter().find_map(|pause| {
-        let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none())?;
+        // A run that is still due waits for a worker that has its version.
+        let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
         // Its own pause may be over, and a later one of a relative hold it.
         let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
         let since = run.active_pauses().find(|active| is_own(active.cause))?.since;
