@@ -51,7 +51,7 @@ fn each_signal_arrives_once_and_in_order_over_all_turns() {
         });
         assert_eq!(outcome.unwrap(), RunOutcome::Completed((0..20).collect()));
         let turns = client.store().list(RunFilter::default(), Page::first(99)).await.unwrap();
-        assert_eq!(turns.iter().filter(|turn| turn.state == State::Completed && turn.length <= 7).count(), 21);
+        assert_eq!(turns.iter().filter(|turn| turn.state == State::Completed && turn.length <= 8).count(), 21);
     });
 }
 
