@@ -302,6 +302,8 @@ pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknow
         let _worker = at.clone().intercepted_by(&copies).worker(&remote, all).await;
         let run = at.client().start(four(what())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
+        // The client can read the end before the files are copied.
+        saga_faults::wait_until!(copies.taken.lock().unwrap().len() >= 5);
         let copies = copies.taken.lock().unwrap().clone();
         assert_eq!(copies.len(), 5, "four intents and the end");
         for (number, copy) in copies.into_iter().enumerate() {
