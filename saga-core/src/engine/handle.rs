@@ -436,10 +436,26 @@ impl<S: SagaType> Handle<S> {
         message: Message,
         once: Option<String>,
     ) -> Result<(RunId, u64), ClientError> {
-        let client = &self.client;
-        let (mut run, number) =
-            self.post(client.signal_item(run, message.name, message.payload.clone(), once.clone())?).await?;
-        let (Some(once), Some(ids)) = (once, client.store.deduplication()) else { return Ok((run, number)) };
+        let item = self.client.signal_item(run, message.name, message.payload.clone(), once.clone())?;
+        let mut posted = self.post(item.clone()).await?;
+        let Some(once) = once else { return Ok(posted) };
+        loop {
+            if let Some(turn) = self.confirm(posted, &message, &once).await? {
+                return Ok((turn, posted.1));
+            }
+            // A rewind has freed the ID since the post, which may have counted as a duplicate.
+            let again = self.post(InboxPost { run: posted.0, ..item.clone() }).await?;
+            if std::mem::replace(&mut posted, again) == again {
+                return Ok(posted);
+            }
+        }
+    }
+
+    /// Checks that the item which has the ID `once` is this message, and returns its turn. `None` if the posted item no
+    /// longer has the ID.
+    async fn confirm(&self, posted: (RunId, u64), message: &Message, once: &str) -> Result<Option<RunId>, ClientError> {
+        let (client, (mut run, number)) = (&self.client, posted);
+        let Some(ids) = client.store.deduplication() else { return Ok(Some(run)) };
         if client.is_about_to_be_rewound(run, number).await? {
             return Err(Refused::Rejected(format!(
                 "run {run} has received the message with the ID `{once}`, and an accepted rewind is about to take it \
@@ -448,14 +464,14 @@ impl<S: SagaType> Handle<S> {
             .into());
         }
         loop {
-            if let Some((turn, stored)) = ids.sent_once(run, &once).await?.filter(|(_, stored)| stored.number == number)
+            if let Some((turn, stored)) = ids.sent_once(run, once).await?.filter(|(_, stored)| stored.number == number)
             {
-                return message.check(run, &once, &stored, &client.seal).map(|()| (turn, number));
+                return message.check(run, once, &stored, &client.seal).map(|()| Some(turn));
             }
-            // Only the turn that has the key sees the IDs of all turns. If it has not changed, a rewind freed the ID.
+            // Only the turn that has the key sees the IDs of all turns.
             let current = self.row().await?.run;
             if std::mem::replace(&mut run, current) == current {
-                return Ok((run, number));
+                return Ok(None);
             }
         }
     }

@@ -3,9 +3,11 @@
 use super::{Failed, Go, Office, a_while, done, outcome, refused};
 use crate::fixtures::reserve;
 use saga_core::operator::Role;
-use saga_core::store::Refused;
+use saga_core::store::{Refused, StoreFuture};
 use saga_core::time::seconds;
 use saga_core::{CallNumber, Client, ClientError, RunOutcome, Saga, again, saga, signal};
+use saga_faults::intercept::{InterceptedStore, Interceptor};
+use std::sync::Arc;
 
 #[saga(version = 1, owner = "shop", keeps(reserve))]
 pub async fn season(cx: &mut Saga, turns: u32) -> Result<(), Failed> {
@@ -69,5 +71,38 @@ async fn a_signal_that_a_pending_rewind_takes_back_is_not_dropped_as_a_duplicate
     let _engine = office.worker().saga::<season>().start().await.unwrap();
     a_while().await;
     run.send_once("paid", Go).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+}
+
+/// Delays each read of an inbox until the workers have done what they can.
+struct SlowInbox;
+
+impl Interceptor for SlowInbox {
+    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(async move {
+            if name == "inbox" {
+                a_while().await;
+            }
+            Ok(())
+        })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_is_not_dropped_if_the_rewind_begins_while_it_is_sent() {
+    let office = Office::new();
+    let (engine, anna) = (office.worker().saga::<season>().start().await.unwrap(), office.anna());
+    let client = Client::new(Arc::new(InterceptedStore::new(office.store.clone(), Arc::new(SlowInbox))));
+    let run = client.start(season(1)).await.unwrap();
+    run.send_once("paid", Go).await.unwrap();
+    engine.stop(seconds(1)).await;
+    done(anna.go_back(&anna.way_back(run.run(), CallNumber(0)).await.unwrap(), "wrong seat").await.unwrap());
+    let worker = async {
+        tokio::time::sleep(seconds(1)).await;
+        office.worker().saga::<season>().start().await.unwrap()
+    };
+    let (sent, _engine) = tokio::join!(run.send_once("paid", Go), worker);
+    sent.unwrap();
+    run.send_once("packed", Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
