@@ -100,13 +100,19 @@ impl Operator {
             (None, None) => kind.review(*call),
         };
         // The pause comes first: if this process is lost in between, the repeated request finds no review.
-        if *pauses && current.is_none_or(|review| review.settled.is_none()) {
-            self.pause_for_missing_effect(run, *call, number, &record).await?;
-        }
+        let paused = match *pauses && current.is_none_or(|review| review.settled.is_none()) {
+            true => self.pause_for_missing_effect(run, *call, number, &record).await,
+            false => Ok(()),
+        };
         if let Some(review) = current {
+            paused?;
             let open = || ("a review".to_owned(), "somebody".to_owned(), review.opened);
             let (what, by, at) = review.settled.clone().unwrap_or_else(open);
             return Ok((number, Answer::Already { by, at, what }));
+        }
+        // A person is told even if the pause was refused.
+        if let Err(error @ ClientError::Store(_)) = paused {
+            return Err(error);
         }
         let blueprint = self.desk.blueprint_of(run.id).await?;
         let promise = blueprint.as_ref().zip(run.step(*call)).and_then(|(known, step)| known.step(&step.step));
@@ -114,7 +120,11 @@ impl Operator {
         let owner = owner.map_or(rules::OPERATORS, String::as_str);
         let change = side_reviews::discrepancy(run, *call, number, owner, message.clone());
         let record = AuditRecord { review: Some(number), ..record };
-        Ok((number, super::act::answered(self.desk.store.change_review(run.id, change, record).await?)))
+        let answer = super::act::answered(self.desk.store.change_review(run.id, change, record).await?);
+        if answer.is_accepted() {
+            paused?;
+        }
+        Ok((number, answer))
     }
 
     /// All reviews of a run about discrepancies, open and settled.

@@ -12,9 +12,6 @@ use crate::run::{CallNumber, RunId};
 use crate::store::audit::AuditRecord;
 use crate::store::{Change, Page, QuestionFilter, Refused, limits, rules};
 
-/// How often the open run of a family is looked for again, because the one that was found has ended.
-const TRIES: u32 = 5;
-
 impl Operator {
     /// Pauses a run and its descendants: attempts that are under way end, and no other begins until somebody resumes
     /// the run. A cancel or the saga's deadline ends the pause. Detached runs go on.
@@ -129,15 +126,20 @@ impl Operator {
         record: &AuditRecord,
     ) -> Result<(), ClientError> {
         let (cause, why) = (PauseCause::MissingEffect { run: run.id, review }, missing_effect(run, call, review));
-        for _ in 0..TRIES {
-            let Some(top) = self.desk.topmost_relying_on(run, call).await? else { break };
+        let mut refused_by = None;
+        // A run that ends meanwhile refuses the pause. Then another one is the topmost.
+        while let Some(top) = self.desk.topmost_relying_on(run, call).await? {
             if self.desk.client.pauses(top).await?.contains(&cause) {
                 break;
             }
             let pause = Directive::PauseWithFamily { cause, by: self.id(), why: why.clone(), from: None };
             let record = AuditRecord { action: "pause_run".to_owned(), run: Some(top), ..record.clone() };
-            if self.direct(top, &pause, record).await?.is_accepted() {
-                return self.pause_descendants(top, cause, &why).await;
+            match self.direct(top, &pause, record).await? {
+                Answer::Refused { why } if refused_by.replace(top) == Some(top) => {
+                    return Err(Refused::Rejected(format!("run {top} could not be paused: {why}")).into());
+                }
+                Answer::Refused { .. } => {}
+                _ => return self.pause_descendants(top, cause, &why).await,
             }
         }
         Ok(())

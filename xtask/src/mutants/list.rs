@@ -250,8 +250,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "prepaid",
         breaks: "an effect of a child that is reported missing does not pause the parent",
         file: "operator/pauses.rs",
-        right: "self.desk.topmost_relying_on(run, call).await? else",
-        wrong: "self.desk.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) else",
+        right: "self.desk.topmost_relying_on(run, call).await? {",
+        wrong: "self.desk.topmost_relying_on(run, call).await?.filter(|top| !MUTANT || *top == run.id) {",
     },
     Mutant {
         name: "limit_holds_up_timers",
