@@ -75,6 +75,8 @@ pub(crate) enum Topic {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Pause {
     pub(crate) run: RunId,
+    /// When it was accepted. The journal may record it much later.
+    pub(crate) since: Timestamp,
     /// Whether the workers have had time to take it up.
     pub(crate) is_effective: bool,
     /// Whether the operator has chosen how it ends.

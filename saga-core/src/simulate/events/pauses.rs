@@ -41,7 +41,8 @@ pub(super) async fn perform(stage: &Stage, run: &Stored, kind: Kind) -> Result<(
     match kind {
         Kind::Pause => {
             if person.pause_run(run.id, "simulated").await?.is_accepted() {
-                let pause = Pause { run: run.id, is_effective: false, is_handled: false, is_cancelled: false };
+                let pause =
+                    Pause { run: run.id, since: now, is_effective: false, is_handled: false, is_cancelled: false };
                 stage.record().pauses.push(pause);
             }
         }

@@ -51,8 +51,8 @@ pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
         let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
         // Its own pause may be over, and a later one of a relative hold it.
         let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
-        let since = run.active_pauses().find(|active| is_own(active.cause))?.since;
-        let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > since);
+        run.active_pauses().find(|active| is_own(active.cause))?;
+        let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);
         let cause = if pause.is_cancelled { Some("a cancel") } else { has_a_deadline.then_some("its deadline") };
         cause.map(|cause| format!("{cause} does not end the pause of `{}`", run.saga))
     })
