@@ -36,11 +36,12 @@ pub(super) fn actions_now(
     let forward = call.map_or(run.phase == RunPhase::Forward, |call| run.goes_forward(call));
     let step = call.and_then(|call| run.step(call));
     let (Some(step), Some(contract)) = (step, contract) else {
-        if forward {
+        // An unwind that could not take its key is about no step.
+        if forward || call.is_none() && reason == Reason::UndoFailed {
             actions.push(Action::Retry);
-            if !run.past_pivot() {
-                actions.push(Action::Compensate);
-            }
+        }
+        if forward && !run.past_pivot() {
+            actions.push(Action::Compensate);
         }
         actions.extend([Action::Escalate, Action::Abandon]);
         return actions;

@@ -4,9 +4,10 @@
 //! In a saga with `alone`, no call and no attempt begins unless the run holds its key.
 
 use super::{BodyState, Next, Situation, requests};
-use crate::exchange::{Request, RequestKind};
-use crate::journal::{Entry, Phase};
-use crate::run::{CallNumber, Timestamp};
+use crate::contract::Class;
+use crate::exchange::{FailureReport, Request, RequestKind};
+use crate::journal::{Entry, Phase, Reason, RunPhase};
+use crate::run::{CallNumber, RunId, Timestamp};
 
 /// The permits that a run needs, and those that it has. By default it needs none.
 #[derive(Debug, Clone, Copy, Default)]
@@ -17,6 +18,8 @@ pub(crate) struct Permits<'a> {
     pub(crate) granted: &'a [LimitedCall],
     /// Whether the saga has `alone` and the run does not hold its key.
     pub(crate) lacks_key: bool,
+    /// The run that holds the key, if that is an endless saga and this run has made calls. It may never free the key.
+    pub(crate) endless_holder: Option<RunId>,
 }
 
 /// The next attempt of a call whose step has a limit.
@@ -83,7 +86,21 @@ pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
             Next::Blocked { .. } => true,
             _ => false,
         };
-    if needs_key { blocked(at, Blocker::Key, None) } else { next }
+    match at.permits.endless_holder {
+        _ if !needs_key => next,
+        Some(holder) => review_of_starvation(at, holder),
+        None => blocked(at, Blocker::Key, None),
+    }
+}
+
+/// A run that has effects must not wait for ever with nobody told.
+fn review_of_starvation(at: &Situation<'_>, holder: RunId) -> Next {
+    let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
+    let message = format!(
+        "the run needs its `alone` key, which the endless saga of run {holder} keeps from turn to turn: end that saga, \
+         then retry"
+    );
+    at.review(None, reason, FailureReport::seen(Class::Transient, "key_held", message))
 }
 
 fn begins_work(at: &Situation<'_>, entry: &Entry) -> bool {

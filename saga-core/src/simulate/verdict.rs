@@ -228,10 +228,6 @@ fn of_run(stage: &Stage, end: &End, definition: &Definition) -> Option<String> {
         if there == 0 && stage.record().missing.contains(&(end.run.id, call)) {
             continue;
         }
-        // Its undo has lost its reply, and waits for a key that an endless saga holds.
-        if there == 0 && step.undo.started > 0 && step.undone.is_none() && end.state == State::Unwinding {
-            continue;
-        }
         if let Some(wrong) = of_call(end, contract, call, there) {
             return Some(format!("`{}` ({call}): {wrong}", step.step));
         }

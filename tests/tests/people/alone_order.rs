@@ -1,10 +1,13 @@
 //! Runs get an exclusive key oldest first, and keep it across turns and deploys.
 
-use super::{Go, Office, a_while, outcome};
+use super::{Failed, Go, Office, a_while, charge, done, outcome, ship};
 use crate::fixtures::FakeRemote;
+use saga_core::journal::{Decision, Reason};
 use saga_core::store::Store;
 use saga_core::time::{millis, seconds};
-use saga_core::{Client, PlainFailure, RunOutcome, Saga, StepCx, again, saga, signal, sleep, start_detached, step};
+use saga_core::{
+    CancelAnswer, Client, PlainFailure, RunOutcome, Saga, StepCx, again, saga, signal, sleep, start_detached, step,
+};
 
 #[step(may_stay, idempotent)]
 pub async fn note(cx: &StepCx<FakeRemote>, text: &str) -> Result<(), PlainFailure> {
@@ -192,6 +195,51 @@ async fn an_adopted_run_makes_no_call_before_it_holds_its_key() {
     holder.send(Go).await.unwrap();
     assert_eq!(outcome!(adopted), RunOutcome::Completed(1));
     assert_eq!(log(&office), "hHA");
+}
+
+mod unkeyed {
+    use super::*;
+
+    #[saga(version = 1, owner = "payments")]
+    pub async fn booking(cx: &mut Saga, _account: u32) -> Result<(), Failed> {
+        charge(cx, 500).await?;
+        signal::<Go>(cx).forever().await;
+        ship(cx).await?;
+        Ok(())
+    }
+}
+
+#[saga(version = 1, owner = "payments", alone(account = _account))]
+pub async fn booking(cx: &mut Saga, _account: u32) -> Result<(), Failed> {
+    charge(cx, 500).await?;
+    signal::<Go>(cx).forever().await;
+    ship(cx).await?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_with_effects_opens_a_review_if_an_endless_saga_holds_its_key() {
+    let office = Office::new();
+    let old = office.worker().saga::<poller>().saga::<unkeyed::booking>().start().await.unwrap();
+    let endless = old.start(poller(vec![1; 1000])).await.unwrap();
+    let run = old.start(unkeyed::booking(1)).await.unwrap();
+    a_while().await;
+    old.stop(seconds(1)).await;
+    let (_engine, anna) = (office.worker().saga::<poller>().saga::<booking>().start().await.unwrap(), office.anna());
+    run.send(Go).await.unwrap();
+    let decide = async |reason, decision| {
+        a_while().await;
+        let question = office.review(run.run()).await;
+        assert_eq!((question.reason, question.last.code.as_deref()), (reason, Some("key_held")));
+        done(anna.decide(run.run(), question.review, decision, "checked", None).await.unwrap());
+    };
+    decide(Reason::ForwardExhausted, Decision::Compensate).await;
+    a_while().await;
+    assert_eq!(office.remote.sent(), ["charge"]);
+    assert_eq!(endless.cancel("anna", "it blocks a refund").await.unwrap(), CancelAnswer::Accepted);
+    decide(Reason::UndoFailed, Decision::Retry).await;
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
+    assert_eq!(office.remote.sent(), ["charge", "refund"]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -314,8 +314,9 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         let granted = self.granted(shared);
         // A simulation that plays no limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
+        let endless_holder = self.key.endless_holder.take();
         let situation = Situation {
-            permits: Permits { limited, granted: &granted, lacks_key: self.lacks_key() },
+            permits: Permits { limited, granted: &granted, lacks_key: self.lacks_key(), endless_holder },
             run: &self.run,
             definition: self.registered.definition,
             body: self.body.state(),

@@ -61,7 +61,7 @@ pub(super) enum Acquired {
     Yes,
     /// The run waits for another one. `is_next` tells whether no other run waits ahead of it.
     No {
-        behind: Member,
+        blocker: Member,
         is_next: bool,
     },
 }
@@ -96,8 +96,8 @@ impl<P: Send + Sync + 'static> Key<'_, P> {
                 return Ok(Acquired::Yes);
             }
             let blocker = holders.blocker(member);
-            if let Some(behind) = blocker.filter(|_| has_begun) {
-                return Ok(Acquired::No { behind: behind.clone(), is_next: true });
+            if let Some(other) = blocker.filter(|_| has_begun) {
+                return Ok(Acquired::No { blocker: other.clone(), is_next: true });
             }
             // The place comes first: a holder that ends from now on finds this run, and wakes it.
             if !std::mem::replace(&mut is_queued, true) {
@@ -112,8 +112,8 @@ impl<P: Send + Sync + 'static> Key<'_, P> {
                 self.first_in_queue(&holders).await?
             };
             let ahead = ahead.map(|waiter| waiter.member).filter(|other| other.run != member.run);
-            if let Some(behind) = blocker.or(ahead.as_ref()) {
-                return Ok(Acquired::No { behind: behind.clone(), is_next: ahead.is_none() });
+            if let Some(other) = blocker.or(ahead.as_ref()) {
+                return Ok(Acquired::No { blocker: other.clone(), is_next: ahead.is_none() });
             }
             let take = |holders: &mut Holders| {
                 if holders.blocker(member).is_none() {

@@ -12,13 +12,13 @@ pub(in crate::engine) use self::scan::sweep_keys;
 use self::holders::{Hold, Member};
 use self::key::{Acquired, Applicant, Key};
 use super::{RunDriver, Stop};
-use crate::decide::child_effects;
+use crate::decide::{State, child_effects};
 use crate::engine::shared::Shared;
 use crate::engine::wake::RunWaker;
 use crate::engine::{children, codec};
 use crate::journal::{Entry, Reason};
-use crate::run::Timestamp;
-use crate::store::{Due, InboxPost, LeaseAction, Relative, StoreError};
+use crate::run::{RunId, Timestamp};
+use crate::store::{Due, InboxPost, LeaseAction, Relative, RunRow, StoreError};
 use std::time::Duration;
 
 /// A run that frees the key wakes the next one. In case its worker is lost before that, the next run checks by itself
@@ -32,6 +32,8 @@ pub(super) struct KeyState {
     applicant: Option<Box<Applicant>>,
     /// How the run is known to hold the key. Only the run itself gives up an active hold, so this stays true.
     hold: Option<Hold>,
+    /// An input of the next decision: the endless saga that was just found to hold the key.
+    pub(super) endless_holder: Option<RunId>,
 }
 
 impl<P: Send + Sync + 'static> RunDriver<P> {
@@ -74,14 +76,18 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         if !has_begun || key.read().await?.1.hold_of(self.id()).is_none() {
             scan::queue_older_runs(shared, key.registers, name, me.since).await?;
         }
-        let Acquired::No { behind, is_next } = key.acquire(&me, has_begun).await? else {
+        let Acquired::No { blocker, is_next } = key.acquire(&me, has_begun).await? else {
             self.key.hold = Some(Hold::Active);
             return Ok(());
         };
         if has_begun {
-            self.recall_rival(shared, &me.member, &behind).await?;
+            if is_endless(shared, &blocker).await? {
+                self.key.endless_holder = Some(blocker.run);
+                return Ok(());
+            }
+            self.recall_rival(shared, &me.member, &blocker).await?;
         }
-        self.journal.held_up = Some(format!("waits for run {}, which has the same `{name}`", behind.run));
+        self.journal.held_up = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
         let (now, mut pause) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
         if shared.random.is_counted() {
             // A simulated wait can last for years, and each check costs real time.
@@ -169,6 +175,17 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
         Ok(())
     }
+}
+
+/// Whether the holder of a key is a turn of an endless saga that is not about to end. Of a saga that this worker does
+/// not have, only later turns are recognized.
+async fn is_endless<P: Send + Sync + 'static>(shared: &Shared<P>, holder: &Member) -> Result<bool, StoreError> {
+    let goes_on = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
+    let Some(row) = shared.store.run(holder.run).await?.filter(goes_on) else { return Ok(false) };
+    Ok(match shared.registry.get(&row.definition) {
+        Some(saga) => saga.definition.is_endless(),
+        None => shared.store.journal(row.run, 1, 1).await?.iter().any(|second| second.kind == "turn_began"),
+    })
 }
 
 /// `None` only in a simulation whose store has no registers: any other engine refuses to start then.
