@@ -33,8 +33,17 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     }
     let has_races = at.definition.has_races();
     let unless_too_early = |next: Next| if attempting && is_question(&next) { REST } else { next };
-    if has_races && let Some(next) = races::before_steps(at) {
+    // Branches that this definition lacks may be those of a later version. A replay finds out before anything is decided.
+    let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
+    if replays_first && let Some(next) = races::before_steps(at) {
         return unless_too_early(next);
+    }
+    // Otherwise older code could complete or park a run that newer code has taken further.
+    if let BodyState::Returned(_, next) = at.body
+        && (next.0 as usize) < at.run.calls.len()
+        && !attempting
+    {
+        return Next::Diverged(format!("the journal has call {next}, and the body returns before it"));
     }
     let mut lanes = Lanes::default();
     for (call, step) in at.run.open_steps().filter(|(call, step)| step.running().is_none() && !at.run.has_lost(*call)) {
@@ -77,10 +86,6 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         },
         _ if !idle => rest,
         BodyState::Unfit(why) => Next::Diverged(why.clone()),
-        // Otherwise older code could complete a run that newer code has taken further.
-        BodyState::Returned(_, next) if (next.0 as usize) < at.run.calls.len() => {
-            Next::Diverged(format!("the journal has call {next}, and the body returns before it"))
-        }
         BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::returned(at.run, output)]),
         BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
             Next::Write(vec![Entry::UnwindStarted {

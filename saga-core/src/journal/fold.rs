@@ -101,6 +101,7 @@ impl Run {
             // Many runs are at their first call for long.
             self.calls.reserve_exact(1);
         }
+        self.index.has_branched |= self.open_steps().next().is_some() || self.open_waits().next().is_some();
         self.calls.push(call);
     }
 

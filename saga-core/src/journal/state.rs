@@ -99,6 +99,8 @@ pub(super) struct Index {
     pub(super) undos: Sorted<CallNumber>,
     /// The calls of branches that have lost a race.
     pub(super) lost: Sorted<CallNumber>,
+    /// Whether a call has begun while another one was open.
+    pub(super) has_branched: bool,
 }
 
 /// Few things, each once, in order. What comes and goes does so near the end.
@@ -471,6 +473,11 @@ impl Run {
     /// Whether an irreversible effect is there, or may be: then nothing is undone any more.
     pub fn past_pivot(&self) -> bool {
         !self.index.pivots.0.is_empty()
+    }
+
+    /// Whether calls of the run have been open at the same time.
+    pub(crate) fn has_branched(&self) -> bool {
+        self.index.has_branched
     }
 
     /// Whether the irreversible effect of another call than this is there.
