@@ -50,6 +50,9 @@ pub(crate) struct Values {
     /// The steps that declare `approval`, and the children in whose family one does.
     #[serde(default)]
     pub(crate) approvals: BTreeSet<String>,
+    /// The highest version whose code has described these runs, if that continues theirs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) continued_by: Option<u32>,
 }
 
 /// What the type of a signal says for people.
@@ -85,6 +88,26 @@ impl Values {
     /// The text for the store; none if it cannot be written.
     pub(crate) fn beside(&self, blueprint: &Blueprint) -> Option<String> {
         serde_json::to_string(&Described { blueprint, values: self }).ok()
+    }
+
+    /// The text that replaces `stored`. If a later version has described the runs, they may have reached its steps and
+    /// waits, so what only that version has is kept.
+    pub(crate) fn merge(own: &str, stored: &str) -> Option<String> {
+        fn fill<T>(own: &mut BTreeMap<String, T>, mut later: BTreeMap<String, T>) {
+            later.append(own);
+            *own = later;
+        }
+        let mut values = Values::read(own)?;
+        let later = Values::read(stored).filter(|stored| stored.continued_by > values.continued_by)?;
+        fill(&mut values.outputs, later.outputs);
+        fill(values.signals.get_or_insert_default(), later.signals.unwrap_or_default());
+        fill(&mut values.keys, later.keys);
+        fill(&mut values.signal_notes, later.signal_notes);
+        fill(&mut values.step_notes, later.step_notes);
+        values.lasting.extend(later.lasting);
+        values.staying_in_children.extend(later.staying_in_children);
+        values.approvals.extend(later.approvals);
+        Values { continued_by: later.continued_by, ..values }.beside(&serde_json::from_str(stored).ok()?)
     }
 
     /// Those in such a text; none if an older version of this library wrote it, or one that knows other shapes.

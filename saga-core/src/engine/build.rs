@@ -220,7 +220,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         }
         // The simulator describes them itself, from a text that it makes once.
         if !self.random.is_counted() {
-            self.store.describe(self.registry.described(self.seal.has_codec())).await?;
+            super::registry::describe(&*self.store, self.registry.described(self.seal.has_codec())).await?;
         }
         let now = self.store.now().await?;
         let paused = Paused::default();

@@ -31,7 +31,7 @@ mod notes;
 mod notify;
 pub(crate) mod quarantine;
 mod random;
-mod registry;
+pub(crate) mod registry;
 mod repeated_start;
 pub(crate) mod replay;
 mod requests;

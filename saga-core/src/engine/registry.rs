@@ -11,7 +11,7 @@ use crate::run::RunId;
 use crate::saga::table::{AnyStep, StepTable};
 use crate::saga::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::shape::JsonShape;
-use crate::store::DefinitionRow;
+use crate::store::{DefinitionRow, Store, StoreError};
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -91,6 +91,16 @@ impl<P> Registered<P> {
     fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
+}
+
+/// Stores the texts of [`Registry::described`].
+pub(crate) async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, String)>) -> Result<(), StoreError> {
+    for (row, text) in &mut texts {
+        if let Some(merged) = store.described(row).await?.and_then(|stored| Values::merge(text, &stored)) {
+            *text = merged;
+        }
+    }
+    store.describe(texts).await
 }
 
 pub(crate) fn definition_of<S: SagaType>() -> &'static Definition {
@@ -289,6 +299,7 @@ impl<P> Registry<P> {
             parameters: input.iter().map(|(name, _)| name.clone()).collect(),
             labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
             is_coded: false,
+            continued_by: saga.is_continued().then_some(saga.definition.version),
             signal_notes: saga.signals.iter().map(signal_notes).collect(),
             step_notes: saga.steps.extras.iter().map(step_notes).collect(),
             lasting: saga.definition.lasting_by_call(),

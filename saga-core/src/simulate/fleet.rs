@@ -107,7 +107,9 @@ impl<'a> Fleet<'a> {
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
         if stage.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
-            stage.store.describe(described.clone()).await.map_err(|error| error.to_string())?;
+            crate::engine::registry::describe(&*stage.store, described.clone())
+                .await
+                .map_err(|error| error.to_string())?;
         }
         stage.add_worker(&engine);
         self.workers.push((engine, generation));

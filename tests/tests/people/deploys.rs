@@ -1,11 +1,12 @@
 //! A version that continues another changes the contract of open runs too, and old and new workers share a store.
 
 use super::{Failed, Go, Office, a_while, charge, done, outcome, plain, ship};
-use crate::fixtures::{FakeRemote, RemoteError, reserve};
+use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use saga_core::journal::Reason;
+use saga_core::operator::{Report, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
-    Client, Made, PlainFailure, RunOutcome, Saga, Signal, StepCx, UndoCx, child, saga, signal, sleep, step,
+    Client, Made, PlainFailure, RunOutcome, Saga, Signal, StepCx, UndoCx, child, first, saga, signal, sleep, step,
 };
 use serde::{Deserialize, Serialize};
 
@@ -32,6 +33,12 @@ mod v1 {
     pub async fn sale(cx: &mut Saga) -> Result<u32, Failed> {
         signal::<Go>(cx).forever().await;
         Ok(1)
+    }
+
+    #[saga(version = 1, owner = "shop")]
+    pub async fn trial(cx: &mut Saga) -> Result<(), Failed> {
+        signal::<Go>(cx).forever().await;
+        Ok(())
     }
 
     #[saga(version = 1, owner = "shop")]
@@ -72,6 +79,24 @@ mod v2 {
         sleep(cx, seconds(100)).await;
         ship(cx).await?;
         Ok(2)
+    }
+
+    #[saga(version = 2, owner = "shop", continues = v1::trial)]
+    pub async fn trial(cx: &mut Saga) -> Result<(), Failed> {
+        signal::<Go>(cx).forever().await;
+        first!(
+            cx,
+            {
+                charge(cx, 5).await?;
+                sleep(cx, seconds(100)).await;
+                Ok(())
+            },
+            {
+                signal::<Checked>(cx).forever().await;
+                Ok(())
+            }
+        )
+        .await
     }
 
     #[saga(version = 2, owner = "shop", deadline = "2h", continues = v1::rental)]
@@ -184,4 +209,39 @@ async fn a_child_that_its_parent_may_undo_passes_no_pivot_on_another_worker() {
     kid.send(Go).await.unwrap();
     a_while().await;
     assert_eq!((office.remote.count("ship"), office.review(kid.run()).await.reason), (0, Reason::JournalBroken));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_worker_does_not_park_a_run_in_branches_that_it_does_not_know() {
+    let office = Office::new();
+    office.remote.always("charge", Act::LoseReply);
+    let run = Client::new(office.store.clone()).start(v1::trial()).await.unwrap();
+    run.send(Go).await.unwrap();
+    let new = office.worker().saga::<v2::trial>().start().await.unwrap();
+    assert_eq!(office.review(run.run()).await.reason, Reason::UnknownOutcome);
+    new.stop(seconds(1)).await;
+    let old = office.worker().saga::<v1::trial>().start().await.unwrap();
+    let applied = Report::applied::<charge>(office.remote.keys("charge").pop().unwrap(), &7);
+    office.program(Role::Operator).report(applied).await.unwrap();
+    a_while().await;
+    old.stop(seconds(1)).await;
+    let _new = office.worker().saga::<v2::trial>().start().await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_signal_of_the_new_version_can_still_be_sent_after_an_old_worker_has_started() {
+    let office = Office::new();
+    let client = Client::new(office.store.clone());
+    let run = client.start(v1::trial()).await.unwrap();
+    run.send(Go).await.unwrap();
+    let new = office.worker().saga::<v2::trial>().start().await.unwrap();
+    a_while().await;
+    for _ in 0..2 {
+        office.worker().saga::<v1::trial>().start().await.unwrap().stop(seconds(1)).await;
+    }
+    let run = new.run::<v2::trial>(run.run()).await.unwrap();
+    run.send(v2::Checked).await.unwrap();
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert_eq!(office.remote.sent(), ["charge", "refund"]);
 }
