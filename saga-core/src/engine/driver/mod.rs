@@ -288,7 +288,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(Pause::Key(until))),
             Next::Diverged(why) => {
-                let way_out = if self.run.past_pivot() { "" } else { ", or cancel the run, which undoes what it did" };
+                let is_too_late = self.run.past_pivot() || self.run.cancel.is_some() || self.run.cause.is_some();
+                let way_out = if is_too_late { "" } else { ", or cancel the run, which undoes what it did" };
                 let why = format!("{why}: run the code that fits the journal{way_out}");
                 return Err(Stop::Broken(Reason::JournalBroken, why));
             }
