@@ -12,7 +12,7 @@ pub(crate) const USAGE: &str = "\
 usage: cargo xtask <chore>
 
   test [..]              format, lints, documentation, all tests, compat, the main job and the book, as CI does
-      --full             also without tls, install, fuzz, mutants and bodies
+      --full             also default features, without tls, install, fuzz, mutants and bodies
       --quick            only format, lints and the fast tests
       -p CRATE           only the lints, tests and examples of this crate
       --from STAGE       begin with this stage, for example after another one was mended

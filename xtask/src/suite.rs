@@ -49,7 +49,7 @@ const DEPENDENCIES: Stage = Stage {
 
 const LINTS: Stage = Stage {
     name: "lints",
-    about: "no warning: every target with every feature, and the libraries as they are by default",
+    about: "no warning in any target, with every feature",
     remedy: "mend what clippy names; an `#[allow]` needs its reason beside it",
     overlap: Overlap::None,
     run: |workspace| {
@@ -57,11 +57,17 @@ const LINTS: Stage = Stage {
         // `--all-targets` would also check each target with `test = false` a second time, as a benchmark.
         all.args(workspace.selected()).args(workspace.has_libraries().then_some("--lib"));
         all.args(["--bins", "--tests", "--examples", "--all-features", "--", "-D", "warnings"]);
-        let by_default = ["clippy", "-p", "saga-core", "-p", "typed-sagas", "--", "-D", "warnings"];
-        one(succeed(all).and_then(|()| match workspace.only {
-            Some(_) => Ok(()),
-            None => succeed(workspace.cargo(&by_default)),
-        }))
+        one(succeed(all))
+    },
+};
+
+const DEFAULT_FEATURES: Stage = Stage {
+    name: "default features",
+    about: "no warning in the libraries with their default features",
+    remedy: "an item that only an optional feature uses needs that feature's `#[cfg]`",
+    overlap: Overlap::None,
+    run: |workspace| {
+        one(succeed(workspace.cargo(&["clippy", "-p", "saga-core", "-p", "typed-sagas", "--", "-D", "warnings"])))
     },
 };
 
@@ -161,7 +167,7 @@ const BOOK: Stage = Stage {
     name: "book",
     about: "the book builds, and every Rust snippet in it is a file that cargo compiles",
     remedy: "include a compiled file: see \"The book\" in CONTRIBUTING.md",
-    overlap: Overlap::Prebuild(|workspace| tools::mdbook_build_command(workspace).into_iter().collect()),
+    overlap: Overlap::Prebuild(|workspace| tools::mdbook_install_command(workspace).into_iter().collect()),
     run: |workspace| one(book::check(workspace).and_then(|()| book::build(workspace))),
 };
 
@@ -188,7 +194,7 @@ pub(crate) enum Part {
 const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
 
 /// Each of these compiles the library again, with other features or other flags.
-const FULL_ONLY: &[Stage] = &[WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES];
+const FULL_ONLY: &[Stage] = &[DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {

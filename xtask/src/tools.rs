@@ -1,6 +1,6 @@
 //! The tools a check needs beyond cargo itself: which versions, and how a machine without them gets them.
 //!
-//! They are built from crates.io into the target folder: nothing outside the workspace is changed, and what is there is used.
+//! An installed tool is used. A missing one is downloaded or built into the target folder.
 
 use crate::Outcome;
 use crate::files::read;
@@ -17,6 +17,7 @@ const NEXTEST: Tool = Tool {
     probe: &["nextest", "--version"],
     // Without its own updater it needs no TLS stack, which is half of its build.
     features: &["default-no-update"],
+    conda_package: None,
 };
 
 /// The book's builder.
@@ -27,6 +28,7 @@ const MDBOOK: Tool = Tool {
     probe: &["--version"],
     // Without the local web server, which brings an async stack.
     features: &["search"],
+    conda_package: Some("mdbook=0.5"),
 };
 
 struct Tool {
@@ -35,6 +37,8 @@ struct Tool {
     accepted: fn(&str) -> bool,
     probe: &'static [&'static str],
     features: &'static [&'static str],
+    /// The package in conda-forge. If `micromamba` is installed, it is downloaded instead of a build.
+    conda_package: Option<&'static str>,
 }
 
 /// Makes sure that `cargo nextest` is there.
@@ -53,9 +57,10 @@ pub(crate) fn mdbook(workspace: &Workspace) -> Outcome<Command> {
     Ok(MDBOOK.command(workspace))
 }
 
-/// The command that builds mdbook, if it is missing.
-pub(crate) fn mdbook_build_command(workspace: &Workspace) -> Option<Command> {
-    (!MDBOOK.is_there(workspace)).then(|| MDBOOK.install_command(workspace))
+/// The command that installs mdbook, if it is missing.
+pub(crate) fn mdbook_install_command(workspace: &Workspace) -> Option<Command> {
+    let install = || MDBOOK.download_command(workspace).unwrap_or_else(|| MDBOOK.install_command(workspace));
+    (!MDBOOK.is_there(workspace)).then(install)
 }
 
 /// A program that tests start: its package in Debian, and whether the machine has it.
@@ -162,8 +167,9 @@ fn has_postgres() -> bool {
 
 impl Tool {
     fn command(&self, workspace: &Workspace) -> Command {
-        let own = workspace.tools().join("bin").join(self.program);
-        let mut command = if own.exists() { Command::new(own) } else { Command::new(self.program) };
+        let own = [workspace.tools(), self.download_folder(workspace)].map(|root| root.join("bin").join(self.program));
+        let mut command =
+            own.iter().find(|path| path.exists()).map_or_else(|| Command::new(self.program), Command::new);
         command.current_dir(&workspace.root);
         command
     }
@@ -177,6 +183,18 @@ impl Tool {
         workspace.tools().join("build").join(self.program)
     }
 
+    fn download_folder(&self, workspace: &Workspace) -> PathBuf {
+        workspace.tools().join(self.program)
+    }
+
+    fn download_command(&self, workspace: &Workspace) -> Option<Command> {
+        let package = self.conda_package.filter(|_| is_on_path("micromamba"))?;
+        let mut create = Command::new("micromamba");
+        create.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge", package]);
+        create.arg("--prefix").arg(self.download_folder(workspace));
+        Some(create)
+    }
+
     fn install_command(&self, workspace: &Workspace) -> Command {
         let mut install = workspace.cargo(&["install", "--locked", "--version", self.version, "--no-default-features"]);
         install.args(["--features", &self.features.join(","), self.program]);
@@ -187,6 +205,11 @@ impl Tool {
     }
 
     fn provide(&self, workspace: &Workspace) -> Outcome<()> {
+        if !self.is_there(workspace)
+            && let Some(Err(error)) = self.download_command(workspace).map(succeed)
+        {
+            println!("  {} was not downloaded: {error}", self.program);
+        }
         if !self.is_there(workspace) {
             println!("  {} {} is missing: building it, a few minutes, once", self.program, self.version);
             succeed(self.install_command(workspace))?;
