@@ -8,7 +8,7 @@ use super::directive::EffectReport;
 use super::{Situation, pauses};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
-use crate::journal::{Action, By, Decision, Discrepancy, Entry, PauseCause, Run, StepState, StepStatus};
+use crate::journal::{Action, By, Decision, Discrepancy, End, Entry, PauseCause, Run, StepState, StepStatus};
 use crate::run::{CallNumber, Timestamp};
 
 impl EffectReport {
@@ -88,6 +88,37 @@ pub(crate) fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idemp
         (false, true) => Verdict::Contradicts(Discrepancy::AmountDiffers),
         (false, false) => Verdict::Agrees,
     }
+}
+
+/// Whether the run was abandoned while this call was in doubt.
+pub(crate) fn is_abandoned_in_doubt(run: &Run, call: CallNumber) -> bool {
+    matches!(run.ended(), Some(End::Abandoned { left, .. }) if left.contains(&call))
+        && run.step(call).is_some_and(|step| step.status == StepStatus::Open)
+}
+
+/// Judges a report about such a call. Nothing in the run can take it any more, so a person sees it unless it confirms
+/// what they have decided. `in_parent` is the parent's call of the run.
+pub(crate) fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> Verdict {
+    let is_marked_there = in_parent.and_then(|step| match step.status {
+        _ if step.undone.is_some() => Some(false),
+        StepStatus::Open => None,
+        StepStatus::Done { .. } => Some(true),
+        StepStatus::Failed { .. } => Some(false),
+    });
+    match report.applied.is_some() {
+        is_there if is_marked_there == Some(is_there) => Verdict::Agrees,
+        true => Verdict::Contradicts(Discrepancy::OnlyThere),
+        false if in_parent.is_some() => Verdict::Contradicts(Discrepancy::OnlyHere),
+        false => Verdict::Agrees,
+    }
+}
+
+/// The message of the review about it.
+pub(crate) fn news_of_abandoned(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
+    let state = if kind == Discrepancy::OnlyHere { "is not there" } else { "is there" };
+    let message =
+        format!("{by} reports that the effect of `{step}` {state}. It was in doubt when the run was abandoned");
+    FailureReport::seen(Class::Unknown, kind.name(), message)
 }
 
 /// The message of the review about a contradiction.

@@ -6,7 +6,7 @@
 use super::{Answer, Effect, Operator, Reported, Right};
 use crate::contract::Class;
 use crate::decide::directive::EffectReport;
-use crate::decide::reported::contradiction;
+use crate::decide::reported::{contradiction, is_abandoned_in_doubt, news_of_abandoned};
 use crate::engine::{ClientError, side_reviews};
 use crate::exchange::FailureReport;
 use crate::journal::{Discrepancy, Reason, Run, side};
@@ -62,7 +62,8 @@ impl Operator {
         kind: Discrepancy,
         record: AuditRecord,
     ) -> Result<Reported, ClientError> {
-        let mut message = contradiction(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
+        let words = if is_abandoned_in_doubt(run, report.call) { news_of_abandoned } else { contradiction };
+        let mut message = words(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
         message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
         let finding = Finding { call: report.call, kind, message, pauses: kind == Discrepancy::OnlyHere };
         let evidence = &finding.message.reference;

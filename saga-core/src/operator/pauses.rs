@@ -7,7 +7,7 @@ use super::{Answer, Operator, OperatorClient, Right};
 use crate::decide::directive::Directive;
 use crate::decide::reported::missing_effect;
 use crate::engine::ClientError;
-use crate::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase};
+use crate::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use crate::run::{CallNumber, RunId};
 use crate::store::audit::AuditRecord;
 use crate::store::{Change, Page, QuestionFilter, Refused, limits, rules};
@@ -201,16 +201,18 @@ impl OperatorClient {
     /// The outermost open run that goes on in reliance on the effect of this call: the run itself, an ancestor, or the
     /// current turn of an endless saga.
     async fn topmost_relying_on(&self, run: &Run, mut call: CallNumber) -> Result<Option<RunId>, ClientError> {
+        let is_counted_on =
+            |step: &StepState| step.undone.is_none() && !matches!(step.status, StepStatus::Failed { .. });
         let (mut next, mut top) = (Some(run.id), None);
         while let Some(id) = next
             && let Some(run) = self.inspect_if_stored(id).await?
         {
-            let is_wanted = !run.has_lost(call) && run.step(call).is_some_and(|step| step.undone.is_none());
+            let is_wanted = !run.has_lost(call) && run.step(call).is_some_and(is_counted_on);
             match &run.phase {
                 _ if !is_wanted => break,
                 RunPhase::Forward => top = Some(id),
                 RunPhase::Ended(_) if run.next_turn.is_some() => return Ok(self.current_turn(id).await?.or(top)),
-                RunPhase::Ended(End::Completed { .. }) => {}
+                RunPhase::Ended(End::Completed { .. } | End::Abandoned { .. }) => {}
                 _ => break,
             }
             next = run.parent.map(|parent| parent.run);

@@ -6,10 +6,10 @@ use super::effects::place_of;
 use super::{Answer, Operator, Reported, Right};
 use crate::contract::Idempotency;
 use crate::decide::directive::{Directive, EffectReport};
-use crate::decide::reported::{Verdict, judge};
+use crate::decide::reported::{Verdict, is_abandoned_in_doubt, judge, judge_abandoned};
 use crate::engine::ClientError;
 use crate::exchange::cut;
-use crate::journal::Run;
+use crate::journal::{Run, StepState};
 use crate::payload::Payload;
 use crate::run::Timestamp;
 use crate::saga::Step;
@@ -136,7 +136,11 @@ impl Operator {
             let blueprint = if state.forward.started > 1 { self.desk.blueprint_of(run.id).await? } else { None };
             let promise = blueprint.as_ref().and_then(|blueprint| blueprint.step(step));
             let is_idempotent = promise.is_some_and(|promise| promise.idempotency != Idempotency::NotIdempotent);
-            let verdict = judge(run, state, &report, is_idempotent);
+            let verdict = if is_abandoned_in_doubt(run, call) {
+                judge_abandoned(&report, self.call_in_parent(run).await?.as_ref())
+            } else {
+                judge(run, state, &report, is_idempotent)
+            };
             match verdict {
                 Verdict::Outdated => return Ok(Reported::Agrees),
                 // An undo that is under way may still come too early for the effect.
@@ -157,6 +161,11 @@ impl Operator {
             }
         }
         Ok(Reported::Refused { why: refused })
+    }
+
+    async fn call_in_parent(&self, run: &Run) -> Result<Option<StepState>, ClientError> {
+        let Some(parent) = run.parent else { return Ok(None) };
+        Ok(self.desk.inspect_if_stored(parent.run).await?.and_then(|run| run.step(parent.call).cloned()))
     }
 
     /// The worker judges each report anew, so the deduplication ID only keeps exact copies out of the journal. With a

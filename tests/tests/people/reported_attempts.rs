@@ -190,3 +190,44 @@ async fn a_payment_that_goes_missing_again_after_its_correction_is_reviewed_agai
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
     assert_eq!(office.reviews(run.run()).await, []);
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn collection(cx: &mut Saga) -> Result<(), Failed> {
+    debit(cx).await?;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn delegated(cx: &mut Saga) -> Result<bool, Failed> {
+    let is_paid = saga_core::child(cx, collection()).await.is_ok();
+    signal::<Go>(cx).forever().await;
+    Ok(is_paid)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_report_about_an_abandoned_child_opens_a_review_unless_it_confirms_the_mark() {
+    for (is_marked_there, is_there) in [(false, false), (false, true), (true, false), (true, true)] {
+        let office = Office::new();
+        office.remote.script("debit", &[Act::LoseReply]);
+        let engine = office.worker().saga::<delegated>().saga::<collection>().start().await.unwrap();
+        let parent = engine.start(delegated()).await.unwrap();
+        a_while().await;
+        let key = office.remote.keys("debit").remove(0);
+        let child = key.split(':').next().unwrap().parse().unwrap();
+        let output = saga_core::Payload::of(&()).unwrap();
+        let mark = if is_marked_there { Decision::MarkApplied { output } } else { Decision::MarkNotApplied };
+        for (run, decision) in [(child, Decision::Abandon), (parent.run(), mark)] {
+            let (ada, review) = (office.person("ada", Role::Admin), office.review(run).await.review);
+            done(ada.decide(run, review, decision, "checked", None).await.unwrap());
+            a_while().await;
+        }
+
+        let news = if is_there { Report::applied::<debit>(&key, &1) } else { Report::not_applied::<debit>(&key) };
+        assert_eq!(report(&office, news).await == Reported::Agrees, is_there == is_marked_there);
+        assert_eq!(office.reviews(child).await.len(), usize::from(is_there != is_marked_there));
+        parent.send(Go).await.unwrap();
+        a_while().await;
+        let is_paused = is_marked_there && !is_there;
+        assert_eq!(parent.status().await.unwrap().state.is_terminal(), !is_paused);
+    }
+}
