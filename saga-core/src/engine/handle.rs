@@ -279,16 +279,18 @@ impl<S: SagaType> Handle<S> {
     /// The row of the run, or of the turn that has its key now.
     pub(super) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
-        let row = match store.run(self.run).await? {
+        let own = store.run(self.run).await?;
+        // A later version may have made the saga endless. Then this run was the first turn.
+        let needs_proof = own.is_none() && !definition_of::<S>().is_endless();
+        let row = match own {
             Some(row) if row.key == self.key => Some(row),
-            None if !definition_of::<S>().is_endless() => None,
             // The turn has handed its key over, and may be purged.
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
         };
         let row = row.ok_or(Refused::NoSuchRun(self.run))?;
         if row.run != self.run
-            && let Some(ours) = self.first_turn.or((self.origin == Origin::Created).then_some(self.run))
-            && self.client.first_turn_of(row.run).await?.is_some_and(|theirs| theirs != ours)
+            && let Some(ours) = self.first_turn.or((needs_proof || self.origin == Origin::Created).then_some(self.run))
+            && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
         {
             // The saga has ended and was removed, and a new one has its key.
             return Err(Refused::NoSuchRun(self.run).into());

@@ -106,3 +106,36 @@ async fn a_signal_is_not_dropped_if_the_rewind_begins_while_it_is_sent() {
     run.send_once("packed", Go).await.unwrap();
     assert_eq!(outcome!(run), RunOutcome::Completed(()));
 }
+
+mod once {
+    use super::*;
+
+    #[saga(version = 1, owner = "shop")]
+    pub async fn pass(cx: &mut Saga) -> Result<(), Failed> {
+        signal::<Go>(cx).forever().await;
+        Ok(())
+    }
+}
+
+#[saga(version = 2, owner = "shop", continues = once::pass)]
+pub async fn pass(cx: &mut Saga) -> Result<(), Failed> {
+    signal::<Go>(cx).forever().await;
+    again(cx, pass()).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handle_follows_the_turns_of_a_saga_that_a_deploy_made_endless() {
+    let office = Office::new();
+    let old = office.worker().saga::<once::pass>().start().await.unwrap();
+    let run = old.start(once::pass()).key("anna").await.unwrap();
+    a_while().await;
+    old.stop(seconds(1)).await;
+    let _new = office.worker().saga::<pass>().start().await.unwrap();
+    run.send(Go).await.unwrap();
+    a_while().await;
+    a_while().await;
+    assert_eq!(office.person("ada", Role::Admin).purge(seconds(1), "old").await.unwrap().unwrap(), [run.run()]);
+
+    let _ = run.cancel("anna", "enough").await.unwrap();
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled { .. }));
+}
