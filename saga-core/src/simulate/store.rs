@@ -186,7 +186,11 @@ impl SimulatedStore {
                 options.push(Choice::Cancel);
             }
             // The clock would jump past a settle window, and leave the late request behind.
-            let can_jump = !(self.stage.has_events && self.stage.world.has_requests_under_way());
+            let is_congested = {
+                let record = self.stage.record();
+                !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
+            };
+            let can_jump = !(self.stage.has_events && (is_congested || self.stage.world.has_requests_under_way()));
             options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
             let signals = definition.signals();
             options.extend(self.stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
