@@ -37,6 +37,9 @@ impl Operator {
     /// Starts a new run of the same saga and version with another input. The audit records of the two runs name each other. The input is a JSON object
     /// with the parameters by name; a worker that has the saga's code checks their types.
     ///
+    /// The old run and its effects stay as they are, in any state: if it has completed, the new run does its work once more. A child is refused while
+    /// its parent is open.
+    ///
     /// Each call starts a run. Where a request may arrive twice, or two people may have the same idea, use [`Operator::start_again_once`].
     ///
     /// # Errors
@@ -138,9 +141,19 @@ impl Operator {
         }
         let stored = self.desk.store.journal(run, 0, 1).await?;
         let seal = &self.desk.client.seal;
-        let Some(Ok(Entry::Started { deadline, .. })) = stored.first().map(|first| codec::decode(first, seal)) else {
+        let Some(Ok(Entry::Started { deadline, parent, .. })) = stored.first().map(|first| codec::decode(first, seal))
+        else {
             return self.refuse(deed, "its beginning cannot be read".to_owned()).await.map(Err);
         };
+        if let Some(parent) = parent
+            && self.desk.store.run(parent.run).await?.is_some_and(|row| !row.state.is_terminal())
+        {
+            let why = format!(
+                "it is a child of run {}, which is open and would not know of the new run: rewind or cancel that run",
+                parent.run
+            );
+            return self.refuse(deed, why).await.map(Err);
+        }
         if self.desk.lacks_codec(run).await? {
             return self.refuse(deed, NO_CODEC.to_owned()).await.map(Err);
         }

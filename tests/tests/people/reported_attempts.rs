@@ -231,3 +231,14 @@ async fn a_report_about_an_abandoned_child_opens_a_review_unless_it_confirms_the
         assert_eq!(parent.status().await.unwrap().state.is_terminal(), !is_paused);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_child_is_not_started_again_beside_its_open_parent() {
+    let office = Office::new();
+    let engine = office.worker().saga::<delegated>().saga::<collection>().start().await.unwrap();
+    let parent = engine.start(delegated()).await.unwrap();
+    a_while().await;
+    let child = office.remote.keys("debit")[0].split(':').next().unwrap().parse().unwrap();
+    let answer = office.anna().start_again(child, "{}", None, "once more").await.unwrap();
+    super::refused(answer.unwrap_err(), &format!("it is a child of run {}", parent.run()));
+}
