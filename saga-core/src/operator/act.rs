@@ -41,6 +41,11 @@ pub(super) struct Decided<'a> {
     pub(super) batch: Option<Uuid>,
 }
 
+/// The refusal of an action on an earlier turn of an endless saga.
+pub(super) fn ended_turn(refused: &Refused, current: RunId) -> String {
+    format!("{refused}, and its saga goes on as run {current}")
+}
+
 impl Operator {
     /// Cancels a run: it stops, and undoes its effects. `why` must not be empty.
     ///
@@ -57,6 +62,12 @@ impl Operator {
         }
         let row = self.desk.store.run(run).await?;
         if let Some(row) = &row {
+            if row.state == State::Completed
+                && let Some(current) = self.desk.current_turn(run).await?
+            {
+                let ended = Refused::AlreadyEnded { run, state: row.state };
+                return self.refuse(deed, ended_turn(&ended, current)).await;
+            }
             if let Some(post) = self.desk.client.cancel_of_a_paused_unwind(row, &self.id(), why).await? {
                 return self.act(Change::Post(post), deed).await;
             }

@@ -7,7 +7,7 @@ use crate::definition::{Blueprint, Values};
 use crate::engine::ClientError;
 use crate::journal::{Run, RunPhase};
 use crate::run::{CallNumber, RunId};
-use crate::store::Refused;
+use crate::store::{Refused, rules};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -107,6 +107,17 @@ impl OperatorClient {
             }
         }
         Ok(found)
+    }
+
+    /// The open turn of the endless saga that this ended turn belongs to.
+    pub(super) async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
+        let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
+        let current = self.store.find(&row.tenant, rules::original_key(&row.key, earlier)).await?;
+        let Some(current) = current.filter(|current| !current.state.is_terminal()) else { return Ok(None) };
+        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(current.run).await?);
+        let is_another_saga =
+            current.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
+        Ok((!is_another_saga).then_some(current.run))
     }
 
     /// Reads a run; `None` if it was removed from the store.

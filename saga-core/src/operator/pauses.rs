@@ -3,6 +3,7 @@
 //! Workers pass a pause on from run to run (see `decide::pauses`), but only between two attempts. So this module also
 //! posts it to each open descendant itself: when a pause has been accepted, no run that it holds begins an attempt.
 
+use super::act::ended_turn;
 use super::{Answer, Operator, OperatorClient, Right};
 use crate::decide::directive::Directive;
 use crate::decide::reported::missing_effect;
@@ -10,7 +11,7 @@ use crate::engine::ClientError;
 use crate::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use crate::run::{CallNumber, RunId};
 use crate::store::audit::AuditRecord;
-use crate::store::{Change, Page, QuestionFilter, Refused, limits, rules};
+use crate::store::{Change, Page, QuestionFilter, Refused, limits};
 
 impl Operator {
     /// Pauses a run and its descendants: attempts that are under way end, and no other begins until somebody resumes
@@ -109,7 +110,7 @@ impl Operator {
         };
         let refused = match refused {
             Some(refused) => Some(match self.desk.current_turn(run).await? {
-                Some(current) => format!("{refused}, and its saga goes on as run {current}"),
+                Some(current) => ended_turn(&refused, current),
                 None => refused.to_string(),
             }),
             None => None,
@@ -219,16 +220,5 @@ impl OperatorClient {
             call = run.parent.map_or(call, |parent| parent.call);
         }
         Ok(top)
-    }
-
-    /// The open turn of the endless saga that this ended turn belongs to.
-    async fn current_turn(&self, earlier: RunId) -> Result<Option<RunId>, ClientError> {
-        let Some(row) = self.store.run(earlier).await? else { return Ok(None) };
-        let current = self.store.find(&row.tenant, rules::original_key(&row.key, earlier)).await?;
-        let Some(current) = current.filter(|current| !current.state.is_terminal()) else { return Ok(None) };
-        let firsts = (self.client.first_turn_of(earlier).await?, self.client.first_turn_of(current.run).await?);
-        let is_another_saga =
-            current.definition.saga != row.definition.saga || matches!(firsts, (Some(a), Some(b)) if a != b);
-        Ok((!is_another_saga).then_some(current.run))
     }
 }

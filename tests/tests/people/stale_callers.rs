@@ -31,6 +31,7 @@ async fn the_handle_of_a_removed_endless_saga_does_not_reach_a_new_one_with_its_
     a_while().await;
     let found = engine.find::<season>("anna").await.unwrap().unwrap();
     refused(office.anna().pause_run(started.run(), "x").await.unwrap(), &format!("goes on as run {}", found.run()));
+    refused(office.anna().cancel(started.run(), "x").await.unwrap(), &format!("goes on as run {}", found.run()));
     for _ in 0..2 {
         found.send(Go).await.unwrap();
     }
