@@ -93,3 +93,47 @@ async fn only_an_admin_may_adopt() {
     }
     assert!(store.list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty() && remote.sent().is_empty());
 }
+
+mod beyond {
+    use crate::fixtures::{RemoteError, reserve};
+    use saga_core::{Saga, StepError, join, saga, start_detached};
+
+    #[saga(version = 1, owner = "me")]
+    pub async fn aside(_cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
+        Ok(())
+    }
+
+    #[saga(version = 1, owner = "me")]
+    pub async fn around_a_start(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
+        reserve(cx, "a").await?;
+        start_detached(cx, aside()).await;
+        reserve(cx, "b").await?;
+        Ok(())
+    }
+
+    #[saga(version = 1, owner = "me")]
+    pub async fn in_branches(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
+        join!(cx, { reserve(cx, "a").await }, { reserve(cx, "b").await }).await?;
+        Ok(())
+    }
+}
+
+async fn engine_beyond() -> Engine<FakeRemote> {
+    let engine = Engine::builder(Arc::new(MemoryStore::new()), FakeRemote::default());
+    engine.saga::<beyond::aside>().saga::<beyond::around_a_start>().saga::<beyond::in_branches>().start().await.unwrap()
+}
+
+#[tokio::test]
+async fn evidence_after_a_detached_start_is_refused() {
+    let engine = engine_beyond().await;
+    let adoption = engine.adopt(beyond::around_a_start()).applied::<reserve>(&1, "a", "row 1");
+    let error = adoption.applied::<reserve>(&2, "b", "row 2").dry_run().await.unwrap_err().to_string();
+    assert!(error.contains("`reserve` comes after a call that cannot be adopted"), "{error}");
+}
+
+#[tokio::test]
+async fn a_step_is_applied_although_another_branch_has_begun_one_without_evidence() {
+    let engine = engine_beyond().await;
+    let planned = engine.adopt(beyond::in_branches()).applied::<reserve>(&1, "a", "row 1").dry_run().await.unwrap();
+    assert_eq!(planned.steps.iter().map(|step| step.state).collect::<Vec<_>>(), ["applied"]);
+}

@@ -179,24 +179,30 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         let seal = &client.seal;
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
-        let mut told = known.iter();
+        let (mut told, mut received) = (known.iter(), 0);
+        // Whether the body has reached a call that the workers have to make.
+        let mut is_beyond = false;
         for (at, mut entry) in entries? {
+            is_beyond |= match &entry {
+                Entry::StepIntended { child, .. } => child.is_some() || told.len() == 0,
+                other => matches!(other, Entry::BeganAgain { .. } | Entry::Detached { .. }),
+            };
+            let is_adopted = |call| adopted.as_ref().is_some_and(|run| run.step(call).is_some());
             match &mut entry {
-                Entry::StepIntended { step, key, child: None, worker, .. } => {
-                    // Nothing is known of it: the workers begin there.
-                    let Some(known) = told.next() else { break };
+                // In branches, the result of a known step may come after that call.
+                Entry::StepDone { call, by, .. } if is_adopted(*call) => *by = By::Person,
+                _ if is_beyond => continue,
+                Entry::StepIntended { step, key, worker, .. } if let Some(known) = told.next() => {
                     // The tests of this workspace have all features, and no debug assertions.
                     if cfg!(any(debug_assertions, feature = "fuzzing")) {
                         assert_eq!(known.step, step.as_str());
                     }
                     (*key, *worker) = (Some(known.key.clone()), None);
                 }
-                Entry::StepIntended { .. } | Entry::BeganAgain { .. } | Entry::Detached { .. } => break,
                 // The hand's own, behind a step of which nothing more is known.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
-                Entry::StepDone { by, .. } => *by = By::Person,
                 // No inbox of the run has it.
-                Entry::SignalReceived { signal, .. } => *signal = u64::MAX - *signal,
+                Entry::SignalReceived { signal, .. } => (*signal, received) = (u64::MAX - *signal, received + 1),
                 _ => {}
             }
             match &mut adopted {
@@ -207,6 +213,12 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
                 }
             }
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), seal).map_err(ClientError::Journal)?);
+        }
+        if let Some(unused) = told.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name)) {
+            return Err(ClientError::Journal(format!(
+                "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
+                 without evidence"
+            )));
         }
         let run = adopted.ok_or_else(|| ClientError::Journal("the saga does not begin".to_owned()))?;
         let mut inputs = inputs;
