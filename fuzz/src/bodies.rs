@@ -14,8 +14,9 @@ use std::collections::BTreeSet;
 pub(crate) struct Body {
     pub(crate) machine: Vec<(NodeKind, Vec<Edge>)>,
     pub(crate) arrivals: Arrivals,
-    /// The states that stand in a branch.
-    pub(crate) beside: BTreeSet<usize>,
+    pub(crate) has_a_pivot_in_a_branch: bool,
+    /// Whether some execution returns an error although an irreversible step has completed.
+    pub(crate) may_fail_after_a_pivot: bool,
 }
 
 /// Through which pivot, and which steps have completed.
@@ -72,7 +73,7 @@ struct Walked {
 struct Layout<'a, 'b> {
     bytes: &'a mut Bytes<'b>,
     machine: Vec<(NodeKind, Vec<Edge>)>,
-    beside: BTreeSet<usize>,
+    has_a_pivot_in_a_branch: bool,
     depth: usize,
     /// How many states may still be asked for: the paths of what is longer take too long.
     left: usize,
@@ -83,7 +84,7 @@ struct Layout<'a, 'b> {
 /// A body, and what holds where.
 pub(crate) fn body(bytes: &mut Bytes<'_>) -> Body {
     let mut layout =
-        Layout { bytes, machine: Vec::new(), beside: BTreeSet::new(), depth: 0, left: 14, failed: Exits::new() };
+        Layout { bytes, machine: Vec::new(), has_a_pivot_in_a_branch: false, depth: 0, left: 14, failed: Exits::new() };
     let start = layout.place(NodeKind::Start, Exits::new());
     let (parts, out) = layout.parts(vec![(start, On::Any)]);
     let done = layout.place(NodeKind::Return(Returned::Ok), out);
@@ -97,16 +98,19 @@ pub(crate) fn body(bytes: &mut Bytes<'_>) -> Body {
     let (ok, err) = run_all(&parts, &first, &mut walked);
     arrive(&mut walked, done, &ok);
     arrive(&mut walked, refused, &err);
-    Body { machine, arrivals: walked.arrivals, beside: layout.beside }
+    Body {
+        machine,
+        arrivals: walked.arrivals,
+        has_a_pivot_in_a_branch: layout.has_a_pivot_in_a_branch,
+        may_fail_after_a_pivot: endings(&parts).contains(&Ending { has_failed: true, has_a_pivot: true }),
+    }
 }
 
 impl Layout<'_, '_> {
     fn place(&mut self, kind: NodeKind, from: Exits) -> usize {
         let at = self.machine.len();
         self.machine.push((kind, Vec::new()));
-        if self.depth > 0 {
-            self.beside.insert(at);
-        }
+        self.has_a_pivot_in_a_branch |= self.depth > 0 && kind.contract().is_some_and(StepContract::is_irreversible);
         self.lead(from, at);
         self.left = self.left.saturating_sub(1);
         at
@@ -294,4 +298,53 @@ fn side_by_side(branches: &[Branch], state: (Option<usize>, u32), walked: &mut W
         };
         together.iter().flat_map(both).collect()
     })
+}
+
+/// One way in which a piece of a body may end.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Ending {
+    has_failed: bool,
+    has_a_pivot: bool,
+}
+
+type Endings = BTreeSet<Ending>;
+
+/// The endings of two pieces that both run. `in_sequence`: the second runs only if the first has not failed.
+fn both(first: &Endings, second: &Endings, in_sequence: bool) -> Endings {
+    let combine = |one: Ending, other: Ending| match in_sequence && one.has_failed {
+        true => one,
+        false => {
+            Ending { has_failed: one.has_failed || other.has_failed, has_a_pivot: one.has_a_pivot || other.has_a_pivot }
+        }
+    };
+    first.iter().flat_map(|one| second.iter().map(move |other| combine(*one, *other))).collect()
+}
+
+fn endings(parts: &[Part]) -> Endings {
+    let nothing = Endings::from([Ending::default()]);
+    let failing = |endings: Endings, has_failed| endings.into_iter().map(move |ending| Ending { has_failed, ..ending });
+    // No more than two repetitions can show anything new.
+    let repeated = |once: Endings, in_sequence| &(&nothing | &once) | &both(&once, &once, in_sequence);
+    let of_part = |part: &Part| match part {
+        Part::Wait { .. } => nothing.clone(),
+        Part::Step { contract, examined, .. } => {
+            let refused = (!contract.retriable).then_some(Ending { has_failed: *examined, has_a_pivot: false });
+            refused.into_iter().chain([Ending { has_failed: false, has_a_pivot: contract.is_irreversible() }]).collect()
+        }
+        Part::Choice { arms, .. } => {
+            let of_arm =
+                |arm: &Arm| if arm.fails { failing(endings(&arm.parts), true).collect() } else { endings(&arm.parts) };
+            arms.iter().flat_map(of_arm).collect()
+        }
+        Part::Loop { body, .. } => repeated(endings(body), true),
+        Part::Fork { branches, caught, .. } => {
+            let of_branch = |branch: &Branch| match branch.may_be_left_out {
+                true => repeated(endings(&branch.parts), false),
+                false => endings(&branch.parts),
+            };
+            let all = branches.iter().fold(nothing.clone(), |all, branch| both(&all, &of_branch(branch), false));
+            if *caught { failing(all, false).collect() } else { all }
+        }
+    };
+    parts.iter().fold(nothing.clone(), |before, part| both(&before, &of_part(part), true))
 }

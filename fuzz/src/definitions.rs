@@ -4,7 +4,7 @@
 use crate::bodies::body;
 use crate::bytes::Bytes;
 use crate::machines::{leaked, machine};
-use crate::paths::{Arrivals, all_paths, bit, may_end_refused};
+use crate::paths::{Arrivals, all_paths, bit, is_undo, may_end_refused};
 use saga_core::contract::{Reversibility, StepContract, StepName};
 use saga_core::definition::{Checked, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
 use saga_core::fuzzing::{DEADLINE, compile_error, may_undo_too_late};
@@ -15,12 +15,13 @@ use std::time::Duration;
 pub fn definition(data: &[u8]) {
     let Some((&change, data)) = data.split_first() else { return };
     let one = of(data, 1);
-    verdicts(one, &all_paths(one), &BTreeSet::new());
+    verdicts(one, &all_paths(one), false);
     picture(one);
     names(one);
     let body = body(&mut Bytes::new(data));
     let laid_out = leak(body.machine, 1);
-    verdicts(laid_out, &body.arrivals, &body.beside);
+    verdicts(laid_out, &body.arrivals, body.has_a_pivot_in_a_branch);
+    late_errors(laid_out, body.may_fail_after_a_pivot);
     picture(laid_out);
     // The same bytes but for one: mostly the same machine but for one thing.
     let mut changed = data.to_vec();
@@ -49,15 +50,31 @@ fn leak(machine: Vec<(NodeKind, Vec<Edge>)>, version: u32) -> &'static Definitio
     }))
 }
 
-fn verdicts(definition: &'static Definition, arrivals: &Arrivals, beside: &BTreeSet<usize>) {
+fn is_about_a_pivot(fault: Fault) -> bool {
+    matches!(fault, Fault::SecondPivot(_) | Fault::RefusableAfterPivot(_) | Fault::ErrAfterPivot(_))
+}
+
+/// A body without other faults is refused if, and only if, it may fail after an irreversible step has completed.
+fn late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
+    let flow = Flow::of(definition);
+    let faults = (0..definition.nodes.len()).map(|index| flow.fault(definition, index));
+    let faults: Vec<Fault> = faults.filter(|fault| *fault != Fault::None).collect();
+    if faults.iter().all(|fault| is_about_a_pivot(*fault)) {
+        assert_eq!(!faults.is_empty(), may_fail_after_a_pivot, "{faults:?} in\n{definition}");
+    }
+}
+
+/// The paths do not say at which node a pivot in a branch is reported: [`late_errors`] checks those verdicts.
+fn verdicts(definition: &'static Definition, arrivals: &Arrivals, has_a_pivot_in_a_branch: bool) {
     let flow = Flow::of(definition);
     let checked = Checked::of(definition);
     let none = BTreeSet::new();
     for (index, node) in definition.nodes.iter().enumerate() {
         let here = arrivals.get(&index).unwrap_or(&none);
         let said = flow.fault(definition, index);
-        let expected = if here.is_empty() { Fault::None } else { verdict(definition, index, here, said, beside) };
-        assert_eq!(said, expected, "at node {index} of\n{definition}");
+        let expected = if here.is_empty() { Fault::None } else { verdict(definition, index, here, said) };
+        let compared = |fault| if has_a_pivot_in_a_branch && is_about_a_pivot(fault) { Fault::None } else { fault };
+        assert_eq!(compared(said), compared(expected), "at node {index} of\n{definition}");
         let words = compile_error(&checked, index, "its own words");
         assert_eq!(words.is_empty(), said == Fault::None, "{said:?} is said as `{words}`");
         if let (Some(contract), true) = (node.kind.contract(), said != Fault::None) {
@@ -68,13 +85,7 @@ fn verdicts(definition: &'static Definition, arrivals: &Arrivals, beside: &BTree
 }
 
 /// What all paths say. Where several pivots lead here any of them may be named: `said` shows which one was.
-fn verdict(
-    definition: &Definition,
-    index: usize,
-    here: &BTreeSet<(Option<usize>, u32)>,
-    said: Fault,
-    beside: &BTreeSet<usize>,
-) -> Fault {
+fn verdict(definition: &Definition, index: usize, here: &BTreeSet<(Option<usize>, u32)>, said: Fault) -> Fault {
     let pivots: BTreeSet<usize> = here.iter().filter_map(|(pivot, _)| *pivot).collect();
     let named = match said {
         Fault::SecondPivot(pivot)
@@ -89,14 +100,11 @@ fn verdict(
         (NodeKind::Signal { bounded: false, .. }, _) => Fault::EndlessWait,
         (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, pivot) => {
             match of_step(definition, index, contract, here, pivot) {
-                Fault::None if pivot.is_none() && contract.is_irreversible() && beside.contains(&index) => {
-                    Fault::PivotBeside
-                }
                 Fault::None if may_undo_too_late(definition, &definition.nodes[index].kind) => Fault::Missing(DEADLINE),
                 fault => fault,
             }
         }
-        (NodeKind::Value(name), _) if name != "now" && name != "new_uuid" => {
+        (kind @ NodeKind::Value(name), _) if is_undo(kind) => {
             let compensable =
                 |contract: &StepContract| matches!(contract.reversibility, Reversibility::Compensable { .. });
             let step =

@@ -19,6 +19,9 @@ mod policy;
 #[path = "../../saga-macros/src/errors.rs"]
 #[allow(dead_code, reason = "the parser is one of several users")]
 mod errors;
+#[path = "../../saga-macros/src/lint.rs"]
+#[allow(dead_code, reason = "the parser is one of several users")]
+mod lint;
 #[path = "../../saga-macros/src/messages/mod.rs"]
 #[allow(dead_code, unused_imports, reason = "the parser is one of several users")]
 mod messages;

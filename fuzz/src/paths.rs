@@ -19,6 +19,8 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
         let node = &definition.nodes[at];
         for edge in definition.next(at) {
             let Some(contract) = node.kind.contract() else {
+                // An undo after a pivot is reported, and its error is not.
+                let pivot = pivot.filter(|_| edge.on != On::Refused || !is_undo(node.kind));
                 paths.push((edge.to.into(), pivot, completed & !undone(node.kind)));
                 continue;
             };
@@ -39,30 +41,31 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
     arrivals
 }
 
-/// Whether there is a way from the refusal of a call to an error, without another call that is refused.
+/// Whether the refusal of a call leads to an error that its completion does not lead to, without another refusal.
 pub(crate) fn ends_refused<'a>(
     kind: &dyn Fn(usize) -> NodeKind,
     next: &dyn Fn(usize) -> &'a [Edge],
     call: usize,
 ) -> bool {
-    let (mut seen, mut ahead) = (BTreeSet::from([call]), vec![call]);
-    while let Some(at) = ahead.pop() {
-        let never = if at == call { On::Done } else { On::Refused };
-        for edge in next(at).iter().filter(|edge| edge.on != never) {
-            let to = usize::from(edge.to);
-            if matches!(kind(to), NodeKind::Return(Returned::Err)) {
-                return true;
-            }
-            if seen.insert(to) {
-                ahead.push(to);
-            }
+    let errors = |not_first: On| {
+        let (mut seen, mut ahead) = (BTreeSet::from([call]), vec![call]);
+        while let Some(at) = ahead.pop() {
+            let never = if at == call { not_first } else { On::Refused };
+            let targets = next(at).iter().filter(|edge| edge.on != never).map(|edge| usize::from(edge.to));
+            ahead.extend(targets.filter(|to| seen.insert(*to)));
         }
-    }
-    false
+        seen.retain(|at| matches!(kind(*at), NodeKind::Return(Returned::Err)));
+        seen
+    };
+    !errors(On::Done).is_subset(&errors(On::Refused))
 }
 
 pub(crate) fn may_end_refused(definition: &Definition, call: usize) -> bool {
     ends_refused(&|at| definition.nodes[at].kind, &|at| definition.next(at), call)
+}
+
+pub(crate) fn is_undo(kind: NodeKind) -> bool {
+    matches!(kind, NodeKind::Value(name) if name != "now" && name != "new_uuid")
 }
 
 /// The steps that count as not completed behind an undo.

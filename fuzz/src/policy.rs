@@ -67,7 +67,7 @@ fn duration(text: &str) {
         }
         Some(0) => {
             assert!(matches!(by_library, Err(DurationError::Zero(_))), "{text:?}: {by_library:?}");
-            assert!(words.contains("is no time at all"), "{text:?}: {words}");
+            assert!(words.contains("is zero"), "{text:?}: {words}");
         }
         Some(micros) if micros > LONGEST.as_micros() => {
             assert!(matches!(by_library, Err(DurationError::TooLong(_))), "{text:?}: {by_library:?}");

@@ -11,7 +11,7 @@ use serde::{Serialize, de::DeserializeOwned};
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be journaled",
     label = "this is kept in the journal and read back from it",
-    note = "add `#[derive(serde::Serialize, serde::Deserialize)]` to `{Self}` (`cargo add serde --features derive`); it must own what it holds"
+    note = "if it is your own type, add `#[derive(serde::Serialize, serde::Deserialize)]` to it (`cargo add serde --features derive`); otherwise convert it to one that has these"
 )]
 pub trait Journaled: Sized {
     /// Writes it.

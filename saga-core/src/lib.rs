@@ -64,10 +64,10 @@ pub use run::{CallNumber, RunId, Timestamp};
 pub use saga::transaction::{Begin, NoTransaction, Open, Worked, begin};
 #[doc(hidden)]
 pub use saga::{
-    AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Extras, Given, Input,
-    InputReader, InputWriter, Join, Labels, Machine, More, Order, Part, Race, Reading, SignalForm, SignalShape, Steps,
-    StepsOn, UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, generated, items,
-    lent, needed, nodes, owned, text,
+    AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Extras,
+    FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment, Order, Part,
+    ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Steps, StepsOn, UndoContext, UndoOutput, WholeNumber,
+    WithParts, Worth, compared, consumed, continued, generated, items, lent, needed, nodes, owned, text,
 };
 pub use saga::{
     Answers, AskedOf, Awaits, BodyFuture, Call, DecodeError, Done, EncodeError, Failure, FailureReport, Fence, Found,

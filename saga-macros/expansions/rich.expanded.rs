@@ -37,7 +37,9 @@ impl ::saga_core::Step for pay {
         owner: ::core::option::Option::Some("payments"),
         ..::saga_core::contract::StepContract::read(<Self as ::saga_core::Step>::OUTLINE)
     };
+    const CONSUMES_EVIDENCE: bool = true;
     type Env = Bank;
+    type Lookup = ::saga_core::ProvidedEnvironment;
     type Output = Payment;
     type Error = BankError;
     const OUTLINE: &'static str = ::core::concat!(
@@ -227,9 +229,8 @@ const _: () = {
             () => {};
         }
         #[allow(unreachable_patterns, unused_variables)]
-        const __ORDER: ::saga_core::Order = ::saga_core::Order::of::<
-            order,
-            (__s0, __s1, __s2, __s4, __s5),
+        const __ORDER: ::saga_core::Order = ::saga_core::Order::read::<
+            __Reading,
         >(
             match (1u8, 1u8, 1u8, 1u8, 1u8) {
                 (__s0, __s1, __s2, __s3, __s5) => true,
@@ -242,6 +243,18 @@ const _: () = {
             reserve as __s0, check_stock as __s1, pay as __s2, signal as __s3,
             shipping::ship as __s4, notify as __s5,
         };
+        #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
+        pub struct __Reading;
+        impl ::saga_core::Reading for __Reading {
+            const OUTLINE: &'static str = "....!\u{1f}order\u{1f}3\u{1f}604800000000\u{1f}^1s0:2e0b2b2s1:2s2:2w2e0s3:2s4:2o0\u{1f}1.2-3+4.6.5.'6.2-3+2-'7+'8.'9.'2-'10+11+2-\u{1f}for line in &order.lines\nrush && line.rare\nelse\nErr(refused)\nOk(payment)\nSome(Decision::Cancel) | None\nSome(Decision::Ship)\nelse\u{1f}sales";
+            const STEPS: ::saga_core::definition::outline::Chain<
+                ::saga_core::definition::NodeKind,
+            > = <order as ::saga_core::SagaType>::STEPS;
+            const WAITS: &'static [::saga_core::definition::NodeKind] = &[
+                <__s3<Decision>>::NODE,
+            ];
+            type Machine = ::saga_core::Machine<12, 17>;
+        }
         const _: () = __ORDER.at(1usize, "reserve");
         const _: () = __ORDER.at(5usize, "check_stock");
         const _: () = __ORDER.at(6usize, "pay");
@@ -249,29 +262,45 @@ const _: () = {
         const _: () = __ORDER.at(8usize, "returnErr(Refusal::Expired)");
         const _: () = __ORDER.at(9usize, "shipping::ship");
         const _: () = __ORDER.at(10usize, "notify");
+        #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
+        const _: () = {
+            struct __If<const IS: bool>;
+            trait Warning {
+                #[deprecated(
+                    note = "if a later call is refused, the loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` with that call [to allow it: `#[saga(allow(repeated_effect))]`]"
+                )]
+                const repeated_effect: () = ();
+            }
+            impl Warning for __If<true> {}
+            impl __If<false> {
+                const repeated_effect: () = ();
+            }
+            __If::<{ __ORDER.is_retried_after_completion(5usize) }>::repeated_effect
+        };
     }
 };
-#[allow(dead_code)]
+#[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
 const _: () = {
-    struct Likely<const IS: bool>;
-    impl Likely<true> {
+    struct __If<const IS: bool>;
+    trait Warning {
         #[deprecated(
-            note = "the yes or no of `check_stock` is dropped: look at it, `if *check_stock(..).await? { .. }`, or write `let _ =` before it"
+            note = "the answer of `check_stock` is dropped, so the saga continues whatever it is: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
         )]
-        const MISTAKE: () = ();
+        const dropped_answer: () = ();
     }
-    impl Likely<false> {
-        const MISTAKE: () = ();
+    impl Warning for __If<true> {}
+    impl __If<false> {
+        const dropped_answer: () = ();
     }
-    Likely::<
+    __If::<
         {
             {
                 #[allow(unused_imports)]
-                use ::saga_core::generated::AnyAnswer as _;
-                <::saga_core::generated::Answers<
+                use ::saga_core::generated::IsNot as _;
+                <::saga_core::generated::Is<
                     <check_stock as ::saga_core::Step>::Output,
-                >>::YES_OR_NO
+                >>::BOOL
             }
         },
-    >::MISTAKE
+    >::dropped_answer
 };

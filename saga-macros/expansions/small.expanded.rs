@@ -2,6 +2,7 @@
 pub enum look {}
 impl ::saga_core::Step for look {
     type Env = Gateway;
+    type Lookup = ::saga_core::ProvidedEnvironment;
     type Output = bool;
     type Error = Refused;
     const OUTLINE: &'static str = ::core::concat!(

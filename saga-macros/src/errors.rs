@@ -1,7 +1,10 @@
 //! Collects what is wrong with one item, so that several mistakes are reported at once. Knows no rule.
 
-use proc_macro2::{Span, TokenStream};
+use crate::lint::{Lint, Warning};
+use crate::messages;
+use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote_spanned};
+use std::borrow::Borrow;
 
 /// The mistakes found so far.
 #[derive(Debug, Default)]
@@ -14,8 +17,11 @@ pub(crate) struct Errors {
     warnings: TokenStream,
     /// The conditions and lint levels of the item.
     levels: Vec<syn::Attribute>,
-    /// The names of parts. They have no contract that a warning could depend on.
-    parts: Vec<String>,
+    /// Warnings whose conditions ask the flow analysis, and so belong beside the generated assertions.
+    flow_warnings: TokenStream,
+    /// The name of the attribute that takes `allow(..)`, and what it allows.
+    attribute: &'static str,
+    allowed: Vec<Lint>,
 }
 
 impl Errors {
@@ -25,9 +31,19 @@ impl Errors {
         self.levels = attributes.iter().filter(applies).cloned().collect();
     }
 
-    /// Leaves out the warnings whose condition asks about one of these as a step.
-    pub(crate) fn not_about(&mut self, parts: &[syn::Path]) {
-        self.parts = parts.iter().map(|part| spaceless(&format!("<{}as", part.to_token_stream()))).collect();
+    /// Turns off the warnings that `#[attribute(allow(..))]` names.
+    pub(crate) fn allow<'a>(&mut self, attribute: &'static str, names: impl IntoIterator<Item = &'a Ident>) {
+        self.attribute = attribute;
+        for name in names {
+            match Lint::named(&name.to_string()) {
+                Some(lint) => self.allowed.push(lint),
+                None => self.at(name, messages::unknown_lint(name)),
+            }
+        }
+    }
+
+    pub(crate) fn is_allowed(&self, lint: Lint) -> bool {
+        self.allowed.contains(&lint)
     }
 
     /// A mistake at `tokens`.
@@ -35,33 +51,46 @@ impl Errors {
         self.all.push(syn::Error::new_spanned(tokens, message));
     }
 
-    /// What is allowed, and hardly meant. A macro cannot warn, but what it writes can use something deprecated: `#[allow(deprecated)]` allows it.
-    pub(crate) fn warn(&mut self, at: Span, message: &str) {
-        let levels = &self.levels;
-        self.warnings.extend(quote_spanned!(at=> #(#levels)* const _: () = {
-            #[deprecated(note = #message)]
-            const LIKELY_MISTAKE: () = ();
-            LIKELY_MISTAKE
-        };));
+    /// Warns of what compiles and is likely a mistake.
+    pub(crate) fn warn(&mut self, at: Span, warning: impl Borrow<Warning>) {
+        self.warn_if(at, &quote_spanned!(at=> true), warning);
     }
 
-    /// Warns if this constant expression is true: the compiler finds the deprecated one of two constants only then.
-    pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, message: &str) {
-        if self.parts.iter().any(|part| spaceless(condition).contains(part)) {
-            return;
-        }
-        let levels = &self.levels;
-        self.warnings.extend(quote_spanned!(at=> #(#levels)* #[allow(dead_code)] const _: () = {
-            struct Likely<const IS: bool>;
-            impl Likely<true> {
-                #[deprecated(note = #message)]
-                const MISTAKE: () = ();
-            }
-            impl Likely<false> {
-                const MISTAKE: () = ();
-            }
-            Likely::<{ #condition }>::MISTAKE
-        };));
+    /// Warns if this constant expression is true.
+    pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, warning: impl Borrow<Warning>) {
+        let code = self.warning(at, condition, warning.borrow());
+        self.warnings.extend(code);
+    }
+
+    /// The same for a condition that uses `__ORDER`, or the alias of an awaited path.
+    pub(crate) fn warn_of_flow(&mut self, at: Span, condition: &TokenStream, warning: &Warning) {
+        let code = self.warning(at, condition, warning);
+        self.flow_warnings.extend(code);
+    }
+
+    pub(crate) fn flow_warnings(&self) -> &TokenStream {
+        &self.flow_warnings
+    }
+
+    /// A macro cannot warn, but its code can use a deprecated constant. The compiler finds that one only if the
+    /// condition is true, and prints its name, which is that of the lint.
+    fn warning(&self, at: Span, condition: &TokenStream, warning: &Warning) -> Option<TokenStream> {
+        let (levels, lint) = (&self.levels, warning.lint.name());
+        let (name, note) = (Ident::new(lint, at), messages::how_to_allow(&warning.text, self.attribute, lint));
+        (!self.is_allowed(warning.lint)).then(|| {
+            quote_spanned!(at=> #(#levels)* #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)] const _: () = {
+                struct __If<const IS: bool>;
+                trait Warning {
+                    #[deprecated(note = #note)]
+                    const #name: () = ();
+                }
+                impl Warning for __If<true> {}
+                impl __If<false> {
+                    const #name: () = ();
+                }
+                __If::<{ #condition }>::#name
+            };)
+        })
     }
 
     /// A mistake that already has its place.
@@ -111,8 +140,4 @@ impl Errors {
     pub(crate) fn words(&self) -> Vec<String> {
         self.all.iter().map(ToString::to_string).chain(self.placed.clone()).collect()
     }
-}
-
-fn spaceless(code: &impl ToString) -> String {
-    code.to_string().split_whitespace().collect()
 }

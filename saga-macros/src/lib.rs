@@ -11,6 +11,7 @@ mod derive;
 mod errors;
 mod expand;
 mod library;
+mod lint;
 mod messages;
 mod model;
 mod parse;
@@ -48,7 +49,7 @@ fn expand_step(library: Library, properties: TokenStream, tokens: TokenStream) -
 /// Parses an attribute and its function, and has `code` do the other passes.
 fn attribute(
     library: Library,
-    (name, place): (&str, Place),
+    (name, place): (&'static str, Place),
     properties: TokenStream,
     tokens: TokenStream,
     code: fn(parse::FunctionItem, parse::Settings, &mut Errors) -> TokenStream,
@@ -65,6 +66,7 @@ fn attribute(
     let further = parse::further_properties(&mut item, name, &mut errors);
     let properties = if further.is_empty() { properties } else { quote::quote!(#further #properties) };
     let settings = parse::read(place, properties, &mut errors).with_library(library.name());
+    errors.allow(name, settings.names("allow").into_iter().flatten());
     let code = code(item, settings, &mut errors);
     errors.put_behind(code)
 }
@@ -103,8 +105,8 @@ pub fn typed_part(properties: proc_macro::TokenStream, item: proc_macro::TokenSt
 
 fn expand_part(library: Library, properties: TokenStream, tokens: TokenStream) -> TokenStream {
     attribute(library, ("part", Place::Part), properties, tokens, |item, settings, errors| {
-        let part = model::SagaModel::of_part(item, settings, errors);
-        check::check_part(&part, errors);
+        let mut part = model::SagaModel::of_part(item, settings, errors);
+        part.facts = check::check_part(&part, errors);
         expand::expand_part(&part, errors)
     })
 }

@@ -112,6 +112,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Step, "link", Takes::Template, "link = \"https://bank.example/payments?key={key}\""),
     row(Place::Step, "redact", Takes::Names, "redact(card, output)"),
     row(Place::Step, "transactional", Takes::Nothing, "transactional"),
+    row(Place::Step, "allow", Takes::Names, "allow(misused_key)"),
     row(Place::Step, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Compensable, "undo", Takes::Path, "undo = release"),
     row(Place::Compensable, "needs", Takes::Word("output"), "needs = output"),
@@ -131,16 +132,18 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Worth, "currency", Takes::Expression, "currency = \"EUR\""),
     row(Place::Approval, "above", Takes::Amount, "above = 100_000"),
     row(Place::Part, "parts", Takes::Paths, "parts(pay)"),
+    row(Place::Part, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Part, "crate", Takes::Path, "crate = path::to::typed_sagas"),
     row(Place::Saga, "version", Takes::Number, "version = 1"),
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
-    row(Place::Saga, "keeps", Takes::Names, "keeps(charge)"),
+    row(Place::Saga, "keeps", Takes::Paths, "keeps(charge)"),
     row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
     row(Place::Saga, "alone", Takes::Named, "alone(account)`, `alone(account = order.account)"),
     row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
     row(Place::Saga, "parts", Takes::Paths, "parts(pay)"),
+    row(Place::Saga, "allow", Takes::Names, "allow(half_done)"),
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 
@@ -162,7 +165,7 @@ pub(crate) fn meant(place: Place, name: &str) -> Option<&'static str> {
 }
 
 /// How many letters differ.
-fn distance(left: &str, right: &str) -> usize {
+pub(crate) fn distance(left: &str, right: &str) -> usize {
     let right: Vec<char> = right.chars().collect();
     let mut row: Vec<usize> = (0..=right.len()).collect();
     for (i, l) in left.chars().enumerate() {

@@ -27,6 +27,11 @@ const BY_RUSTC: &[&str] = &[
     "undo_does_not_exist",
     "undo_not_async",
     "undo_of_wrong_shape",
+    "undo_of_a_list",
+    "undo_without_the_transaction",
+    "after_undo_with_a_local",
+    "half_typed_branch_without_a_result",
+    "half_typed_method_in_a_branch",
 ];
 
 /// What our traits say through `#[diagnostic::on_unimplemented]`.
@@ -50,6 +55,8 @@ const OUR_TRAITS: &[&str] = &[
     "evidence cannot be part of another type",
     "an undo has two keys",
     "this would wait for ever",
+    "all branches of `first!`",
+    "`after_undo` starts a saga",
 ];
 
 fn files(extension: &str) -> BTreeSet<String> {
@@ -108,6 +115,9 @@ fn one_mistake_is_one_error() {
         "check_that_is_a_step",
         // rustc counts the parameters; that one is missing is said beside it.
         "undo_without_the_transaction",
+        // The call keeps its type for the editor, so rustc also reports the unknown name.
+        "half_typed_await",
+        "half_typed_wait",
     ];
     for name in files("stderr").iter().filter(|name| !MORE.contains(&name.as_str())) {
         let golden = golden(name);

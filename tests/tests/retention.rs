@@ -37,7 +37,7 @@ pub async fn linger(_cx: &StepCx) -> Result<(), PlainFailure> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "me", labels(turn: u32 = turn))]
+#[saga(version = 1, owner = "me", labels(turn: u32 = turn), allow(busy_loop))]
 pub async fn hasty(cx: &mut Saga, turn: u32) -> Result<u32, PlainFailure> {
     linger(cx).await?;
     again(cx, hasty(turn + 1)).await

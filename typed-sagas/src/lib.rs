@@ -63,7 +63,7 @@ pub use saga_core::{
     RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun, Status,
     Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason, all,
     blobs, contract, decide, definition, first, inside, join, journal, operator, outbox, participant, replay, shards,
-    store, time, trace,
+    store, time, trace, undo_on_error,
 };
 
 #[cfg(feature = "console")]

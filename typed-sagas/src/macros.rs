@@ -78,6 +78,7 @@
 ///
 /// ## `may_stay`
 /// The effect may stay when the run is undone, and nobody can look it up, as a mail. After a lost reply it may or may not exist, and nobody is asked.
+/// With `worth`, it causes the warning `money_may_stay`.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(may_stay, not_idempotent)]
@@ -175,6 +176,7 @@
 /// | `owner = ".."` | who reviews this step; the saga's owner if not said |
 /// | `approval = "two"` | decisions of operators that cannot be taken back need a second person |
 /// | `redact(input, output)` | people who look at the run do not see these |
+/// | `allow(misused_key, ..)` | turns off the named warnings for this step. Each warning shows its name |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, PlainFailure, StepCx, step};
@@ -231,8 +233,9 @@ pub use saga_macros::typed_step as step;
 /// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
 /// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
 /// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()),
-/// [`since`](crate::since()) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
+/// [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
 /// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
+/// An `.await` may be an argument of `vec!`, `format!` and `matches!`. For other macros, await into a variable first.
 ///
 /// | property | means |
 /// | --- | --- |
@@ -245,6 +248,7 @@ pub use saga_macros::typed_step as step;
 /// | `labels(customer: String = order.customer)` | values from the inputs by which lists find its runs; see [`Label`](crate::Label) |
 /// | `alone(account)`, `alone(account = order.account)` | one run at a time for each value of this input or expression, among all sagas that use this name |
 /// | `continues = v1::trip` | this version takes over the open runs of that one. It compiles only if they can go on; new calls stand behind [`since`](crate::since()) |
+/// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |
 /// | `crate = path` | where the library is, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
@@ -265,7 +269,9 @@ pub use saga_macros::typed_saga as saga;
 /// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it in each saga as if it stood there.
 ///
 /// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may take and return evidence. Whoever
-/// calls it names it in `parts(..)`: a saga, or another part.
+/// calls it names it in `parts(..)`: a saga, or another part. `#[part(allow(half_done, ..))]` turns off the named warnings.
+///
+/// If a part returns `Err`, its completed steps keep their effects. Wrap the call in [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
 ///
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, part, saga, step};
@@ -311,6 +317,7 @@ pub use saga_macros::typed_part as part;
 /// | `inner` | what the error in this variant proves: `#[failure(inner)] Bank(#[from] BankError)`. Its code and reference count too |
 /// | `code = ".."` | a short code for operators and metrics |
 /// | `reference = field` | the other side's name for the request |
+/// | `allow(overridden_class)` | turns off the named warning, for a variant or for the whole type |
 /// | `crate = path` | on the type: where the library is |
 /// ```
 /// use serde::{Deserialize, Serialize};
@@ -335,6 +342,7 @@ pub use saga_macros::TypedFailure as Failure;
 
 /// Makes a type a message that a saga can wait for. `#[signal(name = "..")]` gives it another name than its type's, `#[signal(crate = path)]` says where the library is.
 /// `#[signal(answer = Type)]` makes it a request: the saga takes it with [`request`](crate::request()), and its sender waits for the answer.
+/// `#[signal(allow(skipped_field))]` turns off the named warning.
 ///
 /// | for people | means |
 /// | --- | --- |
@@ -365,7 +373,7 @@ pub use saga_macros::TypedFailure as Failure;
 pub use saga_macros::TypedSignal as Signal;
 
 /// Lets each step ask for its part of an engine's environment: a step with `StepCx<Bank>` gets the field of type `Bank`. `#[environment(crate = path)]` says
-/// where the library is.
+/// where the library is. A step that takes a plain `&StepCx` needs no field.
 /// ```
 /// use typed_sagas::{Environment, Provides};
 ///

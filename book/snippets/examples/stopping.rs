@@ -45,9 +45,9 @@ pub async fn published(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-#[allow(deprecated, reason = "it waits for longer than it may, to show what happens then")]
 // ANCHOR: deadline
-#[saga(version = 1, owner = "me", deadline = "50ms")]
+/// Sleeps past its deadline on purpose.
+#[saga(version = 1, owner = "me", deadline = "50ms", allow(outlasts_deadline))]
 pub async fn late(cx: &mut Saga) -> Result<(), Refusal> {
     reserve(cx).await?;
     sleep(cx, days(1)).await;

@@ -1,6 +1,6 @@
 //! The chapter on what the compiler says is complete: it shows every case that does not compile, once, with its message.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 fn book() -> PathBuf {
@@ -42,4 +42,18 @@ fn every_rule_has_words_of_its_own() {
             assert!(!words.starts_with("```"), "{}: `{title}` shows code before it says anything", path.display());
         }
     }
+}
+
+#[test]
+fn the_table_of_warnings_lists_every_name() {
+    let lints = std::fs::read_to_string(book().join("../../saga-macros/src/lint.rs")).unwrap();
+    let (_, list) = lints.split_once("\nlints! {\n").unwrap();
+    let (list, _) = list.split_once("\n}").unwrap();
+    let declared: BTreeSet<&str> = list.lines().filter_map(|line| line.split('"').nth(1)).collect();
+    assert!(declared.contains("half_done"), "the list of warnings was not found");
+
+    let index = std::fs::read_to_string(book().join("compiler/index.md")).unwrap();
+    let (_, section) = index.split_once("\n## Warnings\n").unwrap();
+    let listed: BTreeSet<&str> = section.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next()).collect();
+    assert_eq!(listed, declared);
 }

@@ -61,5 +61,7 @@ pub mod stores;
 pub mod tenants;
 #[path = "../examples/transactional.rs"]
 pub mod transactional;
+#[path = "../examples/undo_on_error.rs"]
+pub mod undo_on_error;
 #[path = "../examples/versions.rs"]
 pub mod versions;

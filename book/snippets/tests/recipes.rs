@@ -1,7 +1,13 @@
 //! The recipes of the book, each with the tests that run it and explore it.
 
+#[path = "../examples/recipes/agent.rs"]
+pub mod agent;
 #[path = "../examples/recipes/dunning.rs"]
 pub mod dunning;
+#[path = "../examples/recipes/lock.rs"]
+pub mod lock;
+#[path = "../examples/recipes/shipments.rs"]
+pub mod shipments;
 #[path = "../examples/recipes/simulated.rs"]
 pub mod simulated;
 #[path = "../examples/recipes/subscription.rs"]

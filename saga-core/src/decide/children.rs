@@ -78,8 +78,11 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
         }
         Entry::ChildRecalled { call } => {
-            let lost =
-                if run.is_rewound(*call) { "it goes back to an earlier step" } else { "another branch was first" };
+            let lost = if run.is_rewound(*call) {
+                "it goes back to an earlier step"
+            } else {
+                "another branch was first, or its block failed"
+            };
             let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::words);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
             child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()

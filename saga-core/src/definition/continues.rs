@@ -3,52 +3,20 @@
 //! It walks both machines side by side, and compares the calls that a journal records. It proves shapes, not values: a condition that chooses another
 //! branch than before is found by a replay.
 
-use super::checked::Text;
-use super::flow::same_text;
-use super::{Definition, LONGEST_BODY, NodeKind, On};
-
-/// The mark at which a body asks under which version its run began.
-pub(crate) const SINCE: &str = "since a version";
+use super::check::is_loop;
+use super::marks::{AGAIN, BLOCK, SINCE};
+use super::states::{Follow, States};
+use super::text::{Text, same_text, starts_with};
+use super::{Definition, LONGEST_BODY, NodeKind};
 
 /// So many pairs of places are followed.
 const MOST: usize = 4 * LONGEST_BODY;
-
-/// A set of states.
-#[derive(Clone, Copy)]
-struct States([u128; 2]);
-
-impl States {
-    const NONE: States = States([0; 2]);
-
-    const fn with(mut self, state: usize) -> States {
-        self.0[state / 128] |= 1 << (state % 128);
-        self
-    }
-
-    const fn is(self, other: States) -> bool {
-        self.0[0] == other.0[0] && self.0[1] == other.0[1]
-    }
-
-    const fn has(self, state: usize) -> bool {
-        self.is(self.with(state))
-    }
-
-    /// Takes the first one out.
-    const fn pop(&mut self) -> Option<usize> {
-        let half = (self.0[0] == 0) as usize;
-        if self.0[half] == 0 {
-            return None;
-        }
-        let bit = self.0[half].trailing_zeros() as usize;
-        self.0[half] &= !(1 << bit);
-        Some(half * 128 + bit)
-    }
-}
+const NONE: usize = usize::MAX;
 
 /// One way out of a state.
 #[derive(Clone, Copy)]
 enum Way {
-    Outcome(On),
+    Outcome(Follow),
     /// The branch of a fork with this number.
     Branch(usize),
 }
@@ -57,7 +25,6 @@ impl Definition {
     /// Ends the compilation unless the open runs of `old` can go on in this machine. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
-    #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
     pub const fn continues(&self, old: &Definition) {
         assert!(
             same_text(self.name, old.name),
@@ -67,19 +34,16 @@ impl Definition {
             old.version < self.version,
             "a saga continues an earlier version of itself: give this one a higher `version`"
         );
-        if let Some((from, to)) = self.first_misfit(old) {
-            if self.has_a_namesake_of(to) {
-                let text = named(Text::new(), to).and(
-                    " is another function than in the earlier version, whose open runs may have its inputs and its output in their journals: call the same step in both versions, or give the new one another name",
-                );
-                panic!("{}", text.as_str())
-            }
-            let text = named(Text::new().and("an open run of the earlier version could not go on: after "), from);
-            let text = named(text.and(" it may have come to "), to).and(
-                ", and this body has no such call there. Put a new call behind `if since(cx, VERSION).await` and keep an old one behind `if !since(cx, VERSION).await`, or remove `continues` and register both versions",
-            );
-            panic!("{}", text.as_str())
+        let Some((from, to)) = self.first_misfit(old) else { return };
+        if self.has_a_namesake_of(to) {
+            let rest = " is another function than in the earlier version, whose open runs may have its inputs and output \
+                        in their journals: call the same step in both versions, or give the new one another name";
+            named(Text::of(&[]), to).and(&[rest]).report()
         }
+        let text = named(Text::of(&["an open run of the earlier version could not continue: after "]), from);
+        let rest = ", which this body does not call there. Put new calls inside `if since(cx, VERSION).await`, and keep \
+                    removed ones inside `if !since(cx, VERSION).await`";
+        named(text.and(&[" it may have reached "]), to).and(&[rest]).report()
     }
 
     /// Ends the compilation with `message` unless the signature of the earlier version contains `part`. Used by generated code.
@@ -111,115 +75,197 @@ impl Definition {
 
     /// Two places of `old`, one after the other, of which this machine has only the first.
     const fn first_misfit<'a>(&self, old: &'a Definition) -> Option<(&'a NodeKind, &'a NodeKind)> {
-        // A place of the old machine, and all places of this one that the same calls lead to.
-        let mut pairs = [(0, States::NONE.with(0)); MOST];
+        let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
+        let (theirs_with_items, alike) = (Traces::of(old, false), self.alike(old, ours.calls, theirs.calls));
+        // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that place.
+        let mut pairs = [(0, States::one(0), NONE); MOST];
+        let mut latest = [NONE; LONGEST_BODY];
+        // The arms of a `match` in a loop all lead to the same places.
+        let mut compared = [(States::NONE, States::NONE); 2];
+        let mut followed = [(States::NONE, States::NONE); 2];
         let (mut known, mut done) = (1, 0);
         while done < known {
-            let (from, ours) = pairs[done];
+            let (from, places, _) = pairs[done];
             let kind = &old.nodes[from].kind;
-            let ways = match (kind, kind.contract()) {
-                (NodeKind::Fork, _) => old.next(from).len(),
-                (_, Some(contract)) if !contract.retriable => 2,
-                _ => 1,
-            };
+            let is_fork = matches!(kind, NodeKind::Fork);
+            let ways = if is_fork { old.next(from).len() } else { 1 + kind.can_be_refused() as usize };
             let mut number = 0;
             while number < ways {
-                let way = match kind {
-                    NodeKind::Fork => Way::Branch(number),
-                    _ => Way::Outcome(if number == 0 { On::Done } else { On::Refused }),
+                let way = match number {
+                    _ if is_fork => Way::Branch(number),
+                    0 => Way::Outcome(Follow::Done),
+                    _ => Way::Outcome(Follow::Refused),
                 };
-                let (mut theirs, candidates) =
-                    (old.calls_after(States::NONE.with(from), way), self.calls_after(ours, way));
-                while let Some(to) = theirs.pop() {
-                    let fitting = self.like(candidates, old, to);
-                    if fitting.is(States::NONE) {
+                let side = number % 2;
+                number += 1;
+                let next = if !is_fork && followed[side].0.is(places) {
+                    followed[side].1
+                } else {
+                    ours.after(self, places, way)
+                };
+                if !is_fork {
+                    followed[side] = (places, next);
+                }
+                // Where both versions have a loop, a replay has to tell whether both skip it for the same values.
+                let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
+                let mut targets = traces.after(old, States::one(from), way).and(theirs.calls);
+                if compared[side].0.is(targets) && compared[side].1.is(next) {
+                    continue;
+                }
+                compared[side] = (targets, next);
+                while let Some(to) = targets.pop() {
+                    let (fitting, mut seen) = (next.and(alike[to]), latest[to]);
+                    if fitting.is_empty() {
                         return Some((kind, &old.nodes[to].kind));
                     }
-                    let mut seen = 0;
-                    while seen < known && !(pairs[seen].0 == to && pairs[seen].1.is(fitting)) {
-                        seen += 1;
+                    while seen != NONE && !pairs[seen].1.is(fitting) {
+                        seen = pairs[seen].2;
                     }
-                    if seen == known {
+                    if seen == NONE {
                         assert!(
                             known < MOST,
-                            "these versions have too many ways to compare: remove `continues`, and register both"
+                            "these versions have too many paths to compare: remove `continues`, and register both"
                         );
-                        pairs[known] = (to, fitting);
+                        (pairs[known], latest[to]) = ((to, fitting, latest[to]), known);
                         known += 1;
                     }
                 }
-                number += 1;
             }
             done += 1;
         }
         None
     }
 
-    /// The next places that leave a trace in a journal.
-    const fn calls_after(&self, mut from: States, way: Way) -> States {
-        let (mut reached, mut open, mut calls) = (States::NONE, States::NONE, States::NONE);
-        while let Some(state) = from.pop() {
-            let (next, mut edge) = (self.next(state), 0);
-            while edge < next.len() {
-                let is_taken = match (way, next[edge].on) {
-                    (Way::Branch(number), _) => edge == number,
-                    (Way::Outcome(On::Done), On::Refused) | (Way::Outcome(On::Refused), On::Done) => {
-                        self.nodes[state].kind.contract().is_none()
-                    }
-                    _ => true,
-                };
-                if is_taken {
-                    open = open.with(next[edge].to as usize);
-                }
-                edge += 1;
-            }
+    /// For each of `theirs`, those of `ours` that a journal cannot tell from it.
+    const fn alike(&self, old: &Definition, mut ours: States, mut theirs: States) -> [States; LONGEST_BODY] {
+        const SLOTS: usize = 2 * LONGEST_BODY;
+        let mut table = [(0, States::NONE); SLOTS];
+        while let Some(place) = ours.pop() {
+            let hash = self.trace_of(place);
+            let slot = slot_of(&table, hash);
+            table[slot] = (hash, table[slot].1.with(place));
         }
-        while let Some(state) = open.pop() {
-            let kind = &self.nodes[state].kind;
-            if reached.has(state) || matches!(kind, NodeKind::Return(_)) || kind.is_mark(super::turns::AGAIN) {
-                continue;
-            }
-            reached = reached.with(state);
-            if !matches!(kind, NodeKind::Branch(_)) && !kind.is_mark(SINCE) {
-                calls = calls.with(state);
-                continue;
-            }
-            let (next, mut edge) = (self.next(state), 0);
-            while edge < next.len() {
-                open = open.with(next[edge].to as usize);
-                edge += 1;
-            }
-        }
-        calls
-    }
-
-    /// Those of these places that a journal cannot tell from the place of `old`.
-    const fn like(&self, mut places: States, old: &Definition, theirs: usize) -> States {
-        let mut alike = States::NONE;
-        while let Some(ours) = places.pop() {
-            let is_alike = match (&self.nodes[ours].kind, &old.nodes[theirs].kind) {
-                (NodeKind::Fork, NodeKind::Fork) => self.next(ours).len() == old.next(theirs).len(),
-                (NodeKind::Signal { name, .. }, NodeKind::Signal { name: other, .. }) => same_text(name, other),
-                // No constant can compare the types of two functions.
-                (NodeKind::Step(ours), NodeKind::Step(theirs)) if !same_text(ours.module, theirs.module) => false,
-                (ours, theirs) => super::fingerprint::of_call(ours) == super::fingerprint::of_call(theirs),
-            };
-            if is_alike {
-                alike = alike.with(ours);
-            }
+        let mut alike = [States::NONE; LONGEST_BODY];
+        while let Some(place) = theirs.pop() {
+            alike[place] = table[slot_of(&table, old.trace_of(place))].1;
         }
         alike
+    }
+
+    /// A hash of what a place leaves in a journal.
+    const fn trace_of(&self, place: usize) -> u64 {
+        use super::fingerprint::{of_call, text};
+        match &self.nodes[place].kind {
+            kind @ NodeKind::Fork => of_call(kind) ^ self.nodes[place].edges as u64,
+            NodeKind::Signal { name, .. } => of_call(&NodeKind::Signal { name, bounded: true }),
+            // No constant can compare the types of two functions, so it has to be the same function.
+            kind @ NodeKind::Step(step) => text(of_call(kind), step.module),
+            kind => of_call(kind),
+        }
+    }
+}
+
+const fn slot_of(table: &[(u64, States)], hash: u64) -> usize {
+    let mut slot = (hash >> 16) as usize % table.len();
+    while table[slot].0 != hash && !table[slot].1.is_empty() {
+        slot = (slot + 1) % table.len();
+    }
+    slot
+}
+
+/// The places of a machine that leave a trace in a journal, and which of them come next from each node.
+struct Traces {
+    calls: States,
+    /// The heads of `for` and `while` loops.
+    loops: States,
+    /// The calls that come first from each node on, and the heads of the loops on the way there.
+    next: [States; LONGEST_BODY],
+    /// The same for a transition that enters a loop.
+    entering: [States; LONGEST_BODY],
+}
+
+impl Traces {
+    /// Unless `may_skip_loops`, a loop that is entered has at least one iteration.
+    const fn of(definition: &Definition, may_skip_loops: bool) -> Traces {
+        let none = [States::NONE; LONGEST_BODY];
+        let mut traces = Traces { calls: States::NONE, loops: States::NONE, next: none, entering: none };
+        let (mut silent, mut silent_count, mut node) = ([0; LONGEST_BODY], 0, definition.nodes.len());
+        while node > 0 {
+            node -= 1;
+            let is_silent = match &definition.nodes[node].kind {
+                NodeKind::Return(_) => continue,
+                kind @ NodeKind::Value(_) if kind.is_mark(AGAIN) => continue,
+                kind @ NodeKind::Value(_) => kind.is_mark(SINCE) || kind.is_mark(BLOCK),
+                NodeKind::Branch(label) if is_loop(label) && !starts_with(label, "loop") => {
+                    (traces.loops, traces.next[node]) = (traces.loops.with(node), States::one(node));
+                    true
+                }
+                kind => matches!(kind, NodeKind::Branch(_)),
+            };
+            if is_silent {
+                (silent[silent_count], silent_count) = (node, silent_count + 1);
+            } else {
+                (traces.calls, traces.next[node]) = (traces.calls.with(node), States::one(node));
+            }
+            traces.entering[node] = traces.next[node];
+        }
+        let mut has_grown = true;
+        while has_grown {
+            has_grown = false;
+            let mut number = 0;
+            while number < silent_count {
+                let node = silent[number];
+                let (mut edges, mut next) = (definition.next(node), traces.next[node]);
+                let mut entering = traces.entering[node];
+                // The first transition of a loop's head leads into its body.
+                let mut is_entry = true;
+                while let [edge, others @ ..] = edges {
+                    let reached = traces.along(node, edge.to as usize);
+                    next = next.or(reached);
+                    if is_entry || may_skip_loops || !traces.loops.has(node) {
+                        entering = entering.or(reached);
+                    }
+                    (edges, is_entry) = (others, false);
+                }
+                has_grown |= !next.is(traces.next[node]) || !entering.is(traces.entering[node]);
+                (traces.next[node], traces.entering[node]) = (next, entering);
+                number += 1;
+            }
+        }
+        traces
+    }
+
+    const fn along(&self, from: usize, to: usize) -> States {
+        if from < to { self.entering[to] } else { self.next[to] }
+    }
+
+    const fn after(&self, definition: &Definition, mut places: States, way: Way) -> States {
+        let mut next = States::NONE;
+        while let Some(place) = places.pop() {
+            let (edges, is_call) = (definition.next(place), definition.nodes[place].kind.contract().is_some());
+            let mut successors = match way {
+                Way::Branch(number) => States::one(edges[number].to as usize),
+                Way::Outcome(follow) if is_call => definition.successors(place, follow),
+                Way::Outcome(_) => {
+                    definition.successors(place, Follow::Done).or(definition.successors(place, Follow::Refused))
+                }
+            };
+            while let Some(to) = successors.pop() {
+                next = next.or(self.along(place, to));
+            }
+        }
+        next
     }
 }
 
 const fn named(text: Text, place: &NodeKind) -> Text {
     match place {
-        NodeKind::Step(contract) | NodeKind::Child { contract, .. } => text.and("`").and(contract.name).and("`"),
-        NodeKind::Signal { name, .. } => text.and("the wait for `").and(name).and("`"),
-        NodeKind::Value(name) => text.and("`").and(name).and("`"),
-        NodeKind::Start => text.and("its start"),
-        NodeKind::Sleep => text.and("a sleep"),
-        NodeKind::Fork => text.and("the beginning of branches"),
-        _ => text.and("the end of a branch"),
+        NodeKind::Step(contract) | NodeKind::Child { contract, .. } => text.and(&["`", contract.name, "`"]),
+        NodeKind::Signal { name, .. } => text.and(&["the wait for `", name, "`"]),
+        NodeKind::Value(name) => text.and(&["`", name, "`"]),
+        NodeKind::Start => text.and(&["its start"]),
+        NodeKind::Sleep => text.and(&["a sleep"]),
+        NodeKind::Fork => text.and(&["the beginning of branches"]),
+        _ => text.and(&["the end of a branch"]),
     }
 }

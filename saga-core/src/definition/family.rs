@@ -4,6 +4,7 @@
 //! moving a step into a child never removes a check. Detached runs count as one lasting effect of the run that starts
 //! them, and their own steps are not part of the summary.
 
+use super::check::Layout;
 use super::{Definition, NodeKind};
 use crate::contract::Reversibility;
 use serde::{Deserialize, Serialize};
@@ -38,22 +39,44 @@ pub(crate) struct Family {
     pub(crate) lasting: Option<Lasting<&'static str>>,
     /// Whether a step declares `approval`.
     pub(crate) has_approval: bool,
+    /// Whether a step is compensable.
+    pub(crate) has_undo: bool,
+    /// Whether it starts a detached saga that has a pivot, or that starts one in turn.
+    pub(crate) starts_a_pivot: bool,
 }
 
 impl Family {
-    const NOTHING: Family = Family { has_pivot: false, lasting: None, has_approval: false };
+    const NOTHING: Family =
+        Family { has_pivot: false, lasting: None, has_approval: false, has_undo: false, starts_a_pivot: false };
 }
 
 impl NodeKind {
+    /// Whether the call itself has an effect that no undo removes. A compensable child has none.
+    pub(super) const fn has_a_lasting_effect(&self) -> bool {
+        matches!(self.contract(), Some(call) if !call.is_compensable()) && self.family().lasting.is_some()
+    }
+
+    /// Whether the call has an effect that is undone with the run. A child without a compensable step has none.
+    pub(super) const fn has_an_undo(&self) -> bool {
+        match self {
+            NodeKind::Step(step) => step.is_compensable(),
+            NodeKind::Child { contract, .. } => contract.is_compensable() && self.family().has_undo,
+            _ => false,
+        }
+    }
+
     pub(crate) const fn family(&self) -> Family {
         match self {
             NodeKind::Step(step) => {
                 let is_harmless = step.is_compensable() || step.is_read_only() || step.may_be_left_unknown();
                 let lasting = if is_harmless { None } else { Some(Lasting::Step(step.name)) };
-                Family { has_pivot: step.is_irreversible(), lasting, has_approval: step.two_people }
+                let (has_pivot, has_undo) = (step.is_irreversible(), step.is_compensable());
+                Family { has_pivot, lasting, has_approval: step.two_people, has_undo, starts_a_pivot: false }
             }
-            NodeKind::Child { contract, .. } if self.is_detached() => {
-                Family { lasting: Some(Lasting::Start(contract.name)), ..Family::NOTHING }
+            NodeKind::Child { contract, definition } if self.is_detached() => {
+                let Family { has_pivot, starts_a_pivot, .. } = definition.family();
+                let starts_a_pivot = has_pivot || starts_a_pivot;
+                Family { lasting: Some(Lasting::Start(contract.name)), starts_a_pivot, ..Family::NOTHING }
             }
             NodeKind::Child { definition, .. } => definition.family(),
             _ => Family::NOTHING,
@@ -68,6 +91,8 @@ impl Definition {
             let call = if self.is_after_undo(node) { Family::NOTHING } else { self.nodes[node].kind.family() };
             all.has_pivot |= call.has_pivot;
             all.has_approval |= call.has_approval;
+            all.has_undo |= call.has_undo;
+            all.starts_a_pivot |= call.starts_a_pivot;
             if all.lasting.is_none() {
                 all.lasting = call.lasting;
             }
@@ -120,7 +145,7 @@ impl Definition {
             if after.has_pivot && !before.has_pivot {
                 return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
             }
-            let outlives = after.lasting.is_some() && self.outermost_race(index).is_some();
+            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
             outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
         })
     }

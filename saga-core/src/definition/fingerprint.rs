@@ -47,12 +47,10 @@ const fn byte(hash: u64, byte: u8) -> u64 {
     (hash ^ byte as u64).wrapping_mul(0x0000_0100_0000_01b3)
 }
 
-const fn text(mut hash: u64, text: &str) -> u64 {
-    let bytes = text.as_bytes();
-    let mut index = 0;
-    while index < bytes.len() {
-        hash = byte(hash, bytes[index]);
-        index += 1;
+pub(super) const fn text(mut hash: u64, text: &str) -> u64 {
+    let mut bytes = text.as_bytes();
+    while let [first, rest @ ..] = bytes {
+        (hash, bytes) = (byte(hash, *first), rest);
     }
     byte(hash, 0xff)
 }

@@ -5,29 +5,34 @@
 //! picture and the guard of running instances all read the same value.
 
 mod blueprint;
-mod checked;
+mod check;
 mod continues;
 mod draw;
 mod family;
 mod fingerprint;
 mod flow;
+mod marks;
+#[doc(hidden)]
+pub mod notes;
 #[doc(hidden)]
 pub mod outline;
 mod parts;
-mod races;
-mod turns;
+mod states;
+mod text;
 mod values;
 
 pub use blueprint::{Blueprint, BlueprintEdge, BlueprintNode, Promise, Shape};
-pub use checked::{Checked, can_be_required, required};
-pub(crate) use continues::SINCE;
+#[doc(hidden)]
+pub use check::PartSummary;
+pub use check::{Checked, can_be_required, required};
 pub(crate) use family::Lasting;
 pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub(crate) use flow::DEADLINE;
-pub use flow::{Fault, Flow, LONGEST_BODY};
-pub(crate) use parts::{Spliced, part_node};
-pub(crate) use races::{ANSWERS, SHOWS};
+pub use flow::{Fault, Flow};
+pub(crate) use marks::{ANSWERS, SHOWS, SINCE};
+pub(crate) use parts::{Spliced, SplicedNotes, part_node};
+pub use states::LONGEST_BODY;
 pub(crate) use values::{SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
@@ -130,7 +135,7 @@ impl NodeKind {
     /// An undo, where `step` is what it undoes. Anything else is as it was.
     const fn of(self, step: &NodeKind) -> NodeKind {
         match (self, step) {
-            (NodeKind::Value(name), NodeKind::Step(step)) if flow::same_text(name, "undo") => {
+            (NodeKind::Value(name), NodeKind::Step(step)) if text::same_text(name, "undo") => {
                 NodeKind::Value(step.name)
             }
             (other, _) => other,
@@ -141,14 +146,14 @@ impl NodeKind {
     const fn undoes(&self) -> Option<&'static str> {
         match *self {
             NodeKind::Value(name) if !crate::contract::outline::split(name, b' ').1.is_empty() => None,
-            NodeKind::Value(name) if !flow::same_text(name, "now") && !flow::same_text(name, "new_uuid") => Some(name),
+            NodeKind::Value(name) if !text::same_text(name, "now") && !text::same_text(name, "new_uuid") => Some(name),
             _ => None,
         }
     }
 
     /// Whether it is the mark with this name.
     const fn is_mark(&self, mark: &str) -> bool {
-        matches!(self, NodeKind::Value(name) if flow::same_text(name, mark))
+        matches!(self, NodeKind::Value(name) if text::same_text(name, mark))
     }
 
     /// What stands in a picture for a value or an undo.
@@ -229,7 +234,7 @@ impl Definition {
                 NodeKind::Step(step) => {
                     let mut redacted = step.redacted;
                     while let [name, others @ ..] = redacted {
-                        if turns::is_among(name, names) {
+                        if text::is_among(name, names) {
                             return Some((step.name, *name));
                         }
                         redacted = others;
@@ -249,10 +254,29 @@ impl Definition {
 
     const fn has_mark(&self, mark: &str) -> bool {
         let mut node = 0;
-        while node < self.nodes.len() && !self.nodes[node].kind.is_mark(mark) {
+        let count = self.nodes.len();
+        while node < count && !matches!(self.nodes[node].kind, NodeKind::Value(name) if text::same_text(name, mark)) {
             node += 1;
         }
-        node < self.nodes.len()
+        node < count
+    }
+
+    /// Whether its body can call [`again`](crate::again()).
+    pub const fn is_endless(&self) -> bool {
+        self.has_mark(marks::AGAIN)
+    }
+
+    /// Whether its body can withdraw calls: those of a branch that loses a race, or of an `undo_on_error!` block.
+    pub(crate) const fn has_races(&self) -> bool {
+        self.has_mark(marks::RACE) || self.has_mark(marks::BLOCK)
+    }
+
+    /// The name of the step or child that is called at a node; empty for any other node.
+    const fn name_at(&self, node: usize) -> &'static str {
+        match self.nodes[node].kind {
+            NodeKind::Step(contract) | NodeKind::Child { contract, .. } => contract.name,
+            _ => "",
+        }
     }
 
     /// Whether there is an irreversible step in it, or in a child of it.
@@ -329,7 +353,7 @@ impl Definition {
     pub(crate) const fn waits_for(&self, signal: &str) -> bool {
         let mut node = 0;
         while node < self.nodes.len()
-            && !matches!(self.nodes[node].kind, NodeKind::Signal { name, .. } if flow::same_text(name, signal))
+            && !matches!(self.nodes[node].kind, NodeKind::Signal { name, .. } if text::same_text(name, signal))
         {
             node += 1;
         }

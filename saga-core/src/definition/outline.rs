@@ -8,11 +8,12 @@
 //! microseconds or nothing, the states, the transitions, and the words of branches and then of transitions, one to a line. The rest is the owner,
 //! who may have any name.
 //!
-//! States: a letter each (`^` start, `s` step, `u` undo, `w` wait, `b` branch, `a` again, `r` race, `f` fork, `n` end of a branch, `j` joined, `o` returns `Ok`, `e` returns `Err`, `x`
+//! States: a letter each (`^` start, `s` step, `u` undo, `w` wait, `b` branch, `a` again, `r` race, `k` and `z` begin and end
+//! `undo_on_error!`, `f` fork, `n` end of a branch, `j` joined, `o` returns `Ok`, `e` returns `Err`, `x`
 //! returns either), for a step its number and a `:`, for an undo its number and that of the step that it undoes, likewise, then how many transitions leave it. Transitions, in the order of the states they leave: the number
 //! of the state they lead to, then `.` always, `+` done, `-` refused, then `'` if they have words.
 
-use super::{Definition, Edge, Node, NodeKind, On, Returned};
+use super::{Definition, Edge, Node, NodeKind, On, Returned, marks};
 use crate::contract::outline::split;
 use core::time::Duration;
 
@@ -97,8 +98,10 @@ pub const fn nodes<const N: usize>(
                 NodeKind::Branch(line)
             }
             b'f' => NodeKind::Fork,
-            b'a' => NodeKind::Value(super::turns::AGAIN),
-            b'r' => NodeKind::Value(super::races::RACE),
+            b'a' => NodeKind::Value(marks::AGAIN),
+            b'r' => NodeKind::Value(marks::RACE),
+            b'k' => NodeKind::Value(marks::BLOCK),
+            b'z' => NodeKind::Value(marks::BLOCK_FAILED),
             b'n' => NodeKind::BranchEnd,
             b'j' => NodeKind::Joined,
             b'o' => NodeKind::Return(Returned::Ok),

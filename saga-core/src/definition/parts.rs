@@ -2,13 +2,14 @@
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
-use super::flow::same_text;
+use super::notes::{Calls, Note};
+use super::states::{Follow, States, nodes_where};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
 
 const MOST_EDGES: usize = 4 * LONGEST_BODY;
 
-/// Marks the call of a part. No module has this name.
+/// Marks the call of a part: a child always has a name.
 const PART: StepContract = StepContract::plain("", "a part", Reversibility::ReadOnly, Idempotency::Idempotent);
 
 /// The call of a part, in a machine as its author wrote it.
@@ -20,27 +21,32 @@ impl Definition {
     /// The machine of the part that is called at this node.
     pub(super) const fn part_at(&self, index: usize) -> Option<&'static Definition> {
         match self.nodes[index].kind {
-            NodeKind::Child { contract, definition } if same_text(contract.module, PART.module) => Some(definition),
+            NodeKind::Child { contract, definition } if contract.name.is_empty() => Some(definition),
             _ => None,
         }
     }
+}
 
-    /// How many states this node becomes.
-    pub(super) const fn spliced_length(&self, index: usize) -> usize {
-        match self.part_at(index) {
-            Some(part) => part.nodes.len(),
-            None => 1,
+/// Where each node of a written machine begins once its parts are in place.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Offsets([u16; LONGEST_BODY + 1]);
+
+impl Offsets {
+    pub(super) const fn of(written: &Definition) -> Offsets {
+        let (mut first, mut index, count) = ([0; LONGEST_BODY + 1], 0, written.nodes.len());
+        while index < count {
+            let length = match written.part_at(index) {
+                Some(part) => part.nodes.len(),
+                None => 1,
+            };
+            first[index + 1] = first[index] + length as u16;
+            index += 1;
         }
+        Offsets(first)
     }
 
-    /// The first of them.
-    pub(super) const fn spliced_index(&self, index: usize) -> usize {
-        let (mut spliced, mut node) = (0, 0);
-        while node < index {
-            spliced += self.spliced_length(node);
-            node += 1;
-        }
-        spliced
+    pub(super) const fn first(&self, index: usize) -> usize {
+        self.0[index] as usize
     }
 }
 
@@ -50,6 +56,7 @@ pub(crate) struct Spliced {
     edges: [Edge; MOST_EDGES],
     node_count: usize,
     edge_count: usize,
+    offsets: Offsets,
 }
 
 impl Spliced {
@@ -59,6 +66,7 @@ impl Spliced {
             edges: [Edge { to: 0, on: On::Any, label: "" }; MOST_EDGES],
             node_count: 0,
             edge_count: 0,
+            offsets: Offsets::of(written),
         };
         let mut index = 0;
         while index < written.nodes.len() {
@@ -112,7 +120,7 @@ impl Spliced {
         let (next, mut edge) = (written.next(index), 0);
         while edge < next.len() {
             let Edge { to, on, label } = next[edge];
-            let to = written.spliced_index(to as usize) as u16;
+            let to = self.offsets.0[to as usize];
             match (returned, on) {
                 (None, _) => self.add_edge(Edge { to, on, label }),
                 (Some(Returned::Ok), On::Refused) | (Some(Returned::Err), On::Done) => {}
@@ -139,5 +147,121 @@ impl Spliced {
         self.edges[self.edge_count] = edge;
         self.edge_count += 1;
         self.nodes[self.node_count - 1].edges += 1;
+    }
+}
+
+const MOST_NOTES: usize = 2 * LONGEST_BODY;
+
+/// Room for the notes of a machine with its parts in place.
+pub(crate) struct SplicedNotes {
+    notes: [Note; MOST_NOTES],
+    count: usize,
+}
+
+impl SplicedNotes {
+    /// `of_parts` has the notes of each call of a part, in the order of the nodes.
+    pub(crate) const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
+        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES], count: 0 };
+        let offsets = Offsets::of(written);
+        // The calls whose evidence each part returns.
+        let (mut returned, mut index) = ([States::NONE; LONGEST_BODY], 0);
+        while let [notes, others @ ..] = of_parts {
+            if written.part_at(index).is_some() {
+                returned[index] = spliced.add_of_part(notes, offsets.0[index]);
+                of_parts = others;
+            }
+            index += 1;
+        }
+        while let [note, others @ ..] = own {
+            match *note {
+                Note::Settles { from, to, calls, all } => {
+                    let first = offsets.first(from as usize);
+                    let mut sources = match written.part_at(from as usize) {
+                        Some(part) => exits(written, from as usize, part, to as usize),
+                        None => States::one(0),
+                    };
+                    while let Some(source) = sources.pop() {
+                        let (from, to) = ((first + source) as u16, offsets.0[to as usize]);
+                        match calls {
+                            Calls::Of(_) => spliced.add(Note::Settles { from, to, calls, all }),
+                            Calls::At(call) => {
+                                let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                                while let Some(call) = calls.pop() {
+                                    spliced.add(Note::Settles { from, to, calls: Calls::At(call as u16), all });
+                                }
+                            }
+                        }
+                    }
+                }
+                Note::Returns(call) => {
+                    let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                    while let Some(call) = calls.pop() {
+                        spliced.add(Note::Returns(call as u16));
+                    }
+                }
+                Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
+                Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
+                Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
+                Note::Undoes(undo, evidence) => spliced.add(Note::Undoes(offsets.0[undo as usize], evidence)),
+                Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
+            }
+            own = others;
+        }
+        spliced
+    }
+
+    pub(crate) const fn notes(&'static self) -> &'static [Note] {
+        self.notes.split_at(self.count).0
+    }
+
+    /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
+    const fn add_of_part(&mut self, mut notes: &[Note], first: u16) -> States {
+        let mut returned = States::NONE;
+        while let [note, others @ ..] = notes {
+            match *note {
+                Note::Settles { from, to, calls, all } => {
+                    let calls = if let Calls::At(call) = calls { Calls::At(first + call) } else { calls };
+                    self.add(Note::Settles { from: first + from, to: first + to, calls, all });
+                }
+                Note::Returns(call) if ((first + call) as usize) < LONGEST_BODY => {
+                    returned = returned.with((first + call) as usize);
+                }
+                Note::Chooses(wait) => self.add(Note::Chooses(first + wait)),
+                Note::Request(wait) => self.add(Note::Request(first + wait)),
+                Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
+                Note::Undoes(undo, evidence) => self.add(Note::Undoes(first + undo, evidence)),
+                Note::Incomplete => self.add(Note::Incomplete),
+                Note::Returns(_) | Note::Keeps(_) => {}
+            }
+            notes = others;
+        }
+        returned
+    }
+
+    /// Without a [`Note::Settles`], an effect only counts as open for longer. So these take at most half of the room.
+    const fn add(&mut self, note: Note) {
+        let room = if matches!(note, Note::Settles { .. }) { MOST_NOTES / 2 } else { MOST_NOTES };
+        if self.count < room {
+            self.notes[self.count] = note;
+            self.count += 1;
+        }
+    }
+}
+
+/// The nodes of a part from which it goes on at the written node `to`.
+const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) -> States {
+    match (written.successors(call, Follow::Done).has(to), written.successors(call, Follow::Refused).has(to)) {
+        (true, false) => nodes_where!(part, NodeKind::Return(Returned::Ok | Returned::Either)),
+        (false, true) => nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)),
+        _ => nodes_where!(part, NodeKind::Return(_)),
+    }
+}
+
+const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[States; LONGEST_BODY], call: usize) -> States {
+    match written.part_at(call) {
+        Some(_) => returned[call],
+        // A machine that is too long is reported by `Spliced`.
+        None if offsets.first(call) >= LONGEST_BODY => States::NONE,
+        None => States::one(offsets.first(call)),
     }
 }

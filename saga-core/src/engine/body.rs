@@ -71,6 +71,12 @@ impl Body {
         self.exchange.next_call()
     }
 
+    /// The calls of the parts and branches that have failed so far, and whose error the body has handled.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn calls_of_failures(&self) -> Vec<CallNumber> {
+        self.exchange.take_failed()
+    }
+
     pub(crate) fn answer(&mut self, call: CallNumber, answer: Answer) {
         let answered = self.unanswered.iter().find(|request| request.call == call);
         let lost = answered.map_or(&[][..], lost_by);

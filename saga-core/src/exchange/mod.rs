@@ -17,6 +17,7 @@ use crate::run::{CallNumber, RunId, Timestamp};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -152,6 +153,8 @@ struct State {
     asked: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,
     fault: Option<Box<BodyFault>>,
+    /// The calls of the parts and branches that have failed, and whose error the body has handled.
+    failed: Vec<CallNumber>,
 }
 
 impl Saga {
@@ -166,18 +169,24 @@ impl Saga {
 pub(crate) struct Exchange {
     run: RunId,
     state: Arc<Mutex<State>>,
-    /// Set in a branch that can lose a race.
+    /// The innermost scope that collects calls.
     scope: Option<Arc<Scope>>,
 }
 
-/// The calls of one branch of a race, including those of the branches within it.
+/// The calls of one branch of a race, or of a compound, including those of the branches within it.
 #[derive(Debug)]
 pub(crate) struct Scope {
     calls: Mutex<Vec<CallNumber>>,
     outer: Option<Arc<Scope>>,
+    is_closed: AtomicBool,
 }
 
 impl Scope {
+    /// Lets [`Exchange::enter_scope`] remove it from the handle.
+    pub(crate) fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+    }
+
     pub(crate) fn take_calls(&self) -> Vec<CallNumber> {
         std::mem::take(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -190,8 +199,28 @@ impl Exchange {
 
     /// The same exchange for a branch of a race, and the list of that branch's calls.
     pub(crate) fn scoped(&self) -> (Exchange, Arc<Scope>) {
-        let scope = Arc::new(Scope { calls: Mutex::default(), outer: self.scope.clone() });
+        let scope =
+            Arc::new(Scope { calls: Mutex::default(), outer: self.scope.clone(), is_closed: AtomicBool::new(false) });
         (Exchange { scope: Some(scope.clone()), ..self.clone() }, scope)
+    }
+
+    /// Begins a scope on this very exchange.
+    pub(crate) fn enter_scope(&mut self) -> Arc<Scope> {
+        while let Some(closed) = self.scope.take_if(|scope| scope.is_closed.load(Ordering::Relaxed)) {
+            self.scope.clone_from(&closed.outer);
+        }
+        let scope;
+        (*self, scope) = self.scoped();
+        scope
+    }
+
+    pub(crate) fn note_failed(&self, calls: Vec<CallNumber>) {
+        self.with(|state| state.failed.extend(calls));
+    }
+
+    #[cfg(feature = "simulate")]
+    pub(crate) fn take_failed(&self) -> Vec<CallNumber> {
+        self.with(|state| std::mem::take(&mut state.failed))
     }
 
     pub(crate) fn run(&self) -> RunId {

@@ -296,7 +296,10 @@ fn words(entry: &Entry) -> String {
         Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
         Entry::BranchesLost { lost, .. } => {
             let calls: Vec<String> = lost.iter().map(ToString::to_string).collect();
-            format!("another branch was first: these calls end, and are undone: {}", calls.join(", "))
+            format!(
+                "another branch was first, or their block failed: these calls end, and are undone: {}",
+                calls.join(", ")
+            )
         }
         Entry::Detached { call: Some(_), saga, run, .. } => {
             format!("starts {saga}, which goes on by itself: run {run}")

@@ -5,7 +5,7 @@
 //! and the machine gets a `NotJournaled` node that our own message reports. If there is nothing of that name at all, the fallback
 //! *value* is found as well, and we leave it to rustc to say so.
 
-use super::environment::Provides;
+use super::environment::FindsEnvironment;
 use super::kind::{SagaType, SignalShape};
 use super::message::{Signal, SignalForm};
 use super::step::Step;
@@ -41,7 +41,7 @@ impl<S: Step> Site for S {
     const OUTLINE: &'static str = S::OUTLINE;
 }
 
-impl<S: Step, P: Provides<S::Env>> SiteOn<P> for S {
+impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S {
     fn register(table: &mut StepTable<P>) {
         table.add::<S>();
     }

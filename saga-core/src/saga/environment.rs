@@ -17,3 +17,29 @@ impl<E: Send + Sync + 'static> Provides<E> for E {
         self
     }
 }
+
+/// How a step gets its environment `E` from an engine whose environment is `P`. Used by generated code.
+pub trait FindsEnvironment<E, P> {
+    /// Returns the step's environment.
+    fn find(engine: &P) -> &E;
+}
+
+/// For a step that names an environment.
+#[derive(Debug)]
+pub enum ProvidedEnvironment {}
+
+impl<E, P: Provides<E>> FindsEnvironment<E, P> for ProvidedEnvironment {
+    fn find(engine: &P) -> &E {
+        engine.provide()
+    }
+}
+
+/// For a step that takes a plain `&StepCx`. It runs in every engine.
+#[derive(Debug)]
+pub enum NoEnvironment {}
+
+impl<P> FindsEnvironment<(), P> for NoEnvironment {
+    fn find(_: &P) -> &() {
+        &()
+    }
+}

@@ -6,7 +6,9 @@ use super::by_number::by_number_of_inputs;
 use super::call::Call;
 use super::inputs::{Input, InputReader};
 use super::kind::{Begun, Body, SagaType, Start};
+use super::message::Signal;
 use super::step::Step;
+use super::told::Request;
 use crate::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
@@ -76,38 +78,84 @@ impl<T, E> Ended for Result<T, E> {
     type Error = E;
 }
 
-/// An error that another one wraps.
+/// Answers questions about a type in a constant. The compiler finds an inherent constant before that of [`IsNot`].
 #[derive(Debug)]
-pub struct Wrapped<T>(PhantomData<fn() -> T>);
+pub struct Is<T>(PhantomData<fn() -> T>);
 
-impl<T: Failure> Wrapped<T> {
-    /// Found before that of [`AnyWrapped`] where the error has a class of its own.
-    #[deprecated(
-        note = "the error in this variant says itself what it proves, and this says the same of all its cases: write `#[failure(inner)]`"
-    )]
-    pub const CLASS: () = ();
+/// The answers for all other types.
+#[allow(missing_docs)]
+pub trait IsNot {
+    const BOOL: bool = false;
+    const FAILURE: bool = false;
+    const SIGNAL: bool = false;
+    const REQUEST: bool = false;
+    const GIVES_A_BOOL: bool = false;
+    const GIVES_A_SIGNAL: bool = false;
 }
 
-/// Stands in for errors without a class.
-pub trait AnyWrapped {
-    /// Nothing.
-    const CLASS: () = ();
+impl<T> IsNot for Is<T> {}
+
+#[allow(missing_docs)]
+impl Is<bool> {
+    pub const BOOL: bool = true;
 }
 
-impl<T> AnyWrapped for Wrapped<T> {}
-
-/// What a step answers.
-#[derive(Debug)]
-pub struct Answers<T>(PhantomData<T>);
-
-impl Answers<bool> {
-    /// Found before that of [`AnyAnswer`].
-    pub const YES_OR_NO: bool = true;
+#[allow(missing_docs)]
+impl<T: Failure> Is<T> {
+    pub const FAILURE: bool = true;
 }
 
-/// For all other answers.
-pub trait AnyAnswer {
-    /// Whether it is a yes or a no.
-    const YES_OR_NO: bool = false;
+#[allow(missing_docs)]
+impl<T: Signal> Is<T> {
+    pub const SIGNAL: bool = true;
 }
-impl<T> AnyAnswer for Answers<T> {}
+
+#[allow(missing_docs)]
+impl<T: Request> Is<T> {
+    pub const REQUEST: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<S: SagaType<Output = bool>> Is<S> {
+    pub const GIVES_A_BOOL: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<S: SagaType<Output: Signal>> Is<S> {
+    pub const GIVES_A_SIGNAL: bool = true;
+}
+
+/// Returns the largest number, or 0.
+pub const fn longest(micros: &[u64]) -> u64 {
+    let [first, others @ ..] = micros else { return 0 };
+    let others = longest(others);
+    if *first > others { *first } else { others }
+}
+
+/// What `after_undo` may name. `F` is the function of the same name.
+#[diagnostic::on_unimplemented(
+    message = "`after_undo` starts a saga, and `{Self}` is not one",
+    label = "a step cannot be called here",
+    note = "write a saga that calls it, and name that saga here"
+)]
+pub trait FollowsAnUndo<F, Impl> {
+    /// `F`. If `Self` is no saga, the compiler does not know this type, and says nothing about the arguments of the call.
+    type Function;
+    /// Returns the function.
+    fn function(function: F) -> Self::Function;
+}
+
+#[diagnostic::do_not_recommend]
+impl<S: SagaType, F> FollowsAnUndo<F, ()> for S {
+    type Function = F;
+    fn function(function: F) -> F {
+        function
+    }
+}
+
+/// Never applies. With only one candidate, the compiler would take `Function` from it although its bound is not met.
+#[diagnostic::do_not_recommend]
+impl<S: SagaType + Iterator, F> FollowsAnUndo<F, bool> for S {
+    type Function = ();
+    fn function(_: F) {}
+}

@@ -5,6 +5,7 @@ use super::inputs::{InputReader, InputWriter};
 use super::label::Labels;
 use super::message::{Signal, SignalForm};
 use super::table::StepTable;
+use crate::definition::notes::SinceCalls;
 use crate::definition::outline::Chain;
 use crate::definition::{Checked, Definition, NodeKind};
 use crate::exchange::{DecodeError, EncodeError, Exchange, Reads, Saga};
@@ -114,6 +115,9 @@ pub trait SagaType: Sized + 'static {
     /// Whether its body calls parts.
     #[doc(hidden)]
     const HAS_PARTS: bool = false;
+    /// Its calls of `since`.
+    #[doc(hidden)]
+    const SINCE: SinceCalls = SinceCalls::NONE;
     /// The saga that begins when a run is undone.
     #[doc(hidden)]
     const AFTER_UNDO: Option<AfterUndo> = None;

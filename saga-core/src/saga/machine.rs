@@ -6,6 +6,7 @@
 use super::await_point::{Site, SiteOn};
 use super::kind::{MachineOf, SagaType};
 use super::table::StepTable;
+use crate::definition::notes::Note;
 use crate::definition::outline::{self, Chain};
 use crate::definition::{Checked, Definition, NodeKind};
 
@@ -31,6 +32,10 @@ pub trait Reading: Sized + 'static {
     const STEPS: Chain<NodeKind>;
     /// What it awaits besides steps, in the order of the text.
     const WAITS: &'static [NodeKind] = &[];
+    /// What the macro knows beyond the machine.
+    const NOTES: &'static [Note] = &[];
+    /// The same of each call of a part, in the order of the text.
+    const NOTES_OF_PARTS: &'static [&'static [Note]] = &[];
     /// What reads that.
     type Machine: Read<Self>;
 }
@@ -39,6 +44,8 @@ pub trait Reading: Sized + 'static {
 pub trait Read<R> {
     /// As a value.
     const MACHINE: Definition;
+    /// Its notes, with those of its parts.
+    const NOTES: &'static [Note];
     /// Walked.
     const CHECKED: Checked;
 }
@@ -49,7 +56,8 @@ impl<R: Reading, const STATES: usize, const TRANSITIONS: usize> Read<R> for Mach
         &outline::nodes::<STATES>(R::OUTLINE, R::STEPS, R::WAITS),
         &outline::edges::<TRANSITIONS>(R::OUTLINE),
     );
-    const CHECKED: Checked = Checked::of(&<Self as Read<R>>::MACHINE);
+    const NOTES: &'static [Note] = R::NOTES;
+    const CHECKED: Checked = Checked::with_notes(&<Self as Read<R>>::MACHINE, R::NOTES);
 }
 
 /// What `#[saga]` asks at each awaited place of a body: nothing where no rule can be broken.
@@ -92,11 +100,11 @@ impl Order {
         }
     }
 
-    /// Ends the compilation if the turn that ends at node `index` may leave an undo open, other than those of `keeps`.
+    /// Ends the compilation if the turn that ends at node `index` may leave an undo open.
     #[track_caller]
-    pub const fn turn_ends(self, index: usize, keeps: &[&str]) {
+    pub const fn turn_ends(self, index: usize) {
         if let Order(Some(checked)) = self {
-            checked.turn_ends(index, keeps);
+            checked.turn_ends(index);
         }
     }
 
@@ -107,6 +115,29 @@ impl Order {
             checked.signal_apart_from(index, others);
         }
     }
+}
+
+/// Passes the conditions of warnings on to [`Checked`].
+macro_rules! conditions {
+    ($($name:ident($($flag:ident)?);)*) => {
+        #[allow(missing_docs, reason = "`Checked` documents them")]
+        impl Order {$(
+            pub const fn $name(self, index: usize $(, $flag: bool)?) -> bool {
+                matches!(self, Order(Some(checked)) if checked.may_warn() && checked.$name(index $(, $flag)?))
+            }
+        )*}
+    };
+}
+
+conditions! {
+    is_half_done(repeats);
+    is_retried_after_completion();
+    retries_a_pivot();
+    detaches_too_early();
+    spins(has_same_input);
+    shares_a_signal();
+    may_lose_a_signal();
+    never_answers();
 }
 
 // Functions of their own: the compiler evaluates all constants of a function before it begins it.

@@ -7,6 +7,7 @@ use super::waits::{Wait, ask, nothing};
 use crate::exchange::{RequestKind, Saga, Scope};
 use crate::run::CallNumber;
 use std::future::poll_fn;
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::Poll;
 
@@ -51,22 +52,28 @@ macro_rules! first {
         }
         race
     }};
-    ($saga:ident, $($branch:block),+ $(,)?) => {{
+    // `#[saga]` puts `same_type` at the end of each branch, so that a branch of another type is reported there.
+    (@each_of $saga:ident, $($same_type:ident $branch:block),+) => {{
         let mut race = $crate::Race::new($saga);
         $(
-            let handle = race.handle();
+            let given = $crate::Given::new(race.handle(), race.output());
             race.add(async {
-                let mut handle = handle;
+                let (mut handle, output) = given.take();
                 #[allow(unused_variables)]
                 let $saga = &mut handle;
                 #[allow(unused_variables, clippy::diverging_sub_expression)]
                 let ended: ::core::result::Result<_, __SagaError> = $branch;
                 #[allow(unreachable_code)]
-                ended
+                let $same_type = output.of(ended);
+                #[allow(unreachable_code)]
+                $same_type.$same_type()
             });
         )+
         race.first()
     }};
+    ($saga:ident, $($branch:block),+ $(,)?) => {
+        $crate::first!(@each_of $saga, $(same_type $branch),+)
+    };
     ($saga:ident, $item:pat in $items:expr => $branch:block) => {
         $crate::first!(@each $saga, $item in $items => $branch).first_if_any()
     };
@@ -92,6 +99,11 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         let (exchange, scope) = self.saga.exchange.scoped();
         self.scopes.push(scope);
         Saga { exchange }
+    }
+
+    /// The type that its branches give.
+    pub fn output(&self) -> RaceOutput<T, ()> {
+        RaceOutput((), PhantomData)
     }
 
     /// Adds a branch.
@@ -122,6 +134,19 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         })
     }
 
+    /// The result of the only branch, which is undone if it fails.
+    pub fn undone_on_error(mut self) -> Wait<'a, Result<T, E>> {
+        Box::pin(async move {
+            let scopes = self.scopes.clone();
+            let Some(result) = self.decided(1, |_| true).await else { return std::future::pending().await };
+            if result.is_err() {
+                self.scopes = scopes;
+                self.withdraw().await;
+            }
+            result
+        })
+    }
+
     /// Drives at most `most` branches at a time, until one ends with a result that `decides`, and the others are undone; or until all have ended.
     async fn decided(&mut self, most: usize, decides: fn(&Result<T, E>) -> bool) -> Option<Result<T, E>> {
         let winner = poll_fn(|context| {
@@ -140,11 +165,58 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         .await?;
         let result = std::mem::take(&mut self.branches).swap_remove(winner).ended;
         self.scopes.swap_remove(winner);
+        self.withdraw().await;
+        result
+    }
+
+    /// Ends and undoes the calls of the remaining scopes.
+    async fn withdraw(&mut self) {
         let mut calls: Vec<CallNumber> = self.scopes.iter().flat_map(|scope| scope.take_calls()).collect();
         calls.sort_unstable();
         if !calls.is_empty() {
             ask(&mut self.saga, RequestKind::Withdraw { calls }, nothing).await;
         }
-        result
+    }
+}
+
+/// The result `R` of one branch of a race that gives a `T`. Used by generated code.
+#[derive(Debug)]
+pub struct RaceOutput<T, R>(R, PhantomData<fn() -> T>);
+
+impl<T> RaceOutput<T, ()> {
+    /// Takes the result of a branch, whatever its type.
+    pub fn of<U, E>(self, result: Result<U, E>) -> RaceOutput<T, Result<U, E>> {
+        RaceOutput(result, PhantomData)
+    }
+}
+
+impl<T, U, E> RaceOutput<T, Result<U, E>> {
+    /// A method of its own: the compiler must know both types before it sees the bound, or it reports a plain mismatch.
+    ///
+    /// # Errors
+    /// When the branch has failed.
+    pub fn same_type(self) -> Result<T, E>
+    where
+        (): SameOutput<T, U>,
+    {
+        self.0.map(<()>::convert)
+    }
+}
+
+/// Holds if both types are the same.
+#[diagnostic::on_unimplemented(
+    message = "all branches of `first!` must give the same type, but an earlier one gives `{First}`",
+    label = "this branch gives `{This}`",
+    note = "wrap the values in an enum with one variant for each branch, and `match` on it after `first!`"
+)]
+pub trait SameOutput<First, This> {
+    /// Returns the value.
+    fn convert(value: This) -> First;
+}
+
+#[diagnostic::do_not_recommend]
+impl<T> SameOutput<T, T> for () {
+    fn convert(value: T) -> T {
+        value
     }
 }

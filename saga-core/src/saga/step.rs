@@ -6,6 +6,7 @@ use super::by_number::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
 use crate::contract::StepContract;
+use crate::definition::notes::Evidence;
 use crate::exchange::{DecodeError, Failure, FailureReport, Found, unpanicked};
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
@@ -31,8 +32,17 @@ pub trait Step: Sized + 'static {
     /// What it declares besides.
     #[doc(hidden)]
     const EXTRAS: Option<super::Extras> = None;
+    /// Whether it takes evidence by value.
+    #[doc(hidden)]
+    const CONSUMES_EVIDENCE: bool = false;
+    /// What the compile-time checks know of a `Done<Self>`.
+    #[doc(hidden)]
+    const EVIDENCE: Evidence = Evidence { step: Self::CONTRACT.name, consumes_others: Self::CONSUMES_EVIDENCE };
     /// The environment it works in.
     type Env: Send + Sync + 'static;
+    /// How it gets that from the engine's environment.
+    #[doc(hidden)]
+    type Lookup: 'static;
     /// What it makes.
     type Output: Journaled + Send + Sync + 'static;
     /// How it fails.

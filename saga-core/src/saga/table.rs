@@ -2,8 +2,8 @@
 
 use super::step::Commit;
 use super::{
-    Act, Acted, Answered, Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, InputReader, Provides, Step,
-    StepCx, StoreFailure,
+    Act, Acted, Answered, Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader,
+    Step, StepCx, StoreFailure,
 };
 use crate::contract::{Class, StepContract};
 use crate::decide::Outcome;
@@ -76,9 +76,9 @@ impl<P> StepTable<P> {
     }
 
     /// Adds a step.
-    pub(crate) fn add<S: Step>(&mut self)
+    pub(crate) fn add<S: Step<Lookup: FindsEnvironment<S::Env, P>>>(&mut self)
     where
-        P: Provides<S::Env>,
+        P: Send + Sync + 'static,
     {
         self.steps.insert(S::CONTRACT.name, Arc::new(Typed::<S>(PhantomData)));
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
@@ -141,15 +141,15 @@ impl<P: Send + Sync + 'static> AnyStep<()> for Settled<P> {
 }
 
 /// The engine's whole environment, seen as the part that a step needs.
-struct Whole<P>(Arc<P>);
+struct Whole<P, E>(Arc<P>, fn(&P) -> &E);
 
-impl<E, P: Provides<E>> EnvironmentOf<E> for Whole<P> {
+impl<E, P: Send + Sync + 'static> EnvironmentOf<E> for Whole<P, E> {
     fn get(&self) -> &E {
-        P::provide(&self.0)
+        (self.1)(&self.0)
     }
 }
 
-impl<S: Step, P: Provides<S::Env>> AnyStep<P> for Typed<S> {
+impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> AnyStep<P> for Typed<S> {
     fn contract(&self) -> &'static StepContract {
         const { &S::CONTRACT }
     }
@@ -173,7 +173,7 @@ impl<S: Step, P: Provides<S::Env>> AnyStep<P> for Typed<S> {
     }
 
     fn attempt(&self, environment: Arc<P>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
-        let cx = StepCx::new(Arc::new(Whole(environment)), cx);
+        let cx = StepCx::new(Arc::new(Whole(environment, S::Lookup::find)), cx);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &material.inputs, &material.evidence)?;
             let made = match &material.made {

@@ -3,6 +3,7 @@
 
 use crate::contract::Limit;
 use crate::definition::Definition;
+use crate::engine::body::Body;
 use crate::engine::{Client, ClientError};
 use crate::exchange::unpanicked;
 use crate::journal::Run;
@@ -33,6 +34,8 @@ pub(crate) struct Declarations {
     pub(crate) send_once: SendOnce,
     /// Waits for the answer to the request with this number in a run's inbox, likewise.
     pub(crate) answer_of: fn(&Client, RunId, u64) -> ClientFuture<'_, Payload>,
+    /// Builds its body, if that has parts or branches.
+    pub(crate) body_with_compounds: Option<fn(RunId, Payload) -> Body>,
 }
 
 impl Declarations {
@@ -54,6 +57,7 @@ impl Declarations {
             answer_of: |client, run, item| {
                 Box::pin(async move { client.run::<S>(run).await?.answer_of("a request", run, item, false).await })
             },
+            body_with_compounds: (S::HAS_PARTS || S::DEFINITION.has_branches()).then_some(Body::of::<S>),
         }
     }
 

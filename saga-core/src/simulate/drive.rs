@@ -388,7 +388,9 @@ impl<'a> Play<'a> {
             Ok(end) => end,
             Err(fault) => return PlayResult::Violation(stage.director.found().unwrap_or(fault)),
         };
-        let mut wrong = verdict::after(stage, &end, &runs, &reviews).or_else(|| verdict::unprovoked(stage, &end));
+        let mut wrong = verdict::after(stage, &end, &runs, &reviews)
+            .or_else(|| verdict::unprovoked(stage, &end))
+            .or_else(|| invariants::compounds::check(stage, &runs));
         if wrong.is_none() && stage.has_events {
             wrong = invariants::at_the_end(stage, &runs).await;
         }

@@ -1,32 +1,28 @@
 //! What an answer looks like in a body, and which steps a piece of it calls. Decides nothing about them.
 
-use crate::model::step_called;
-use quote::ToTokens;
+use crate::model::{Branches, step_called};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAwait, Ident, Pat, Path, Stmt};
 
-/// The steps that are called in a piece of a body, each with its call.
-pub(super) struct Steps<'a> {
-    pub(super) handle: &'a Ident,
-    pub(super) found: Vec<(Path, String)>,
-}
-
-impl Steps<'_> {
-    pub(super) fn of(handle: &Ident, statements: &[Stmt]) -> Vec<Path> {
-        let mut steps = Steps { handle, found: Vec::new() };
-        statements.iter().for_each(|statement| steps.visit_stmt(statement));
-        steps.found.into_iter().map(|(step, _)| step).collect()
+/// The steps and parts that these statements call, also in branches.
+pub(super) fn callees_of(handle: &Ident, statements: &[Stmt]) -> Vec<Path> {
+    struct Finder<'a>(&'a Ident, Vec<Path>);
+    impl Visit<'_> for Finder<'_> {
+        fn visit_expr_await(&mut self, wait: &ExprAwait) {
+            let new = step_called(wait, self.0).filter(|(step, _)| !self.1.contains(step));
+            self.1.extend(new.map(|(step, _)| step.clone()));
+            visit::visit_expr_await(self, wait);
+        }
+        fn visit_macro(&mut self, mac: &syn::Macro) {
+            if let Some(Ok(branches)) = Branches::of(mac, &self.0.to_string()) {
+                branches.blocks().iter().for_each(|block| self.visit_block(block));
+            }
+        }
+        fn visit_item(&mut self, _: &syn::Item) {}
     }
-}
-
-impl Visit<'_> for Steps<'_> {
-    fn visit_expr_await(&mut self, wait: &ExprAwait) {
-        self.found.extend(
-            step_called(wait, self.handle).map(|(step, call)| (step.clone(), call.to_token_stream().to_string())),
-        );
-        visit::visit_expr_await(self, wait);
-    }
-    fn visit_item(&mut self, _: &syn::Item) {}
+    let mut finder = Finder(handle, Vec::new());
+    statements.iter().for_each(|statement| finder.visit_stmt(statement));
+    finder.1
 }
 
 /// `Some(Decision::Reject)`: there are others.

@@ -2,10 +2,12 @@
 //!
 //! Only warns.
 
-use super::answered::{Steps, ends_in};
+use super::answered::ends_in;
+use super::callees::Callees;
+use super::passed::Passed;
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, answers_with_a_result, child_called, mentions, names, step_called};
+use crate::model::{Branches, PartFacts, answers_with_a_result, mentions, names, step_called};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use std::collections::HashMap;
@@ -13,28 +15,52 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, ExprCall, ExprMatch, ExprMethodCall, Ident, Lit, Macro, Pat, Path, Stmt};
 
-/// Warns of answers that are hardly meant as they are written. `deadline`: that of the saga, in microseconds.
-pub(super) fn check(krate: &Path, handle: &Ident, body: &Block, deadline: Option<u64>, errors: &mut Errors) {
-    Finder { krate, handle, deadline, timed: Vec::new(), results: HashMap::new(), errors }.visit_block(body);
+/// Warns of answers that are hardly meant as they are written. `deadline`: that of the saga, in microseconds. Returns
+/// what the callers of a part need for the same warnings.
+pub(super) fn check(
+    callees: Callees<'_>,
+    handle: &Ident,
+    body: &Block,
+    deadline: Option<u64>,
+    errors: &mut Errors,
+) -> PartFacts {
+    let mut finder = Finder {
+        callees,
+        handle,
+        deadline,
+        timed: Vec::new(),
+        results: HashMap::new(),
+        answers: HashMap::new(),
+        passing: Vec::new(),
+        longest_wait: 0,
+        errors,
+    };
+    finder.visit_block(body);
+    PartFacts { ignores_a_rejection: finder.passing, longest_wait: finder.longest_wait }
 }
 
 /// Hardly a step is given more time for one attempt. With a later deadline, the compiler need not compare each step with it.
 const LONGEST_ATTEMPT_MICROS: u64 = 3_600_000_000;
 
 struct Finder<'a> {
-    krate: &'a Path,
+    callees: Callees<'a>,
     handle: &'a Ident,
     deadline: Option<u64>,
     /// The steps whose `timeout` was compared with the deadline.
     timed: Vec<Path>,
     /// What was awaited, by the variable that holds its result.
     results: HashMap<String, ExprAwait>,
+    /// The variables that hold the value of a part, each with the condition under which that is an answer.
+    answers: HashMap<String, TokenStream>,
+    passing: Vec<TokenStream>,
+    longest_wait: u64,
     errors: &'a mut Errors,
 }
 
 impl Finder<'_> {
     /// A wait that cannot end before the saga has to.
     fn lasts(&mut self, span: &Expr) {
+        self.longest_wait = self.longest_wait.max(micros(span).unwrap_or(0));
         if let Some(deadline) = self.deadline
             && micros(span).is_some_and(|micros| micros >= deadline)
         {
@@ -44,15 +70,17 @@ impl Finder<'_> {
 
     /// A step whose one attempt may take as long as the saga. Where it does not say how long, the default is no promise.
     fn attempt_lasts(&mut self, step: &Path) {
-        let short = self.deadline.filter(|deadline| *deadline <= LONGEST_ATTEMPT_MICROS);
-        let Some(deadline) = short.map(u128::from).filter(|_| !self.timed.contains(step)) else { return };
+        let Some(deadline) = self.deadline.filter(|_| !self.timed.contains(step)) else { return };
         self.timed.push(step.clone());
-        let krate = self.krate;
-        let lasts = quote!({
-            let timeout = <#step as #krate::Step>::CONTRACT.timeout.as_micros();
-            timeout >= #deadline && timeout != #krate::contract::DEFAULT_TIMEOUT.as_micros()
-        });
-        self.errors.warn_if(step.span(), &lasts, messages::ATTEMPT_OUTLASTS_THE_DEADLINE);
+        let krate = self.callees.krate;
+        if self.callees.is_part(step) {
+            let lasts = quote!(<#step as #krate::Part>::LONGEST_WAIT >= #deadline);
+            self.errors.warn_if(step.span(), &lasts, messages::PART_OUTLASTS_THE_DEADLINE);
+        }
+        if deadline <= LONGEST_ATTEMPT_MICROS {
+            let (timeout, deadline) = (self.callees.declared_timeout(step), u128::from(deadline));
+            self.errors.warn_if(step.span(), &quote!(#timeout >= #deadline), messages::ATTEMPT_OUTLASTS_THE_DEADLINE);
+        }
     }
 
     /// What was awaited for a result: here, or where its variable was bound.
@@ -65,30 +93,30 @@ impl Finder<'_> {
         }
     }
 
-    /// A step that is called again where it failed, although its effect may be there; or steps side by side, of which only one failed.
+    /// The condition under which a value is an answer: that of a wait, or of a part.
+    fn is_answer(&self, value: &Expr) -> Option<TokenStream> {
+        match value {
+            Expr::Try(attempt) if let Expr::Await(wait) = &*attempt.expr => {
+                let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
+                self.callees.gives_an_answer(part)
+            }
+            Expr::Path(name) if let Some(answer) = self.answers.get(&name.path.get_ident()?.to_string()) => {
+                Some(answer.clone())
+            }
+            _ => self.awaited(value).filter(is_wait).map(|_| quote!(true)),
+        }
+    }
+
+    /// A step that is called again where it failed, although its effect may be there.
     fn sent_again(&mut self, result: &Expr, failed: &TokenStream) {
         let Some(wait) = self.awaited(result) else { return };
         let is_named =
             |step: &Path| step.segments.last().is_some_and(|last| mentions(failed.clone(), &last.ident.to_string()));
-        if let Expr::Macro(side_by_side) = &*wait.base {
-            let mut steps = Steps { handle: self.handle, found: Vec::new() };
-            if let Some(Ok(branches)) = Branches::of(&side_by_side.mac, &self.handle.to_string())
-                && !branches.race(&side_by_side.mac)
-            {
-                branches.blocks().iter().for_each(|block| steps.visit_block(block));
-            }
-            let again = failed.to_string();
-            if let Some((step, _)) = steps.found.iter().find(|(_, call)| again.contains(call))
-                && let Some(name) = step.segments.last().map(|last| &last.ident)
-            {
-                let matters = super::has_an_effect(self.krate, step);
-                self.errors.warn_if(side_by_side.mac.path.span(), &matters, &messages::all_done_again(name));
-            }
-        } else if let Some((step, _)) = step_called(&wait, self.handle).filter(|(step, _)| is_named(step))
+        if let Some((step, _)) = step_called(&wait, self.handle).filter(|(step, _)| is_named(step))
             && let Some(name) = step.segments.last().map(|last| &last.ident)
         {
-            let twice = super::may_be_there_twice(self.krate, step);
-            self.errors.warn_if(name.span(), &twice, &messages::sent_again(name));
+            let twice = self.callees.may_be_there_twice(step);
+            self.errors.warn_if(name.span(), &twice, messages::sent_again(name));
         }
     }
 
@@ -97,31 +125,23 @@ impl Finder<'_> {
         for (number, statement) in block.stmts.iter().enumerate() {
             let Stmt::Local(local) = statement else { continue };
             let (Pat::Ident(name), Some(init)) = (&local.pat, &local.init) else { continue };
-            let Some(words) = self.answers(&init.expr) else { continue };
+            let counted = self.counts_answers(&init.expr).then(|| (quote!(true), messages::ONLY_COUNTED));
+            let logged = || self.is_answer(&init.expr).map(|is_answer| (is_answer, messages::ANSWER_ONLY_LOGGED));
+            let Some((is_answer, warning)) = counted.or_else(logged) else { continue };
             let mut uses = Uses { name: &name.ident, logged: false, used: false };
             block.stmts[number + 1..].iter().for_each(|statement| uses.visit_stmt(statement));
             if uses.logged && !uses.used {
-                self.errors.warn(name.ident.span(), words);
+                self.errors.warn_if(name.ident.span(), &is_answer, warning);
             }
         }
     }
 
-    /// What to say of the answers in a value if nobody looks at them; nothing if there are none.
-    fn answers(&self, value: &Expr) -> Option<&'static str> {
-        match value {
-            Expr::Await(wait) => is_wait(wait).then_some(messages::ANSWER_ONLY_LOGGED),
-            Expr::Try(attempt) => {
-                let Expr::Await(wait) = &*attempt.expr else { return None };
-                let Expr::Macro(all) = &*wait.base else { return None };
-                match Branches::of(&all.mac, &self.handle.to_string()) {
-                    Some(Ok(Branches::All { branch, .. })) => {
-                        gives_an_answer(&branch).then_some(messages::ONLY_COUNTED)
-                    }
-                    _ => None,
-                }
-            }
-            _ => None,
-        }
+    /// Whether a value is a list with one answer for each item.
+    fn counts_answers(&self, value: &Expr) -> bool {
+        let Expr::Try(attempt) = value else { return false };
+        let Expr::Await(wait) = &*attempt.expr else { return false };
+        let Expr::Macro(all) = &*wait.base else { return false };
+        matches!(Branches::of(&all.mac, &self.handle.to_string()), Some(Ok(Branches::All { branch, .. })) if gives_an_answer(&branch))
     }
 
     /// An error of a step that is picked out, although a `retriable` step gives none.
@@ -129,10 +149,10 @@ impl Finder<'_> {
         if let Expr::Await(wait) = wait
             && let Some((step, _)) = step_called(wait, self.handle)
             && is_one_error_of_several(pat)
+            && !self.callees.is_part(step)
         {
-            let krate = self.krate;
-            let retriable = quote!(<#step as #krate::Step>::CONTRACT.retriable);
-            self.errors.warn_if(pat.span(), &retriable, messages::NEVER_FAILS);
+            let can_fail = self.callees.can_fail(step);
+            self.errors.warn_if(pat.span(), &quote!(!#can_fail), messages::NEVER_FAILS);
         }
     }
 }
@@ -151,21 +171,14 @@ impl Visit<'_> for Finder<'_> {
         {
             match step_called(wait, self.handle) {
                 Some((path, _)) => {
-                    let krate = self.krate;
-                    let retriable = quote!(<#path as #krate::Step>::CONTRACT.retriable);
-                    self.errors.warn_if(step.span(), &quote!(!#retriable), &messages::refusal_dropped(step));
-                    self.errors.warn_if(step.span(), &retriable, messages::RETRIABLE_DROPPED);
+                    let can_fail = self.callees.can_fail(path);
+                    self.errors.warn_if(step.span(), &can_fail, messages::refusal_dropped(step));
+                    if !self.callees.is_part(path) {
+                        self.errors.warn_if(step.span(), &quote!(!#can_fail), messages::RETRIABLE_DROPPED);
+                    }
                 }
-                None => self.errors.warn(step.span(), &messages::refusal_dropped(step)),
+                None => self.errors.warn(step.span(), messages::refusal_dropped(step)),
             }
-        }
-        if let Stmt::Expr(Expr::Try(attempt), Some(_)) = statement
-            && let Expr::Await(wait) = &*attempt.expr
-            && let Some((saga, name)) = child_called(wait).filter(|(_, name)| super::is_question(name))
-        {
-            let krate = self.krate;
-            let yes_or_no = super::yes_or_no(krate, &quote!(<#saga as #krate::SagaType>::Output));
-            self.errors.warn_if(name.span(), &yes_or_no, &messages::yes_or_no_of_a_child_dropped(name));
         }
         visit::visit_stmt(self, statement);
     }
@@ -173,7 +186,12 @@ impl Visit<'_> for Finder<'_> {
     fn visit_local(&mut self, local: &syn::Local) {
         visit::visit_local(self, local);
         let awaited = local.init.as_ref().and_then(|init| base_of(&init.expr));
+        let answer =
+            local.init.as_ref().filter(|init| matches!((&local.pat, &*init.expr), (Pat::Ident(_), Expr::Try(_))));
+        let answer = answer.and_then(|init| self.is_answer(&init.expr));
         for name in names(&local.pat) {
+            self.answers.remove(&name);
+            self.answers.extend(answer.clone().map(|is_answer| (name.clone(), is_answer)));
             match awaited {
                 Some(wait) if matches!(local.pat, Pat::Ident(_)) => self.results.insert(name, wait.clone()),
                 _ => self.results.remove(&name),
@@ -186,16 +204,20 @@ impl Visit<'_> for Finder<'_> {
         visit::visit_block(self, block);
         for (number, statement) in block.stmts.iter().enumerate() {
             let answer = match statement {
-                Stmt::Expr(Expr::If(choice), _) => match &*choice.cond {
-                    Expr::Let(form) => &*form.expr,
-                    _ => continue,
-                },
-                Stmt::Expr(Expr::Match(choice), _) => &*choice.expr,
-                _ => continue,
+                Stmt::Expr(Expr::If(choice), _) if let Expr::Let(form) = &*choice.cond => self.is_answer(&form.expr),
+                Stmt::Expr(Expr::Match(choice), _) => self.is_answer(&choice.expr),
+                _ => None,
             };
-            if self.awaited(answer).is_some_and(|wait| is_wait(&wait)) {
-                super::passed::check(self.krate, self.handle, statement, &block.stmts[number + 1..], self.errors);
-            }
+            let mut passed = Passed {
+                callees: self.callees,
+                handle: self.handle,
+                rest: &block.stmts[number + 1..],
+                errors: self.errors,
+            };
+            self.passing.extend(match answer {
+                Some(is_answer) => passed.answer(statement, &is_answer),
+                None => passed.part(statement),
+            });
         }
     }
 
@@ -242,15 +264,15 @@ impl Visit<'_> for Finder<'_> {
             && call.args.iter().any(|argument| mentions(argument.to_token_stream(), "await"))
             && matches!(&*call.receiver, Expr::Await(_))
         {
-            self.errors.warn(call.method.span(), &messages::runs_both(&call.method));
+            self.errors.warn(call.method.span(), messages::runs_both(&call.method));
         }
         if call.method == "or"
             && let (Expr::Path(_), Some(other @ Expr::Path(_))) = (&*call.receiver, call.args.first())
             && let (Some(_), Some(other)) = (self.awaited(&call.receiver), self.awaited(other))
             && let Some((step, _)) = step_called(&other, self.handle)
         {
-            let matters = super::has_an_effect(self.krate, step);
-            self.errors.warn_if(call.method.span(), &matters, &messages::runs_both(&call.method));
+            let matters = self.callees.has_an_effect(step);
+            self.errors.warn_if(call.method.span(), &matters, messages::runs_both(&call.method));
         }
         visit::visit_expr_method_call(self, call);
     }
@@ -263,6 +285,14 @@ impl Visit<'_> for Finder<'_> {
             Expr::Let(form) if is_err(&form.pat) => {
                 self.sent_again(&form.expr, &choice.then_branch.to_token_stream());
             }
+            Expr::Let(form) if let Some((_, otherwise)) = &choice.else_branch => {
+                self.sent_again(&form.expr, &otherwise.to_token_stream());
+            }
+            Expr::MethodCall(call)
+                if let (true, Some((_, otherwise))) = (call.method == "is_ok", &choice.else_branch) =>
+            {
+                self.sent_again(&call.receiver, &otherwise.to_token_stream());
+            }
             _ => {}
         }
         if let Expr::Let(form) = &*choice.cond
@@ -272,8 +302,8 @@ impl Visit<'_> for Finder<'_> {
             && is_one_error_of_several(&form.pat)
         {
             self.never_fails(&form.expr, &form.pat);
-            let matters = super::has_an_effect(self.krate, path);
-            self.errors.warn_if(form.pat.span(), &matters, &messages::other_errors_pass(step));
+            let matters = self.callees.has_an_effect_and_can_fail(path);
+            self.errors.warn_if(form.pat.span(), &matters, messages::other_errors_pass(step));
         }
         visit::visit_expr_if(self, choice);
     }

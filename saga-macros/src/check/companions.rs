@@ -4,6 +4,7 @@
 
 use super::key::{self, Key};
 use crate::errors::Errors;
+use crate::lint::Warning;
 use crate::messages;
 use crate::model::{StepModel, arguments, mentions, names};
 use crate::source;
@@ -18,7 +19,7 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     if let Some(context) = &step.context
         && let Some(forgotten) = Calls::of(&body).forgotten(context, &[])
     {
-        errors.warn(forgotten.name.span(), &messages::never_runs(&forgotten.name));
+        errors.warn(forgotten.name.span(), messages::never_runs(&forgotten.name));
     }
     for (outer, name) in [("compensable", "undo"), ("verifiable", "check")] {
         if let Some(path) = step.settings.inside(outer).and_then(|inside| inside.path(name))
@@ -49,7 +50,7 @@ impl Companion {
     }
 
     /// What is wrong with it first.
-    fn wrong(&self, step: &StepModel, body: &Block, is_undo: bool) -> Option<String> {
+    fn wrong(&self, step: &StepModel, body: &Block, is_undo: bool) -> Option<Warning> {
         let text = self.function.block.to_token_stream().to_string().replace(' ', "");
         let uses = |method: &str| text.contains(&format!("{}.{method}()", self.context));
         let (in_step, here) = (Calls::of(body), Calls::of(&self.function.block));
@@ -66,10 +67,10 @@ impl Companion {
             && let Some(name) = names(&transaction.pat).first()
             && key::beside_a_transaction(&self.function.block, name).is_some()
         {
-            return Some(messages::NOT_ROLLED_BACK.to_owned());
+            return Some(messages::NOT_ROLLED_BACK);
         }
         if !is_undo && here.repeats(&in_step) {
-            return Some(messages::CHECK_THAT_SENDS.to_owned());
+            return Some(messages::CHECK_THAT_SENDS);
         }
         if is_undo && self.sends_the_key_of_the_step(&text) {
             return Some(messages::undo_with_the_key_of_the_step(if self.as_a_step { "key" } else { "undo_key" }));
@@ -78,7 +79,7 @@ impl Companion {
             return None;
         }
         if is_undo && self.as_a_step && uses("key") && !uses("effect_key") {
-            return Some(messages::UNDO_WITH_ITS_OWN_KEY.to_owned());
+            return Some(messages::UNDO_WITH_ITS_OWN_KEY);
         }
         let (Some(context), true) = (&step.context, uses("effect_key") && step.transaction.is_none()) else {
             return None;
@@ -86,10 +87,10 @@ impl Companion {
         let looks_for_all_of_it = key::is_sent_as_it_is(&self.function.block, &self.context);
         match key::of(&step.item.body, context) {
             Key::Sent if looks_for_all_of_it && !key::is_sent_as_it_is(body, context) => {
-                Some(messages::KEY_IN_ANOTHER_FORM.to_owned())
+                Some(messages::KEY_IN_ANOTHER_FORM)
             }
             Key::NotSent | Key::ThrownAway(_) if !in_step.awaited.is_empty() && !step.sends_its_key() => {
-                Some(messages::KEY_THAT_WAS_NOT_SENT.to_owned())
+                Some(messages::KEY_THAT_WAS_NOT_SENT)
             }
             _ => None,
         }

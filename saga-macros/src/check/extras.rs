@@ -3,9 +3,10 @@
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{SagaModel, StepModel, mentions};
-use quote::ToTokens;
-use syn::visit::{self, Visit};
-use syn::{Expr, ExprCall, ExprLit, Lit};
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
+use syn::spanned::Spanned;
+use syn::{Expr, ExprLit, Lit};
 
 pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
     let settings = &step.settings;
@@ -15,6 +16,9 @@ pub(super) fn check_step(step: &StepModel, errors: &mut Errors) {
             errors.at(at, messages::READ_ONLY_WORTH);
         } else if values.len() < 2 && !worth.has_unread() {
             errors.at(at, messages::WORTH_INCOMPLETE);
+        }
+        if let Some(may_stay) = settings.get("may_stay") {
+            errors.warn(may_stay.span(), messages::MONEY_MAY_STAY);
         }
         if let Some(Expr::Lit(ExprLit { lit, .. })) = worth.expression("currency")
             && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
@@ -54,32 +58,31 @@ fn fault_of_link(link: &str) -> Option<&'static str> {
 }
 
 pub(super) fn check_since(saga: &SagaModel, errors: &mut Errors) {
-    let is_awaited = saga.graph.paths.iter().any(|path| path.segments.last().is_some_and(|last| last.ident == "since"));
-    if let (true, Some(body), Some(version)) = (is_awaited, &saga.body, saga.settings.number("version")) {
-        let continues = saga.settings.get("continues").is_some() || saga.settings.mentioned("continues");
-        Since { version: *version, continues, errors }.visit_block(body);
-    }
-}
-
-struct Since<'a> {
-    version: u32,
-    continues: bool,
-    errors: &'a mut Errors,
-}
-
-impl Visit<'_> for Since<'_> {
-    fn visit_expr_call(&mut self, call: &ExprCall) {
-        // A step of the user's may have this name too, so only what looks like ours is judged.
-        if matches!(&*call.func, Expr::Path(path) if path.path.segments.last().is_some_and(|last| last.ident == "since"))
-            && let [_, Expr::Lit(ExprLit { lit: Lit::Int(number), .. })] = call.args.iter().collect::<Vec<&Expr>>()[..]
-        {
-            if !self.continues {
-                self.errors.warn(number.span(), messages::SINCE_ALWAYS_TRUE);
-            } else if !number.base10_parse().is_ok_and(|since: u32| (2..=self.version).contains(&since)) {
-                self.errors.at(number, messages::SINCE_OUT_OF_RANGE);
-            }
+    let (Some(&version), krate, name) = (saga.settings.number("version"), &saga.krate, &saga.item.signature.ident)
+    else {
+        return;
+    };
+    let Some(_) = saga.settings.path("continues") else {
+        if !saga.settings.mentioned("continues") {
+            saga.graph.since.iter().for_each(|(_, at)| errors.warn(*at, messages::SINCE_ALWAYS_TRUE));
         }
-        visit::visit_expr_call(self, call);
+        return;
+    };
+    let is_stale = |calls: TokenStream| quote!(#calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
+    for &(since, at) in &saga.graph.since {
+        if !(2..=version).contains(&since) {
+            errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
+        } else if since < version {
+            let own = quote!((#krate::definition::notes::SinceCalls { own: &[#since], parts: &[] }));
+            errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
+        }
+    }
+    for part in saga.parts().iter().filter(|_| version > 2) {
+        errors.warn_of_flow(
+            part.span(),
+            &is_stale(quote!(<#part as #krate::Part>::SINCE)),
+            &messages::stale_since(version),
+        );
     }
 }
 

@@ -6,11 +6,11 @@
 
 use crate::errors::Errors;
 use crate::messages::{self, ORDER, Replayed, SURROUNDINGS, TIME};
-use crate::model::{Parameter, all_names};
+use crate::model::{all_names, names};
 use crate::source::{Imports, segments, substitute};
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprPath, Ident, Macro, Stmt, Type};
+use syn::{Block, Expr, ExprPath, FnArg, Macro, Signature, Stmt, Type};
 
 /// What to write instead of a type.
 fn of_type(ty: &syn::TypePath) -> Option<&'static Replayed> {
@@ -25,11 +25,13 @@ fn plain(path: &syn::Path) -> TokenStream {
 }
 
 /// Reports every such read in a body, closures included.
-pub(crate) fn check(saga: &Ident, inputs: &[Parameter], body: &Block, errors: &mut Errors) {
-    let imports = Imports::around(saga);
-    let is_time = |input: &&Parameter| matches!(&input.ty, Type::Path(ty) if ty.path.segments.last().is_some_and(|last| last.ident == "SystemTime"));
-    let times = inputs.iter().filter(is_time).map(|input| input.name.to_string()).collect();
-    let inputs = inputs.iter().map(|input| input.name.to_string());
+pub(crate) fn check(signature: &Signature, body: &Block, errors: &mut Errors) {
+    let imports = Imports::around(&signature.ident);
+    let typed =
+        || signature.inputs.iter().filter_map(|input| if let FnArg::Typed(input) = input { Some(input) } else { None });
+    let is_time = |ty: &Type| matches!(ty, Type::Path(ty) if ty.path.segments.last().is_some_and(|last| last.ident == "SystemTime"));
+    let times = typed().filter(|input| is_time(&input.ty)).flat_map(|input| names(&input.pat)).collect();
+    let inputs = typed().flat_map(|input| names(&input.pat));
     let bound = inputs.chain(all_names(body)).collect();
     Finder { errors, imports, bound, times }.visit_block(body);
 }
@@ -88,7 +90,7 @@ impl Visit<'_> for Finder<'_> {
             let receiver = &call.receiver;
             let method = &call.method;
             let words = messages::forbidden(&quote::quote!(#receiver.#method(..)), &SURROUNDINGS);
-            self.errors.warn(call.method.span(), &words);
+            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.with(words));
         }
         visit::visit_expr_method_call(self, call);
     }

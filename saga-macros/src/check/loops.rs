@@ -2,22 +2,24 @@
 //!
 //! Only warns.
 
+use super::answered::is_one_answer_of_several;
+use super::callees::Callees;
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Branches, child_called, mentions, names, step_called};
 use proc_macro2::{TokenStream, TokenTree};
-use quote::{ToTokens, quote};
+use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, ExprAwait, ExprCall, Ident, Macro, Pat, Path, Stmt};
+use syn::{Block, Expr, ExprAwait, ExprCall, Ident, Macro, Pat, Stmt};
 
 /// Warns of loops that are hardly meant as they are written.
-pub(super) fn check(krate: &Path, handle: &Ident, body: &Block, errors: &mut Errors) {
-    Finder { krate, handle, errors }.visit_block(body);
+pub(super) fn check(callees: Callees<'_>, handle: &Ident, body: &Block, errors: &mut Errors) {
+    Finder { callees, handle, errors }.visit_block(body);
 }
 
 struct Finder<'a> {
-    krate: &'a Path,
+    callees: Callees<'a>,
     handle: &'a Ident,
     errors: &'a mut Errors,
 }
@@ -27,9 +29,8 @@ impl Finder<'_> {
     fn asks_at_once(&mut self, turns: &TokenStream, waits: &[ExprAwait]) {
         let [wait] = waits else { return };
         let Some((step, call)) = step_called(wait, self.handle) else { return };
-        let krate = self.krate;
         if asks_the_same(turns, call, self.handle) {
-            let harmless = quote!(<#step as #krate::Step>::CONTRACT.is_read_only());
+            let harmless = self.callees.only_reads(step);
             self.errors.warn_if(step.span(), &harmless, messages::ASKS_AT_ONCE);
         }
     }
@@ -38,8 +39,7 @@ impl Finder<'_> {
     fn forgets(&mut self, statement: &Stmt) {
         let Stmt::Expr(expr, _) = statement else { return };
         let wait = match expr {
-            Expr::If(choice) if choice.else_branch.is_none() && only_breaks(&choice.then_branch) => match &*choice.cond
-            {
+            Expr::If(choice) if only_breaks(&choice.then_branch) && stays(choice) => match &*choice.cond {
                 Expr::MethodCall(call) if call.method == "is_ok" => &*call.receiver,
                 Expr::Let(form) if keeps_nothing(&form.pat) => &*form.expr,
                 _ => return,
@@ -60,14 +60,14 @@ impl Finder<'_> {
 
     fn last_was_refused(&mut self, wait: &ExprAwait) {
         if let Some((_, saga)) = child_called(wait) {
-            self.errors.warn(saga.span(), &messages::last_child_refused(saga));
+            self.errors.warn(saga.span(), messages::last_turn_refused(saga));
         }
         let Some((path, _)) = step_called(wait, self.handle) else { return };
         if let Some(step) = path.segments.last().map(|last| &last.ident) {
             self.errors.warn_if(
                 step.span(),
-                &super::has_an_effect(self.krate, path),
-                &messages::last_turn_refused(step),
+                &self.callees.has_an_effect_and_can_fail(path),
+                messages::last_turn_refused(step),
             );
         }
     }
@@ -113,29 +113,50 @@ impl Finder<'_> {
     /// `match signal::<Answer>(cx).within(..).await { Some(Answer::Yes) => break, None => {}, .. }`.
     fn ends_without_a_yes(&mut self, statement: &Stmt) {
         match statement {
-            Stmt::Expr(Expr::If(choice), _) if choice.else_branch.is_none() && only_breaks(&choice.then_branch) => {
-                if let Expr::Unary(yes) = &*choice.cond
-                    && let (syn::UnOp::Deref(_), Expr::Try(attempt)) = (&yes.op, &*yes.expr)
-                    && let Expr::Await(wait) = &*attempt.expr
-                    && let Some((step, _)) = step_called(wait, self.handle)
+            Stmt::Expr(Expr::If(choice), _) if only_breaks(&choice.then_branch) && stays(choice) => match &*choice.cond
+            {
+                Expr::Let(form) if is_one_answer_of_several(&form.pat) => {
+                    self.may_time_out(&form.expr, form.pat.span())
+                }
+                Expr::Unary(yes)
+                    if matches!(yes.op, syn::UnOp::Deref(_))
+                        && let Some(step) = self.tried_callee(&yes.expr) =>
                 {
                     self.errors.warn(step.span(), messages::LAST_TURN_SAID_NO);
                 }
-            }
+                answer if let Some(part) = self.tried_callee(answer) => {
+                    self.errors.warn(part.span(), messages::LAST_TURN_SAID_NO)
+                }
+                _ => {}
+            },
             Stmt::Expr(Expr::Match(choice), _) => {
-                let is_wait = matches!(&*choice.expr, Expr::Await(wait) if matches!(&*wait.base, Expr::MethodCall(limit) if limit.method == "within"));
                 let breaks = choice.arms.iter().any(|arm| matches!(&*arm.body, Expr::Break(out) if out.expr.is_none()));
                 let silent =
                     choice.arms.iter().find(|arm| matches!(&arm.pat, Pat::Ident(none) if none.ident == "None"));
-                if let Some(silent) = silent.filter(|arm| {
-                    is_wait
-                        && breaks
-                        && !["return", "break"].iter().any(|word| mentions(arm.body.to_token_stream(), word))
-                }) {
-                    self.errors.warn(silent.pat.span(), messages::LAST_TURN_WAS_SILENT);
+                if let Some(silent) = silent.filter(|arm| breaks && !leaves(&arm.body)) {
+                    self.may_time_out(&choice.expr, silent.pat.span());
                 }
             }
             _ => {}
+        }
+    }
+
+    /// The step or part in `callee(cx, ..).await?`.
+    fn tried_callee<'e>(&self, expr: &'e Expr) -> Option<&'e syn::Path> {
+        let Expr::Try(attempt) = expr else { return None };
+        let Expr::Await(wait) = &*attempt.expr else { return None };
+        step_called(wait, self.handle).map(|(callee, _)| callee)
+    }
+
+    /// Warns if the value is that of a wait with a limit, or of a part that returns one.
+    fn may_time_out(&mut self, value: &Expr, at: proc_macro2::Span) {
+        let krate = self.callees.krate;
+        if matches!(value, Expr::Await(wait) if matches!(&*wait.base, Expr::MethodCall(limit) if limit.method == "within"))
+        {
+            self.errors.warn(at, messages::LAST_TURN_WAS_SILENT);
+        } else if let Some(part) = self.tried_callee(value).filter(|part| self.callees.is_part(part)) {
+            let waits = quote::quote!(<#part as #krate::Part>::SUMMARY.awaits_a_signal);
+            self.errors.warn_if(at, &waits, messages::LAST_TURN_WAS_SILENT);
         }
     }
 
@@ -150,7 +171,7 @@ impl Finder<'_> {
             return;
         }
         if let Some(step) = path.segments.last().map(|last| &last.ident) {
-            self.errors.warn_if(step.span(), &super::has_an_effect(self.krate, path), &messages::done_again(step));
+            self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::done_again(step));
         }
     }
 
@@ -167,7 +188,7 @@ impl Finder<'_> {
         if let Some(step) = path.segments.last().map(|last| &last.ident)
             && asks_the_same(turns, call, self.handle)
         {
-            self.errors.warn_if(step.span(), &super::may_be_there_twice(self.krate, path), &messages::sent_again(step));
+            self.errors.warn_if(step.span(), &self.callees.may_be_there_twice(path), messages::sent_again(step));
         }
     }
 
@@ -175,6 +196,10 @@ impl Finder<'_> {
     fn left_over(&mut self, block: &Block) {
         let mut before: Vec<String> = Vec::new();
         for statement in &block.stmts {
+            // After an undo, the same call may replace the first.
+            if !before.is_empty() && mentions(statement.to_token_stream(), "undo") {
+                before.clear();
+            }
             let (value, is_kept) = match statement {
                 Stmt::Local(local) => (local.init.as_ref().map(|init| &*init.expr), true),
                 Stmt::Expr(expr, Some(_)) => (Some(expr), false),
@@ -188,11 +213,7 @@ impl Finder<'_> {
                 && before.contains(&text)
                 && let Some(step) = path.segments.last().map(|last| &last.ident)
             {
-                self.errors.warn_if(
-                    step.span(),
-                    &super::has_an_effect(self.krate, path),
-                    &messages::called_again(step),
-                );
+                self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::called_again(step));
             }
             before.push(text);
         }
@@ -311,6 +332,15 @@ fn names_in(tokens: TokenStream, names: &mut Vec<String>) {
             _ => {}
         }
     }
+}
+
+fn leaves(expr: &Expr) -> bool {
+    ["return", "break"].iter().any(|word| mentions(expr.to_token_stream(), word))
+}
+
+/// Whether the loop goes on where the condition does not hold.
+fn stays(choice: &syn::ExprIf) -> bool {
+    choice.else_branch.as_ref().is_none_or(|(_, otherwise)| !leaves(otherwise))
 }
 
 fn only_breaks(block: &Block) -> bool {

@@ -3,9 +3,12 @@
 mod anew;
 mod answered;
 mod answers;
+mod callees;
+mod carried;
 mod companions;
 mod dropped;
 pub(crate) mod extras;
+mod flow;
 pub(crate) mod forbidden;
 mod key;
 mod loops;
@@ -13,51 +16,20 @@ mod macros;
 mod passed;
 mod replies;
 mod saga;
+mod spelling;
 mod step;
 
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::Parameter;
 use crate::parse::LONGEST_NAME;
-use proc_macro2::TokenStream;
-use quote::quote;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Ident, Path, Type, TypePath};
+use syn::{Ident, Type, TypePath};
 
+pub(crate) use callees::is;
 pub(crate) use saga::{check as check_saga, check_part};
 pub(crate) use step::check as check_step;
-
-/// Whether a step has an effect that matters where it is left out or done twice, as only the compiler knows.
-fn has_an_effect(krate: &Path, step: &Path) -> TokenStream {
-    quote!(<#step as #krate::Step>::CONTRACT.is_compensable() || <#step as #krate::Step>::CONTRACT.is_irreversible())
-}
-
-/// Whether a step's effect may be there twice where the body calls it again after an error: nothing tells whether the first one is.
-fn may_be_there_twice(krate: &Path, step: &Path) -> TokenStream {
-    quote!({
-        let contract = <#step as #krate::Step>::CONTRACT;
-        matches!(contract.reversibility, #krate::contract::Reversibility::Kept)
-            && matches!(contract.idempotency, #krate::contract::Idempotency::NotIdempotent)
-    })
-}
-
-/// Whether a step or a saga answers with a `bool`, as only the compiler knows.
-fn yes_or_no(krate: &Path, output: &TokenStream) -> TokenStream {
-    quote!({
-        #[allow(unused_imports)]
-        use #krate::generated::AnyAnswer as _;
-        <#krate::generated::Answers<#output>>::YES_OR_NO
-    })
-}
-
-/// Whether a name is a question: `is_solvent`.
-fn is_question(name: &Ident) -> bool {
-    let text = name.to_string();
-    let begins = ["is_", "has_", "can_", "may_", "was_", "should_", "check", "verify", "in_"];
-    begins.iter().any(|word| text.starts_with(word))
-        || ["_is_", "_has_", "_can_", "valid"].iter().any(|word| text.contains(word))
-}
 
 /// A map whose keys are no text cannot be written as JSON, and that shows only when there is something in it.
 fn map_keys(ty: &Type, errors: &mut Errors) {

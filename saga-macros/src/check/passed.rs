@@ -2,54 +2,107 @@
 //!
 //! Only warns.
 
-use super::answered::{Steps, ends_in, is_one_answer_of_several};
+use super::answered::{callees_of, ends_in, is_one_answer_of_several};
+use super::callees::Callees;
 use super::macros::{is_log, is_macro};
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::mentions;
+use crate::model::{mentions, step_called};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Arm, Expr, ExprIf, ExprMatch, Ident, Pat, Path, Stmt};
+use syn::{Expr, ExprIf, Ident, Pat, Path, Stmt, parse_quote};
 
-/// Warns of a statement that looks at an answer, if a no then goes on with what is `behind`.
-pub(super) fn check(krate: &Path, handle: &Ident, statement: &Stmt, behind: &[Stmt], errors: &mut Errors) {
-    match statement {
-        Stmt::Expr(Expr::If(choice), _) => silence_passes(handle, choice, behind, errors),
-        Stmt::Expr(Expr::Match(choice), _) => no_passes(krate, handle, choice, behind, errors),
-        _ => {}
+/// One statement of a block. Its methods return the condition under which a rejection passes the statement.
+pub(super) struct Passed<'a> {
+    pub(super) callees: Callees<'a>,
+    pub(super) handle: &'a Ident,
+    /// The statements after it.
+    pub(super) rest: &'a [Stmt],
+    pub(super) errors: &'a mut Errors,
+}
+
+impl Passed<'_> {
+    /// A statement that looks at a value, which is an answer if `is_answer` holds.
+    pub(super) fn answer(&mut self, statement: &Stmt, is_answer: &TokenStream) -> Option<TokenStream> {
+        match statement {
+            Stmt::Expr(Expr::If(choice), _) if let Expr::Let(form) = &*choice.cond => {
+                self.silence_passes(choice, &form.pat, is_answer);
+                let then = &choice.then_branch;
+                let otherwise =
+                    choice.else_branch.as_ref().map_or_else(|| parse_quote!({}), |(_, other)| (**other).clone());
+                self.no_passes(&[(&form.pat, &parse_quote!(#then)), (&parse_quote!(_), &otherwise)], is_answer)
+            }
+            Stmt::Expr(Expr::Match(choice), _) => {
+                self.no_passes(&choice.arms.iter().map(|arm| (&arm.pat, &*arm.body)).collect::<Vec<_>>(), is_answer)
+            }
+            _ => None,
+        }
     }
-}
 
-/// `if let Some(Decision::Reject) = signal(..).within(..).await { return ..; }`, and silence goes on.
-fn silence_passes(handle: &Ident, choice: &ExprIf, behind: &[Stmt], errors: &mut Errors) {
-    let Expr::Let(form) = &*choice.cond else { return };
-    let Some(Stmt::Expr(Expr::Return(end), _)) = choice.then_branch.stmts.last() else { return };
-    // Where this answer is the good one, silence is treated as a no.
-    let is_wanted = Steps::of(handle, behind).is_empty()
-        && matches!(end.expr.as_deref(), Some(Expr::Call(ok)) if ends_in(&ok.func, "Ok"));
-    if choice.else_branch.is_none() && is_one_answer_of_several(&form.pat) && !is_wanted {
-        errors.warn(form.pat.span(), messages::SILENCE_PASSES);
+    /// A statement that may be `part(cx).await?;`.
+    pub(super) fn part(&mut self, statement: &Stmt) -> Option<TokenStream> {
+        let Stmt::Expr(Expr::Try(attempt), _) = statement else { return None };
+        let Expr::Await(wait) = &*attempt.expr else { return None };
+        let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
+        let (krate, name) = (self.callees.krate, &part.segments.last()?.ident);
+        let passes = quote!(<#part as #krate::Part>::IGNORES_A_REJECTION);
+        self.before_an_effect(name.span(), &passes, messages::rejection_passes_a_part(name))
     }
-}
 
-/// An arm for a no, or for silence, that neither leaves nor changes anything, in front of a step that has an effect.
-fn no_passes(krate: &Path, handle: &Ident, choice: &ExprMatch, behind: &[Stmt], errors: &mut Errors) {
-    let is_empty = |arm: &Arm| matches!(&*arm.body, Expr::Block(block) if block.block.stmts.is_empty());
-    let any_is_empty = choice.arms.iter().any(|arm| !is_silence(&arm.pat) && is_empty(arm));
-    let passes = |arm: &&Arm| {
-        (says_no(&arm.pat) || is_silence(&arm.pat) && any_is_empty && !is_empty(arm)) && changes_nothing(&arm.body)
-    };
-    let Some(arm) = choice.arms.iter().find(passes).filter(|_| choice.arms.len() > 1) else { return };
-    let here = Steps::of(handle, &[Stmt::Expr((*arm.body).clone(), None)]);
-    let (here, next) = (any_has_an_effect(krate, &here), any_has_an_effect(krate, &Steps::of(handle, behind)));
-    errors.warn_if(arm.pat.span(), &quote!(!(#here) && (#next)), messages::NO_PASSES);
-}
+    /// `if let Some(Decision::Reject) = signal(..).within(..).await { return ..; }`, and silence goes on.
+    fn silence_passes(&mut self, choice: &ExprIf, pat: &Pat, is_answer: &TokenStream) {
+        let Some(Stmt::Expr(Expr::Return(end), _)) = choice.then_branch.stmts.last() else { return };
+        // Where this answer is the good one, silence is treated as a no.
+        let is_wanted = callees_of(self.handle, self.rest).is_empty()
+            && matches!(end.expr.as_deref(), Some(Expr::Call(ok)) if ends_in(&ok.func, "Ok"));
+        if choice.else_branch.is_none() && is_one_answer_of_several(pat) && !is_wanted {
+            self.errors.warn_if(pat.span(), is_answer, messages::SILENCE_PASSES);
+        }
+    }
 
-fn any_has_an_effect(krate: &Path, steps: &[Path]) -> TokenStream {
-    let each = steps.iter().map(|step| super::has_an_effect(krate, step));
-    quote!(false #(|| #each)*)
+    /// An arm for a rejection, or for silence, that neither leaves nor changes anything.
+    fn no_passes(&mut self, arms: &[(&Pat, &Expr)], is_answer: &TokenStream) -> Option<TokenStream> {
+        let is_empty = |body: &Expr| matches!(body, Expr::Block(block) if block.block.stmts.is_empty());
+        let an_answer_goes_on = arms.iter().any(|(pat, body)| !is_silence(pat) && is_empty(body));
+        let has_a_rejection = arms.iter().any(|(pat, body)| says_no(pat) || mentions(body.to_token_stream(), "return"));
+        let passes = |(pat, body): &&(&Pat, &Expr)| {
+            (says_no(pat) || is_silence(pat) && an_answer_goes_on && !is_empty(body)) && changes_nothing(body)
+        };
+        let (pat, body) = arms.iter().find(passes).filter(|_| arms.len() > 1)?;
+        let here = self.any_has_an_effect(&callees_of(self.handle, &[Stmt::Expr((*body).clone(), None)]));
+        let passes = quote!(#is_answer && !(#here));
+        if has_a_rejection {
+            return self.before_an_effect(pat.span(), &passes, messages::NO_PASSES);
+        }
+        // A reminder after a timeout is ordinary, unless something irreversible follows.
+        let later = callees_of(self.handle, self.rest);
+        let pivots = later.iter().map(|callee| self.callees.is_irreversible(callee));
+        if !later.is_empty() {
+            self.errors.warn_if(pat.span(), &quote!(#passes && (#(#pivots)||*)), messages::NO_PASSES);
+        }
+        None
+    }
+
+    fn before_an_effect(
+        &mut self,
+        at: proc_macro2::Span,
+        passes: &TokenStream,
+        warning: crate::lint::Warning,
+    ) -> Option<TokenStream> {
+        let later = callees_of(self.handle, self.rest);
+        let next = self.any_has_an_effect(&later);
+        if !later.is_empty() {
+            self.errors.warn_if(at, &quote!(#passes && (#next)), warning);
+        }
+        (!self.errors.is_allowed(crate::lint::Lint::DroppedAnswer)).then(|| quote!(#passes && !(#next)))
+    }
+
+    fn any_has_an_effect(&self, callees: &[Path]) -> TokenStream {
+        let each = callees.iter().map(|callee| self.callees.has_an_effect(callee));
+        quote!(false #(|| #each)*)
+    }
 }
 
 fn is_silence(pat: &Pat) -> bool {

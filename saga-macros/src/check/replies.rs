@@ -22,7 +22,7 @@ pub(super) fn check(handle: &Ident, signature: &Signature, body: &Block, errors:
     requests.visit_block(body);
 }
 
-fn is_reply(ty: &Type) -> bool {
+pub(super) fn is_reply(ty: &Type) -> bool {
     let Type::Path(path) = ty else { return false };
     path.path.segments.last().is_some_and(|last| last.ident == "Reply" && !last.arguments.is_none())
 }
@@ -147,7 +147,7 @@ impl Visit<'_> for Requests<'_> {
 }
 
 /// Whether an expression is a wait for a request, with at most `?` and `.ok_or(..)` behind it.
-fn gives_a_request(expr: &Expr) -> bool {
+pub(super) fn gives_a_request(expr: &Expr) -> bool {
     match expr {
         Expr::Try(attempt) => gives_a_request(&attempt.expr),
         Expr::MethodCall(call) => {

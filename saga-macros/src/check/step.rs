@@ -140,7 +140,7 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     {
         let krate = &step.krate;
         let can_be_undone = quote!(<#of as #krate::Step>::CONTRACT.is_compensable());
-        errors.warn_if(input.ty.span(), &can_be_undone, &messages::takes_over_for_good(&input.ty));
+        errors.warn_if(input.ty.span(), &can_be_undone, messages::takes_over_for_good(&input.ty));
     }
     if let (Some(_), Some(verifiable)) = (settings.get("read_only"), settings.get("verifiable")) {
         errors.at(verifiable, messages::READ_ONLY_VERIFIABLE);

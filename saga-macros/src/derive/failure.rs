@@ -1,12 +1,14 @@
 //! `#[derive(Failure)]`: what each variant of an error proves about the effect. A variant without a class does not compile.
 
-use super::{field, krate, members, text};
+use super::{allowed, field, krate, members, text};
+use crate::check::is;
 use crate::errors::Errors;
 use crate::library::Library;
+use crate::lint::Lint;
 use crate::messages;
 use crate::model::arguments;
 use proc_macro2::{Ident, TokenStream};
-use quote::{ToTokens, format_ident, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote};
 use syn::{Attribute, Data, DeriveInput, Field, Fields, LitStr, Member, Type};
 
 /// What is declared on one variant, or on the struct.
@@ -16,6 +18,7 @@ struct Declared {
     code: Option<LitStr>,
     reference: Option<Member>,
     retry_after: Option<Member>,
+    allows_its_class: bool,
 }
 
 /// What a failure proves.
@@ -31,7 +34,16 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let name = &input.ident;
     let (generics, types, clause) = input.generics.split_for_impl();
     let (mut classes, mut codes, mut references, mut waits) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let mut wraps = Vec::new();
+    let mut allows = Vec::new();
+    for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("failure")) {
+        // Mistakes in other entries are reported where those are read.
+        let _ = attribute.parse_nested_meta(|meta| match meta.path.is_ident("allow") {
+            true => allowed(&meta).map(|names| allows.extend(names)),
+            false if meta.input.peek(syn::Token![=]) => meta.value()?.parse::<syn::Expr>().map(drop),
+            false => Ok(()),
+        });
+    }
+    errors.allow("failure", &allows);
     let mut one = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
         let declared = declared(attributes, fields, at, errors);
         // Where the class is missing, which has been reported, nothing is proven.
@@ -41,14 +53,9 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 if input.generics.params.is_empty() {
                     let marked = fields.iter().find(|field| is_marked(field, "from") || is_marked(field, "source"));
                     let wrapped = marked.map(|field| unboxed(&field.ty).unwrap_or_else(|| field.ty.clone()));
-                    // Warns if that type says itself what it proves.
-                    wraps.extend(wrapped.map(|ty| {
-                        quote_spanned!(class.span()=> const _: () = {
-                            #[allow(unused_imports)]
-                            use #krate::generated::AnyWrapped as _;
-                            <#krate::generated::Wrapped<#ty>>::CLASS
-                        };)
-                    }));
+                    if let Some(ty) = wrapped.filter(|_| !declared.allows_its_class) {
+                        errors.warn_if(class.span(), &is(&krate, &ty, &quote!(FAILURE)), messages::OVERRIDDEN_CLASS);
+                    }
                 }
             }
             Class::Inner(member) => {
@@ -129,7 +136,6 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         }
     });
     quote! {
-        #(#wraps)*
         impl #generics #krate::Failure for #name #types #clause {
             fn class(&self) -> #krate::contract::Class { #class }
             #code
@@ -182,6 +188,9 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
                 let of =
                     if meta.path.is_ident("reference") { &mut declared.reference } else { &mut declared.retry_after };
                 *of = Some(member);
+                Ok(())
+            } else if meta.path.is_ident("allow") {
+                declared.allows_its_class = allowed(&meta)?.iter().any(|name| name == Lint::OverriddenClass.name());
                 Ok(())
             } else if meta.path.is_ident("crate") {
                 meta.value()?.parse::<syn::Path>().map(drop)

@@ -21,6 +21,7 @@ pub(crate) fn run(
     let mut errors = Errors::default();
     match syn::parse2::<DeriveInput>(tokens) {
         Ok(input) => {
+            errors.under(&input.attrs);
             let code = derive(&input, library, &mut errors);
             let errors = errors.into_tokens();
             quote!(#code #errors)
@@ -41,11 +42,20 @@ fn krate(library: Library, own: &str, attributes: &[Attribute]) -> TokenStream {
                 krate = quote!(#path);
             } else if meta.input.peek(syn::Token![=]) {
                 let _: syn::Expr = meta.value()?.parse()?;
+            } else if meta.path.is_ident("allow") {
+                allowed(&meta)?;
             }
             Ok(())
         });
     }
     krate
+}
+
+/// The names in `allow(..)`.
+fn allowed(meta: &syn::meta::ParseNestedMeta<'_>) -> syn::Result<Vec<Ident>> {
+    let names;
+    syn::parenthesized!(names in meta.input);
+    Ok(names.parse_terminated(<Ident as syn::parse::Parse>::parse, syn::Token![,])?.into_iter().collect())
 }
 
 /// `= "text"`, not empty.

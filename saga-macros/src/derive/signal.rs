@@ -1,6 +1,6 @@
 //! `#[derive(Signal)]`: a message that a run can wait for, under the name of its type or the name given.
 
-use super::{field, krate, text};
+use super::{allowed, field, krate, text};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
@@ -28,6 +28,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let (generics, types, clause) = generics.split_for_impl();
     let mut chosen: Option<(Member, Type)> = None;
     let mut answer: Option<Type> = None;
+    let mut allows = Vec::new();
     let mut asking = super::form::Asking::default();
     let mut called = syn::ext::IdentExt::unraw(name).to_string();
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("signal")) {
@@ -51,6 +52,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 Ok(())
             } else if meta.path.is_ident("crate") {
                 meta.value()?.parse::<syn::Path>().map(drop)
+            } else if meta.path.is_ident("allow") {
+                allowed(&meta).map(|names| allows.extend(names))
             } else if asking.read(&meta)? {
                 Ok(())
             } else {
@@ -61,6 +64,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             errors.push(error);
         }
     }
+    errors.allow("signal", &allows);
     asking.check(input, answer.is_some(), errors);
     let form = asking.form(&krate, input, chosen.as_ref().map(|(member, _)| member));
     let mut skipped = Skipped { errors };

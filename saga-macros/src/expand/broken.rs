@@ -29,6 +29,7 @@ pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
             #outline
             #contract
             type Env = #wrong;
+            type Lookup = #wrong;
             type Output = <[(); #mistake] as ::core::iter::Iterator>::Item;
             type Error = #wrong;
             fn act(_: #krate::Attempt<'_, Self>) -> #krate::Attempt<'_, Self> {

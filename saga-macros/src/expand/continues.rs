@@ -48,10 +48,10 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;
-        #[allow(clippy::type_complexity)]
-        const __EARLIER: (__Earlier, &str, fn() -> ::std::vec::Vec<__Earlier>) = {
-            const fn of<S: #krate::SagaType>() -> (__Earlier, &'static str, fn() -> ::std::vec::Vec<__Earlier>) {
-                (const { &S::DEFINITION }, S::SIGNATURE, #krate::continued::<S>)
+        type __Facts = (__Earlier, &'static str, fn() -> ::std::vec::Vec<__Earlier>, #krate::definition::notes::SinceCalls);
+        const __EARLIER: __Facts = {
+            const fn of<S: #krate::SagaType>() -> __Facts {
+                (const { &S::DEFINITION }, S::SIGNATURE, #krate::continued::<S>, S::SINCE)
             }
             of::<#old>()
         };

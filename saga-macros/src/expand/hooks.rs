@@ -102,7 +102,10 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
         saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?,
     );
     let why = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
-    let (inputs, call) = (read_inputs(krate, &saga.inputs), &next.call);
+    let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
+    let at = krate_span(krate, path.span());
+    let call =
+        quote_spanned!(path.span()=> <#path as #at::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
     Some(quote! {
         const AFTER_UNDO: ::core::option::Option<#krate::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
             #inputs

@@ -5,6 +5,7 @@ mod continues;
 mod hooks;
 mod inputs;
 mod main;
+mod notes;
 mod outline;
 mod part;
 mod saga;

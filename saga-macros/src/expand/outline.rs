@@ -23,7 +23,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
     let version = saga.settings.number("version").copied().unwrap_or(1);
     let deadline = saga.settings.micros("deadline").map(u64::to_string).unwrap_or_default();
     let owner = saga.settings.text("owner").map(syn::LitStr::value).unwrap_or_default();
-    let steps = steps(&saga.graph);
+    let steps = steps(if graph.is_incomplete { graph } else { &saga.graph });
     let last: String = steps.iter().map(|step| if comes_last(graph, *step) { '!' } else { '.' }).collect();
     let (mut states, mut transitions) = (String::new(), String::new());
     let (mut words, mut labels) = (Vec::new(), Vec::new());
@@ -43,7 +43,9 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
                 words.push(one_line(label));
             }
             Kind::Fork => states.push('f'),
-            Kind::Again => states.push('a'),
+            Kind::Again { .. } => states.push('a'),
+            Kind::Block => states.push('k'),
+            Kind::BlockFailed => states.push('z'),
             Kind::Race => states.push('r'),
             Kind::BranchEnd => states.push('n'),
             Kind::Joined => states.push('j'),

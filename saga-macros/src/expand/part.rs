@@ -3,27 +3,34 @@
 use super::saga::{
     anything, assertions, fallback, imports, order, reading, registers, shapes, signals_of_parts, steps,
 };
-use super::{outline, text};
+use super::{notes, outline, text};
+use crate::check::is;
 use crate::errors::Errors;
-use crate::model::SagaModel;
+use crate::model::{Graph, SagaModel, arguments, evidence_in, mentions};
 use proc_macro2::TokenStream;
-use quote::quote;
+use quote::{ToTokens, quote};
+use syn::{ReturnType, Type};
 
 pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
-    let (krate, item, graph) = (&part.krate, &part.item, &part.graph);
+    let (krate, item) = (&part.krate, &part.item);
     let (name, everywhere, function) = (&item.signature.ident, &item.attributes.everywhere, item.as_written());
-    if graph.nodes.is_empty() {
+    if !part.callable {
         return function;
     }
+    // A part with a mistake stays a part, so that its callers have no errors of their own.
+    let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
+    let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(graph));
-    let precise = part.precise.as_ref().unwrap_or(graph);
     let steps = text::code(&part.settings, &format!("::saga_core::nodes::<{}>()", steps(&outline::steps(graph))));
     let readings = [
         reading(part, graph, "__Recorded", "RECORDED", &steps),
         reading(part, precise, "__Reading", "PRECISE", &steps),
     ];
-    let assertions = if errors.is_empty() { assertions(part, precise, "in_part") } else { Vec::new() };
-    let order = if assertions.is_empty() { String::new() } else { order(part, "read::<__Reading>") };
+    let assertions = if is_sound { assertions(part, precise, "in_part") } else { Vec::new() };
+    let warnings = is_sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
+    let facts = is_sound.then(|| [notes::since(part).unwrap_or_default(), facts(part)]).into_iter().flatten();
+    let order =
+        if assertions.is_empty() && warnings.is_none() { String::new() } else { order(part, "read::<__Reading>") };
     let besides = text::code(&part.settings, &[registers(graph), anything(graph), order].concat());
     let (shapes, of_parts) = (shapes(graph), signals_of_parts(krate, graph));
     quote! {
@@ -34,6 +41,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             impl #krate::Part for #name {
                 type Recorded = __Recorded;
                 type Precise = __Reading;
+                #(#facts)*
                 fn signals() -> ::std::vec::Vec<#krate::SignalShape> {
                     [::std::vec![#(#shapes),*] #(, #of_parts)*].concat()
                 }
@@ -45,6 +53,45 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             #imports
             #(#readings)*
             #(#assertions)*
+            #warnings
         } };
+    }
+}
+
+/// What the warnings in its callers ask about its result.
+fn facts(part: &SagaModel) -> TokenStream {
+    let (krate, rejections) = (&part.krate, &part.facts.ignores_a_rejection);
+    let ReturnType::Type(_, result) = &part.item.signature.output else { return TokenStream::new() };
+    let steps = evidence_in(result);
+    let evidence = (!steps.is_empty())
+        .then(|| quote!(const RETURNS_EVIDENCE: bool = #(<#steps as #krate::Step>::CONTRACT.is_compensable())||*;));
+    let output = arguments(result, "Result").and_then(|sides| sides.into_iter().next());
+    let whole = output.as_ref().and_then(|output| arguments(output, "Done")?.into_iter().next());
+    let whole = whole
+        .map(|step| quote!(const EVIDENCE: #krate::definition::notes::Evidence = <#step as #krate::Step>::EVIDENCE;));
+    let answer = output.filter(|_| steps.is_empty()).and_then(|output| is_answer(krate, &output));
+    let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
+    let rejection = (!rejections.is_empty())
+        .then(|| quote!(#[allow(unused_parens, clippy::all)] const IGNORES_A_REJECTION: bool = #((#rejections))||*;));
+    let (own, parts) = (part.facts.longest_wait, part.parts());
+    let wait = (own > 0 || !parts.is_empty())
+        .then(|| quote!(const LONGEST_WAIT: u64 = #krate::generated::longest(&[#own #(, <#parts as #krate::Part>::LONGEST_WAIT)*]);));
+    quote!(#evidence #whole #answer #rejection #wait)
+}
+
+/// A `bool`, an `Option` and a signal are answers, and so is any value of a part that only waits.
+fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
+    let tokens = output.to_token_stream();
+    match output {
+        Type::Tuple(unit) if unit.elems.is_empty() => None,
+        _ if mentions(tokens.clone(), "Reply") => None,
+        _ if arguments(output, "bool").or_else(|| arguments(output, "Option")).is_some() => Some(quote!(true)),
+        _ => {
+            let summary = quote!(<Self as #krate::Part>::SUMMARY);
+            // A type with a lifetime cannot be named in a constant.
+            let is_signal =
+                (!tokens.to_string().contains(['&', '\''])).then(|| is(krate, output, &quote!(SIGNAL))).into_iter();
+            Some(quote!(#summary.awaits_a_signal && !#summary.has_an_effect #(|| #is_signal)*))
+        }
     }
 }

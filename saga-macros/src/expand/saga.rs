@@ -1,9 +1,9 @@
 //! The expansion of `#[saga]`: a marker type, the caller, the machine as a constant, the user's body, and one assertion at
 //! every place where the order rules may find a fault.
 
-use super::{continues, hooks, inputs, outline, text};
+use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
-use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, krate_span as spanned};
+use crate::model::{Graph, Kind, Returned, SagaModel, Site, alias, krate_span as spanned, place_of};
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
@@ -17,7 +17,7 @@ const FALLBACKS: usize = 8;
 pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
     let (output, error) = saga.result.as_ref().filter(|_| saga.callable)?;
     let forms = inputs::forms(&saga.krate, &saga.inputs);
-    let implementation = implementation(saga, &forms, output, error, errors.is_empty());
+    let implementation = implementation(saga, &forms, output, error, errors);
     Some([text::marker(&saga.item), caller(saga, &forms), implementation].into_iter().collect())
 }
 
@@ -40,7 +40,8 @@ fn caller(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
     }
 }
 
-fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &Type, sound: bool) -> TokenStream {
+fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &Type, errors: &Errors) -> TokenStream {
+    let sound = errors.is_empty() && saga.body.is_some();
     let (krate, item, graph) = (&saga.krate, &saga.item, &saga.graph);
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
@@ -64,11 +65,13 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
     let begin = quote_spanned!(span=> #begun::generated::#begin(__saga, __inputs, #inner, #forms));
-    let checked = saga.precise.as_ref().unwrap_or(graph);
+    let (checked, since) = (saga.checked(), notes::since(saga));
+    let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
+    let is_always_walked = is_always_walked(saga) || warnings.is_some();
     let assertions = if sound { assertions(saga, checked, "at") } else { Vec::new() };
-    let of = if is_always_walked(saga) { "read::<__Reading>".to_owned() } else { format!("of::<{name}, {steps}>") };
-    let order = if assertions.is_empty() { String::new() } else { order(saga, &of) };
-    let reading = (is_always_walked(saga) && !assertions.is_empty())
+    let of = if is_always_walked { "read::<__Reading>".to_owned() } else { format!("of::<{name}, {steps}>") };
+    let order = if assertions.is_empty() && warnings.is_none() { String::new() } else { order(saga, &of) };
+    let reading = (is_always_walked && !order.is_empty())
         .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
     let besides = text::code(&saga.settings, &[registers(graph), site(name), anything(graph), order].concat());
     // What a mistake keeps from being read is not missed on top. The signals of parts are checked where they are sent.
@@ -89,6 +92,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                 #parts
                 #hooks
                 #versions
+                #since
                 type Output = #output;
                 type Error = #error;
                 #declared {
@@ -103,6 +107,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
             #imports
             #reading
             #(#assertions)*
+            #warnings
             #continues
         } };
     }
@@ -178,6 +183,7 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
     let outline = outline::of(saga, graph);
     let machine = text::code(&saga.settings, &machine(graph));
     let waits = waits(krate, graph, of_parts);
+    let notes = (of_parts == "PRECISE").then(|| notes::constants(saga, graph));
     quote! {
         #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
         pub struct #name;
@@ -185,6 +191,7 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
             const OUTLINE: &'static str = #outline;
             const STEPS: #krate::definition::outline::Chain<#krate::definition::NodeKind> = #steps;
             #waits
+            #notes
             type Machine = #machine;
         }
     }
@@ -218,10 +225,6 @@ pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
 pub(super) fn anything(graph: &Graph) -> String {
     let names = graph.paths.iter().filter_map(Path::get_ident).filter(|name| *name != "uuid");
     names.map(|name| format!("#[allow(unused_macros)] macro_rules! {name} {{ () => {{}} }} ")).collect()
-}
-
-fn alias(index: usize, span: Span) -> Ident {
-    format_ident!("__s{index}", span = span)
 }
 
 /// The awaited steps as one type: as many as core has tuples for, and then more.
@@ -293,20 +296,30 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
     let leaves = places.filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok)));
-    let leaf = |(index, node): (usize, &GraphNode)| {
-        if let Kind::Again = node.kind {
-            let keeps = saga.settings.names("keeps").into_iter().flatten().map(inputs::journal_name);
-            return assertion(&node.at, "turn_ends", quote!(#index, &[#(#keeps),*]));
-        }
+    // One call may have several nodes. They share a constant, which ends at its first error.
+    let mut constants: Vec<(String, Vec<TokenStream>)> = Vec::new();
+    for (index, node) in leaves {
         let words = node.at.to_string().replace(' ', "");
-        assertion(&node.at, method, quote!(#index, #words))
-    };
+        let check = match node.kind {
+            Kind::Again { .. } => check(&node.at, "turn_ends", quote!(#index)),
+            _ => check(&node.at, method, quote!(#index, #words)),
+        };
+        let place = if saga.precise.is_some() { place_of(&node.at) } else { String::new() };
+        match constants.iter_mut().find(|(known, _)| !place.is_empty() && *known == place) {
+            Some((_, checks)) => checks.push(check),
+            None => constants.push((place, vec![check])),
+        }
+    }
+    let leaves = constants.into_iter().map(|(_, checks)| match &checks[..] {
+        [check] => quote_spanned!(check.span()=> const _: () = #check;),
+        _ => quote!(const _: () = { #(#checks;)* };),
+    });
     let labels = saga.settings.labels("labels").into_iter().flatten().map(|label| {
         let value = label.value.to_token_stream();
         let names = hooks::names_in(value.clone());
         assertion(&value, "label_of", quote!(&[#(#names),*]))
     });
-    leaves.map(leaf).chain(signals_apart(graph)).chain(labels).collect()
+    leaves.chain(signals_apart(graph)).chain(labels).collect()
 }
 
 /// One assertion per further type of signal: its name is none of the earlier ones. Types that are written differently are
@@ -328,13 +341,18 @@ fn signals_apart(graph: &Graph) -> Vec<TokenStream> {
     assertions
 }
 
-/// The expression reaches from the user's first token to the last, and so does the message.
 fn assertion(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStream {
+    let check = check(at, method, arguments);
+    quote_spanned!(check.span()=> const _: () = #check;)
+}
+
+/// The expression reaches from the user's first token to the last, and so does the message.
+fn check(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStream {
     let mut trees = at.clone().into_iter();
     let first = trees.next().map_or_else(Span::call_site, |tree| tree.span());
     let last = trees.last().map_or(first, |tree| tree.span());
     let method = Ident::new(method, first);
     let mut arguments = Group::new(Delimiter::Parenthesis, arguments);
     arguments.set_span(last);
-    quote_spanned!(first=> const _: () = __ORDER.#method #arguments;)
+    quote_spanned!(first=> __ORDER.#method #arguments)
 }

@@ -1,7 +1,7 @@
 //! The expansion of `#[step]`: a marker type, its contract and its functions, and the caller.
 
 use super::{hooks, inputs, text};
-use crate::model::{Borrowed, Passed, StepModel, arguments, krate_span, path_inside};
+use crate::model::{Borrowed, Evidence, Parameter, Passed, StepModel, arguments, krate_span, path_inside};
 use crate::parse::Settings;
 use crate::source;
 use proc_macro2::{Ident, Span, TokenStream};
@@ -45,8 +45,15 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     let item = &step.item;
     let name = &item.signature.ident;
     let environment = &step.environment;
+    let lookup = if environment.to_string() == "()" { quote!(NoEnvironment) } else { quote!(ProvidedEnvironment) };
     let everywhere = &item.attributes.everywhere;
     let (contract, extras) = (contract(step), hooks::extras(step));
+    let is_consumed = |input: &Parameter| matches!(input.passed, Passed::Evidence(Evidence::Consumed));
+    let consumes = step.inputs.iter().any(is_consumed).then(|| {
+        quote!(
+            const CONSUMES_EVIDENCE: bool = true;
+        )
+    });
     let declared = text::code(&step.settings, &format!("{} {ACT}", outline(step)));
     let functions = [Some(run(step, forms)), undo(step, forms), check(step, forms)];
     quote! {
@@ -54,7 +61,9 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
         impl #krate::Step for #name {
             #contract
             #extras
+            #consumes
             type Env = #environment;
+            type Lookup = #krate::#lookup;
             type Output = #output;
             type Error = #error;
             #declared {

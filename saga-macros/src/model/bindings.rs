@@ -28,6 +28,25 @@ pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
     macros.0
 }
 
+/// The same, except for the blocks of the macros with branches, which the walk reads.
+pub(super) fn bound_out_of_sight(body: &Block, handle: &str) -> Vec<String> {
+    struct Macros<'a>(&'a str, Vec<String>);
+    impl Visit<'_> for Macros<'_> {
+        fn visit_macro(&mut self, mac: &Macro) {
+            let Some(Ok(branches)) = Branches::of(mac, self.0) else {
+                return self.1.extend(super::macros::bound_by(mac));
+            };
+            if let Branches::All { item, .. } = &branches {
+                self.1.extend(names(item));
+            }
+            branches.blocks().iter().for_each(|block| self.visit_block(block));
+        }
+    }
+    let mut macros = Macros(handle, Vec::new());
+    macros.visit_block(body);
+    macros.1
+}
+
 /// The names bound more than once, or handed to a macro that may bind them again. What one `let` of a block binds anew after another
 /// is followed: the later one counts from there on.
 pub(super) fn bound_twice(body: &Block) -> Vec<String> {

@@ -4,13 +4,14 @@
 //! and no jump leads out of it. What is no such macro with the handle in front is left to others.
 
 use proc_macro2::{Delimiter, TokenTree};
+use quote::quote;
 use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::{Block, Expr, ExprLit, Ident, Lit, Macro, Pat, Token};
 
 /// What stands between the parentheses.
 pub(crate) enum Branches {
-    /// `join!(cx, { .. }, { .. })`, or the same of `first!`.
+    /// `join!(cx, { .. }, { .. })`, the same of `first!`, or the one block of `undo_on_error!`.
     Join(Vec<Block>),
     /// `all!(cx, item in items, at most 4 => { .. })`, or `first!(cx, item in items => { .. })`.
     All { item: Box<Pat>, items: Box<Expr>, most: Option<Box<Expr>>, fails_fast: bool, branch: Block },
@@ -21,6 +22,22 @@ pub(crate) fn is_first(mac: &Macro) -> bool {
     mac.path.segments.last().is_some_and(|last| last.ident == "first")
 }
 
+/// Whether the invocation is of `undo_on_error!`.
+pub(crate) fn is_block(mac: &Macro) -> bool {
+    mac.path.segments.last().is_some_and(|last| last.ident == "undo_on_error")
+}
+
+/// Whether one of its blocks has a syntax error. The compiler reports that in its own words, where it is.
+pub(super) fn is_half_typed(mac: &Macro) -> bool {
+    let is_broken = |tree: TokenTree| {
+        matches!(&tree, TokenTree::Group(block) if block.delimiter() == Delimiter::Brace)
+            && syn::parse2::<Block>(tree.into()).is_err()
+    };
+    // Other braces, such as those of a pattern, do not come after `,` or `=>`.
+    let trees: Vec<TokenTree> = mac.tokens.clone().into_iter().collect();
+    trees.windows(2).any(|two| matches!(&two[0], TokenTree::Punct(_)) && is_broken(two[1].clone()))
+}
+
 impl Branches {
     /// The branches of an invocation with this handle; an error if it is one, but cannot be understood.
     pub(crate) fn of(mac: &Macro, handle: &str) -> Option<syn::Result<Branches>> {
@@ -29,6 +46,7 @@ impl Branches {
             "join" => join,
             "all" => all,
             "first" => first,
+            "undo_on_error" => block,
             _ => return None,
         };
         let mut tokens = mac.tokens.clone().into_iter();
@@ -59,6 +77,26 @@ impl Branches {
             Branches::All { branch, .. } => std::slice::from_ref(branch),
         }
     }
+
+    pub(crate) fn blocks_mut(&mut self) -> &mut [Block] {
+        match self {
+            Branches::Join(blocks) => blocks,
+            Branches::All { branch, .. } => std::slice::from_mut(branch),
+        }
+    }
+
+    /// Replaces the arguments of the invocation that these were read from.
+    pub(crate) fn write_into(&self, mac: &mut Macro) {
+        let handle = mac.tokens.clone().into_iter().next();
+        mac.tokens = match self {
+            Branches::Join(blocks) => quote!(#handle, #(#blocks),*),
+            Branches::All { item, items, most, fails_fast, branch } => {
+                let most = most.as_ref().map(|most| quote!(, at most #most));
+                let fails_fast = fails_fast.then(|| quote!(, fail fast));
+                quote!(#handle, #item in #items #most #fails_fast => #branch)
+            }
+        };
+    }
 }
 
 fn join(input: ParseStream<'_>) -> syn::Result<Branches> {
@@ -68,6 +106,12 @@ fn join(input: ParseStream<'_>) -> syn::Result<Branches> {
     } else {
         Err(input.error("two to eight branches"))
     }
+}
+
+fn block(input: ParseStream<'_>) -> syn::Result<Branches> {
+    let block = input.parse()?;
+    input.parse::<Option<Token![,]>>()?;
+    Ok(Branches::Join(vec![block]))
 }
 
 fn first(input: ParseStream<'_>) -> syn::Result<Branches> {

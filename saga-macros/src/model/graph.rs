@@ -1,6 +1,7 @@
 //! The machine under construction: nodes, transitions, and the loose ends from which the walk goes on.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Span, TokenStream};
+use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
 
 /// A machine read from a body. Node 0 is the start.
@@ -11,6 +12,68 @@ pub(crate) struct Graph {
     pub(crate) paths: Vec<Path>,
     /// The type that the body shows as its state.
     pub(crate) state: Option<AngleBracketedGenericArguments>,
+    /// The parts and branches that it calls, the inner ones first.
+    pub(crate) compounds: Vec<Compound>,
+    pub(crate) forks: Vec<Fork>,
+    /// The calls whose evidence a part returns.
+    pub(crate) returned: Vec<usize>,
+    /// Each `undo` of a parameter of the part, and the step in that parameter's type.
+    pub(crate) undone_parameters: Vec<(usize, syn::Type)>,
+    /// The number of each call of `since`, and its place.
+    pub(crate) since: Vec<(u32, Span)>,
+    /// Whether it stands in for a body that has a mistake.
+    pub(crate) is_incomplete: bool,
+}
+
+/// The call of a part, or of a macro with branches: it can fail and leave effects.
+pub(crate) struct Compound {
+    /// The call, or the fork.
+    pub(crate) node: usize,
+    pub(crate) at: TokenStream,
+    pub(crate) name: String,
+    /// Whether `?` follows it directly.
+    pub(crate) is_propagated: bool,
+    /// Whether it does the same work in each iteration of the loops around it.
+    pub(crate) repeats: bool,
+}
+
+/// The branches of one macro.
+pub(crate) struct Fork {
+    pub(crate) nodes: Range<usize>,
+    pub(crate) is_per_item: bool,
+    /// Whether it is `first!`.
+    pub(crate) is_first: bool,
+}
+
+/// An effect that is undone, consumed or was never made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Settle {
+    pub(crate) source: Source,
+    pub(crate) extent: Extent,
+}
+
+impl Settle {
+    /// The same for each item of a list.
+    pub(crate) fn of_all(self) -> Settle {
+        Settle { extent: if self.extent == Extent::Item { Extent::Item } else { Extent::All }, ..self }
+    }
+}
+
+/// Where evidence comes from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Source {
+    Node(usize),
+    /// A call of this step, outside of the part.
+    Step(String),
+}
+
+/// How many effects of a source are settled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Extent {
+    One,
+    /// That of the current item of a loop.
+    Item,
+    All,
 }
 
 /// One state.
@@ -33,7 +96,13 @@ pub(crate) enum Kind {
     /// All of them did.
     Joined,
     /// The turn ends, and the next one begins.
-    Again,
+    Again {
+        has_same_input: bool,
+    },
+    /// An `undo_on_error!` block begins.
+    Block,
+    /// It has failed, and its calls are undone.
+    BlockFailed,
     /// The branches that begin next can lose.
     Race,
     Return(Returned),
@@ -82,6 +151,7 @@ pub(crate) struct GraphEdge {
     pub(crate) to: usize,
     pub(crate) on: On,
     pub(crate) label: String,
+    pub(crate) settles: Vec<Settle>,
 }
 
 /// A loose end: where the flow stands, not yet connected.
@@ -90,6 +160,13 @@ pub(crate) struct Exit {
     pub(crate) from: usize,
     pub(crate) on: On,
     pub(crate) label: String,
+    pub(crate) settles: Vec<Settle>,
+}
+
+impl Exit {
+    pub(crate) fn new(from: usize, on: On) -> Exit {
+        Exit { from, on, label: String::new(), settles: Vec::new() }
+    }
 }
 
 pub(crate) type Frontier = Vec<Exit>;
@@ -129,6 +206,14 @@ impl Outcome {
 }
 
 impl Graph {
+    /// The machine of a part whose body cannot be read. Its callers are not checked.
+    pub(crate) fn incomplete() -> Graph {
+        let mut graph = Graph { is_incomplete: true, ..Graph::default() };
+        let start = graph.place(Kind::Start, TokenStream::new(), Vec::new());
+        graph.place(Kind::Return(Returned::Ok), TokenStream::new(), vec![Exit::new(start, On::Any)]);
+        graph
+    }
+
     /// Adds a state to which all of `from` lead.
     pub(crate) fn place(&mut self, kind: Kind, at: TokenStream, from: Frontier) -> usize {
         let node = self.nodes.len();
@@ -139,10 +224,11 @@ impl Graph {
 
     /// Leads all of `from` to `to`. "Completed" and "refused" together are "always".
     pub(crate) fn connect(&mut self, from: Frontier, to: usize) {
-        for Exit { from, on, label } in from {
+        for Exit { from, on, label, settles } in from {
             let next = &mut self.nodes[from].next;
             match next.iter_mut().find(|edge| edge.to == to) {
                 Some(edge) => {
+                    edge.settles.retain(|settle| settles.contains(settle));
                     if edge.on != on {
                         edge.on = On::Any;
                     }
@@ -152,7 +238,7 @@ impl Graph {
                         edge.label.clear();
                     }
                 }
-                None => next.push(GraphEdge { to, on, label }),
+                None => next.push(GraphEdge { to, on, label, settles }),
             }
         }
     }
@@ -160,7 +246,9 @@ impl Graph {
     /// Whether another one has the same states and transitions.
     pub(crate) fn is_like(&self, other: &Graph) -> bool {
         let kind = |node: &GraphNode| std::mem::discriminant(&node.kind);
-        let ways = |node: &GraphNode| node.next.iter().map(|edge| (edge.to, edge.on)).collect::<Vec<_>>();
+        let ways = |node: &GraphNode| {
+            node.next.iter().map(|edge| (edge.to, edge.on, edge.settles.clone())).collect::<Vec<_>>()
+        };
         self.nodes.len() == other.nodes.len()
             && self
                 .nodes
@@ -171,7 +259,7 @@ impl Graph {
 
     /// Whether the body can begin again.
     pub(crate) fn is_endless(&self) -> bool {
-        self.nodes.iter().any(|node| matches!(node.kind, Kind::Again))
+        self.nodes.iter().any(|node| matches!(node.kind, Kind::Again { .. }))
     }
 
     /// Whether it is a wait for a request.
@@ -194,7 +282,7 @@ impl Graph {
     }
 
     pub(crate) fn has_races(&self) -> bool {
-        self.nodes.iter().any(|node| matches!(node.kind, Kind::Race))
+        self.nodes.iter().any(|node| matches!(node.kind, Kind::Race | Kind::Block))
     }
 
     /// The parts that it calls, each once: indices into its paths.
@@ -209,7 +297,7 @@ impl Graph {
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
         let (path, child) = (self.path(start_detached), Some(self.path(saga)));
         let site = Site { path, child, generics: None, undone: None, bounded: true, chooses: false, is_part: false };
-        let from = Exit { from: 0, on: On::Any, label: "after an undo".to_owned() };
+        let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
     }
 
@@ -257,4 +345,9 @@ fn cut(text: &str) -> String {
     } else {
         text.chars().take(LONGEST - 1).chain(['…']).collect()
     }
+}
+
+/// The name under which generated code imports the awaited path with this index. It exists even if the path does not.
+pub(crate) fn alias(index: usize, span: Span) -> syn::Ident {
+    quote::format_ident!("__s{index}", span = span)
 }

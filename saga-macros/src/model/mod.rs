@@ -16,6 +16,7 @@ mod saga;
 mod spelled_out;
 mod step;
 mod tokens;
+mod unfolded;
 mod walk;
 
 pub(crate) use bindings::{all_names, names};
@@ -23,10 +24,10 @@ pub(crate) use branches::{Branches, is_first};
 pub(crate) use calls::{answers_with_a_result, called, child_called, is_request, starts_a_run, step_called};
 #[cfg(test)]
 pub(crate) use graph::GraphEdge;
-pub(crate) use graph::{Graph, GraphNode, Kind, On, Returned, Site};
+pub(crate) use graph::{Extent, Graph, GraphNode, Kind, On, Returned, Site, Source, alias};
 pub(crate) use krate::krate_span;
-pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments};
+pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};
 pub(crate) use patterns::{cover, fit};
-pub(crate) use saga::SagaModel;
+pub(crate) use saga::{PartFacts, SagaModel};
 pub(crate) use step::{StepModel, path_inside};
-pub(crate) use tokens::mentions;
+pub(crate) use tokens::{mentions, place_of};

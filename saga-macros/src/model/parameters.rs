@@ -144,19 +144,28 @@ fn without_reference(ty: &Type) -> &Type {
     }
 }
 
-/// Whether a type such as `Vec<Done<reserve>>` holds the evidence of a step, which has a function's name.
+/// Whether a type such as `Vec<Done<reserve>>` holds the evidence of a step.
 fn has_evidence_inside(ty: &Type) -> bool {
-    struct Finder(bool);
+    !evidence_in(ty).is_empty()
+}
+
+/// The steps whose evidence a type holds. A step has a function's name.
+pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
+    struct Finder(Vec<syn::Path>);
     impl Visit<'_> for Finder {
         fn visit_type(&mut self, ty: &Type) {
-            let step = arguments(ty, "Done").unwrap_or_default().pop();
-            self.0 |= matches!(step, Some(Type::Path(step)) if step.path.segments.last().is_some_and(|last| {
-                last.arguments.is_none() && last.ident.to_string().starts_with(char::is_lowercase) && !is_primitive(&last.ident)
-            }));
+            if let Some(Type::Path(step)) = arguments(ty, "Done").unwrap_or_default().pop()
+                && let Some(last) = step.path.segments.last()
+                && last.arguments.is_none()
+                && last.ident.to_string().starts_with(char::is_lowercase)
+                && !is_primitive(&last.ident)
+            {
+                self.0.push(step.path);
+            }
             visit::visit_type(self, ty);
         }
     }
-    let mut finder = Finder(false);
+    let mut finder = Finder(Vec::new());
     finder.visit_type(ty);
     finder.0
 }
@@ -215,6 +224,18 @@ fn has_no_type(error: &Type) -> bool {
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let boxed = arguments(error, "Box").is_some_and(|inner| matches!(inner.as_slice(), [Type::TraitObject(_)]));
     boxed || matches!(names.as_slice(), ["anyhow", "Error"] | ["eyre" | "color_eyre", "Report" | "Result"])
+}
+
+/// Whether a type is the `Error` or `Result` of anyhow or eyre, by its path or by an import beside this function.
+fn is_of_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
+    const CRATES: [&str; 3] = ["anyhow", "eyre", "color_eyre"];
+    let Type::Path(syn::TypePath { path, .. }) = ty else { return false };
+    let is_of_one = |first: &str| CRATES.contains(&first);
+    arguments(ty, name).is_some()
+        && match path.segments.first() {
+            Some(first) if path.segments.len() > 1 => is_of_one(&first.ident.to_string()),
+            _ => source::imported_from(function, name, &CRATES),
+        }
 }
 
 /// The type arguments of a path that ends in `name`.
@@ -277,8 +298,13 @@ pub(super) fn ending(
         }
         return None;
     };
-    if has_no_type(&error) {
+    if has_no_type(&error) || is_of_anyhow(&error, "Error", &signature.ident) {
         errors.at(&error, no_type);
+    } else if let ReturnType::Type(_, ty) = &signature.output
+        && arguments(ty, "Result").is_some_and(|sides| sides.len() == 1)
+        && is_of_anyhow(ty, "Result", &signature.ident)
+    {
+        errors.at(ty, no_type);
     }
     if let Some([inner]) = arguments(&error, "StepError").as_deref()
         && place == Place::Step

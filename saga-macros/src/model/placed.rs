@@ -57,6 +57,7 @@ impl Placed {
         let mut addresses = vec![ptr::from_ref(expression).addr()];
         match expression {
             Expr::Call(call) => addresses.push(ptr::from_ref(call).addr()),
+            Expr::MethodCall(call) => addresses.push(ptr::from_ref(call).addr()),
             Expr::Macro(invocation) => addresses.push(ptr::from_ref(&invocation.mac).addr()),
             _ => {}
         }

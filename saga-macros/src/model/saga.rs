@@ -3,15 +3,19 @@
 use super::graph::{Graph, Kind};
 use super::krate::krate;
 use super::parameters::{self, Parameter, Passed};
-use super::spelled_out;
+use super::spelled_out::Writer;
+use super::tokens::mentions;
+use super::unfolded::unfold;
 use super::walk::{Around, Walk};
 use crate::errors::Errors;
+use crate::lint::Lint;
 use crate::messages;
 use crate::parse::{FunctionItem, Settings};
 use crate::table::Place;
 use proc_macro2::{Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
+use syn::visit_mut::VisitMut;
 use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, parse_quote_spanned};
 
 /// A saga, or a part, as declared.
@@ -32,6 +36,18 @@ pub(crate) struct SagaModel {
     pub(crate) precise: Option<Graph>,
     /// Whether the signature could be understood whole.
     pub(crate) callable: bool,
+    pub(crate) is_part: bool,
+    /// Of a part, once it has been checked.
+    pub(crate) facts: PartFacts,
+}
+
+/// What the checks of a part have found that its callers need.
+#[derive(Default)]
+pub(crate) struct PartFacts {
+    /// The conditions under which a rejection passes to whatever follows the part.
+    pub(crate) ignores_a_rejection: Vec<TokenStream>,
+    /// The longest wait whose length is a literal, in microseconds.
+    pub(crate) longest_wait: u64,
 }
 
 impl SagaModel {
@@ -82,8 +98,10 @@ impl SagaModel {
             graph: Graph::default(),
             precise: None,
             callable: errors.count() == before,
+            is_part: false,
+            facts: PartFacts::default(),
         };
-        saga.read_body(false, errors);
+        saga.read_body(errors);
         saga.callable &=
             saga.item.signature.generics.params.is_empty() && saga.item.signature.generics.where_clause.is_none();
         saga.add_after_undo(errors);
@@ -116,9 +134,11 @@ impl SagaModel {
             graph: Graph::default(),
             precise: None,
             callable,
+            is_part: true,
+            facts: PartFacts::default(),
         };
         if callable {
-            part.read_body(true, errors);
+            part.read_body(errors);
         } else {
             errors.at(&part.item.signature.ident, messages::PART_FORM);
         }
@@ -130,50 +150,58 @@ impl SagaModel {
         self.settings.paths("parts").map_or(&[], Vec::as_slice)
     }
 
-    fn read_body(&mut self, is_part: bool, errors: &mut Errors) {
-        let parts = self.parts().to_vec();
-        errors.not_about(&parts);
-        let SagaModel { item, handle, result, .. } = self;
-        let instrumented = super::tokens::mentions(item.body.clone(), "__tracing_attr_span");
+    /// The machine that the order rules are checked on.
+    pub(crate) fn checked(&self) -> &Graph {
+        self.precise.as_ref().unwrap_or(&self.graph)
+    }
+
+    fn read_body(&mut self, errors: &mut Errors) {
+        let instrumented = mentions(self.item.body.clone(), "__tracing_attr_span");
         if instrumented {
-            errors.at(&item.signature.ident, messages::INSTRUMENTED);
+            errors.at(&self.item.signature.ident, messages::INSTRUMENTED);
         }
         // A body that cannot be parsed is half-typed: the compiler says so, in its own words.
-        let mut body: Option<Block> = syn::parse2(item.body.clone()).ok().filter(|_| !instrumented);
-        if let Some(body) = &mut body
-            && spelled_out::write_out_matches(body)
-        {
-            item.body = body.to_token_stream();
+        self.body = syn::parse2(self.item.body.clone()).ok().filter(|_| !instrumented);
+        if let (Some(body), Some(handle)) = (self.body.take(), self.handle.clone()) {
+            self.walk(body, &handle, errors);
         }
-        let mut leaves_out = false;
-        let (graph, precise) = match (&mut body, &handle) {
-            (Some(body), Some(handle)) => {
-                let read = Walk::body(
-                    Around { name: &item.signature.ident, handle: &handle.to_string(), parts: &parts, is_part },
-                    body,
-                    errors,
-                );
-                leaves_out = read.leaves_out;
-                if read.placed.put_into(body, errors) {
-                    item.body = body.to_token_stream();
-                }
-                (read.graph, read.precise)
-            }
-            _ => (Graph::default(), None),
+        let may_have_branches =
+            || ["join", "all", "first", "undo_on_error"].iter().any(|name| mentions(self.item.body.clone(), name));
+        let has_branches = self.graph.nodes.iter().any(|node| matches!(node.kind, Kind::Fork | Kind::Block));
+        if let Some((_, error)) = &self.result
+            && (has_branches || (self.body.is_none() || !errors.is_empty()) && may_have_branches())
+        {
+            self.item.body = with_error(self.item.body.clone(), error);
+        }
+        self.callable &= !instrumented && self.item.signature.asyncness.is_some();
+    }
+
+    fn walk(&mut self, mut body: Block, handle: &Ident, errors: &mut Errors) {
+        let (parts, name) = (self.parts().to_vec(), handle.to_string());
+        let is_unfolded = unfold(&mut body, &name);
+        let around = Around {
+            krate: &self.krate,
+            signature: &self.item.signature,
+            handle: &name,
+            parts: &parts,
+            is_part: self.is_part,
         };
-        if leaves_out
-            && let (Some(mut body), Some(handle)) = (body.clone(), &handle)
-            && spelled_out::spell_out(&mut body, handle)
-        {
-            item.body = body.to_token_stream();
+        let read = Walk::body(around, &body, errors);
+        if read.placed.put_into(&mut body, errors) || is_unfolded {
+            self.item.body = body.to_token_stream();
         }
-        if let Some((_, error)) = &result
-            && graph.nodes.iter().any(|node| matches!(node.kind, Kind::Fork))
-        {
-            item.body = with_error(item.body.clone(), error);
+        if read.leaves_out {
+            let records_failures = !errors.is_allowed(Lint::HalfDone);
+            let mut writer = Writer { krate: &self.krate, handle, parts: &parts, records_failures, wrote: false };
+            let mut written = body.clone();
+            writer.visit_block_mut(&mut written);
+            if writer.wrote {
+                self.item.body = written.to_token_stream();
+            }
         }
-        self.callable &= !instrumented && item.signature.asyncness.is_some();
-        (self.body, self.graph, self.precise) = (body, graph, precise);
+        if !read.is_half_typed {
+            (self.body, self.graph, self.precise) = (Some(body), read.graph, read.precise);
+        }
     }
 
     fn add_after_undo(&mut self, errors: &mut Errors) {
@@ -194,7 +222,8 @@ fn with_error(body: TokenStream, error: &Type) -> TokenStream {
     let named = |tree| match tree {
         TokenTree::Group(group) => {
             let statements = group.stream();
-            let mut with = Group::new(group.delimiter(), quote!(type __SagaError = #error; #statements));
+            let mut with =
+                Group::new(group.delimiter(), quote!(#[allow(dead_code)] type __SagaError = #error; #statements));
             with.set_span(group.span());
             TokenTree::Group(with)
         }

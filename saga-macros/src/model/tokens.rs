@@ -10,3 +10,8 @@ pub(crate) fn mentions(tokens: TokenStream, word: &str) -> bool {
         _ => false,
     })
 }
+
+/// Identifies the place of these tokens in the source. Stable Rust cannot compare spans in another way.
+pub(crate) fn place_of(tokens: &TokenStream) -> String {
+    format!("{:?} {tokens}", syn::spanned::Spanned::span(tokens))
+}

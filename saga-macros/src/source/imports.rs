@@ -26,38 +26,7 @@ impl Imports {
     }
 
     fn within(text: &str, saga: &Ident) -> Imports {
-        struct Finder<'a> {
-            saga: &'a Ident,
-            found: Option<Names>,
-        }
-        impl Finder<'_> {
-            fn look(&mut self, items: &[Item]) {
-                let is_it = |item: &Item| matches!(item, Item::Fn(function) if function.sig.ident == *self.saga);
-                if items.iter().any(is_it) {
-                    let mut names = Names::new();
-                    for item in items {
-                        if let Item::Use(item) = item {
-                            imported(&item.tree, &mut Vec::new(), &mut names);
-                        }
-                    }
-                    self.found = Some(names);
-                }
-            }
-        }
-        impl Visit<'_> for Finder<'_> {
-            fn visit_item_mod(&mut self, module: &ItemMod) {
-                if let Some((_, items)) = &module.content {
-                    self.look(items);
-                }
-                visit::visit_item_mod(self, module);
-            }
-        }
-        let mut finder = Finder { saga, found: None };
-        if let Ok(file) = syn::parse_file(text) {
-            finder.look(&file.items);
-            finder.visit_file(&file);
-        }
-        let mut names = finder.found.unwrap_or_default();
+        let mut names = around_each(text, saga).pop().unwrap_or_default();
         names.retain(|name, path| matters(name, path));
         Imports(names)
     }
@@ -68,6 +37,51 @@ impl Imports {
         let imported = self.0.get(first)?;
         substitute(&[imported.as_slice(), rest].concat())
     }
+}
+
+/// Whether the module of a function imports `name` from one of these crates.
+pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bool {
+    let is_likely = |text: &str| crates.iter().any(|krate| text.contains(&format!("use {krate}::")));
+    let modules =
+        super::around(function).filter(|file| is_likely(&file.text)).map(|file| around_each(&file.text, function));
+    let has_it =
+        |names: &Names| names.get(name).and_then(|path| path.first()).is_some_and(|first| crates.contains(&&**first));
+    modules.is_some_and(|modules| !modules.is_empty() && modules.iter().all(has_it))
+}
+
+/// The imports of each module of a file that has a function with this name.
+fn around_each(text: &str, function: &Ident) -> Vec<Names> {
+    struct Finder<'a> {
+        function: &'a Ident,
+        found: Vec<Names>,
+    }
+    impl Finder<'_> {
+        fn look(&mut self, items: &[Item]) {
+            if items.iter().any(|item| matches!(item, Item::Fn(function) if function.sig.ident == *self.function)) {
+                let mut names = Names::new();
+                for item in items {
+                    if let Item::Use(item) = item {
+                        imported(&item.tree, &mut Vec::new(), &mut names);
+                    }
+                }
+                self.found.push(names);
+            }
+        }
+    }
+    impl Visit<'_> for Finder<'_> {
+        fn visit_item_mod(&mut self, module: &ItemMod) {
+            if let Some((_, items)) = &module.content {
+                self.look(items);
+            }
+            visit::visit_item_mod(self, module);
+        }
+    }
+    let mut finder = Finder { function, found: Vec::new() };
+    if let Ok(file) = syn::parse_file(text) {
+        finder.look(&file.items);
+        finder.visit_file(&file);
+    }
+    finder.found
 }
 
 /// Whether a body could use this import without its own path giving it away.

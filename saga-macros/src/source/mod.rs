@@ -3,7 +3,7 @@
 mod imports;
 mod substitutes;
 
-pub(crate) use imports::Imports;
+pub(crate) use imports::{Imports, imported_from};
 pub(crate) use substitutes::{called, segments, substitute};
 
 use imports::may_matter;

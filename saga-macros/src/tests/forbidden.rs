@@ -6,8 +6,7 @@ use crate::errors::Errors;
 fn found(body: &str) -> Vec<String> {
     let mut errors = Errors::default();
     forbidden::check(
-        &quote::format_ident!("order"),
-        &[],
+        &syn::parse_quote!(async fn order()),
         &syn::parse_str(&format!("{{ {body} }}")).unwrap(),
         &mut errors,
     );

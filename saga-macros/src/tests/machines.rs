@@ -25,7 +25,9 @@ fn machine(body: &str) -> Vec<String> {
         Kind::Fork => "fork".to_owned(),
         Kind::BranchEnd => format!("end{index}"),
         Kind::Joined => "joined".to_owned(),
-        Kind::Again => "again".to_owned(),
+        Kind::Again { .. } => "again".to_owned(),
+        Kind::Block => "block".to_owned(),
+        Kind::BlockFailed => "undone".to_owned(),
         Kind::Race => "race".to_owned(),
     };
     let edge = |edge: &crate::model::GraphEdge| match edge.on {
@@ -165,7 +167,11 @@ fn branches_that_cannot_be_read_are_one_mistake() {
         "all!(cx, x in y, at least 2 => { a(cx).await }).await?; Ok(())",
         "all!(cx, x in => { a(cx).await }).await?; Ok(())",
     ] {
-        assert_eq!(mistakes(body), [crate::messages::branches("cx")], "{body}");
+        assert_eq!(
+            mistakes(body),
+            [crate::messages::branches(&syn::parse_str(body.split_once("!").unwrap().0).unwrap(), "cx")],
+            "{body}"
+        );
     }
 }
 

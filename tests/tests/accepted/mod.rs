@@ -1,4 +1,5 @@
-//! What the macros accept: every case compiles, and where it says so, its definition is what was written.
+//! What the macros accept: every case compiles without a warning, and where it says so, its definition is what was written.
+#![deny(deprecated)]
 #![allow(
     dead_code,
     unused_qualifications,
@@ -10,9 +11,11 @@
     clippy::ptr_arg,
     clippy::redundant_pattern_matching,
     clippy::too_many_arguments,
+    clippy::unit_arg,
     reason = "most cases are there to compile, and show what people write"
 )]
 
+pub mod allowed_warnings;
 pub mod approval;
 pub mod best_effort;
 pub mod branches;
@@ -21,9 +24,11 @@ pub mod early_return;
 pub mod endless;
 pub mod every_input_form;
 pub mod evidence;
+mod evidence_across_parts;
 pub mod if_let_on_a_step;
 pub mod labelled_blocks;
-pub mod let_else;
+pub mod largest;
+mod let_else;
 pub mod loops;
 pub mod macros;
 pub mod match_on_a_step;
@@ -32,7 +37,10 @@ pub mod methods_on_a_call;
 pub mod named_by_a_macro;
 pub mod names_like_macros;
 pub mod names_of_generated_code;
+pub mod no_false_warnings;
+pub mod ordinary_code;
 pub mod own_now;
+pub mod parallel_pivots;
 pub mod parts;
 pub mod people_and_money;
 pub mod private_steps;
@@ -50,6 +58,7 @@ pub mod side_by_side;
 pub mod steps_of_another_crate;
 pub mod turns;
 pub mod twelve_inputs;
+pub mod undo_on_error;
 pub mod undone_on_the_way;
 pub mod undos_that_take_less;
 pub mod undos_with_names;

@@ -27,12 +27,22 @@ pub struct Cart {
 
 pub const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
 
-#[step(may_stay, idempotent, worth(amount = cart.prices.iter().sum::<u64>(), currency = cart.currency), limit = BANK)]
+#[step(
+    compensable(undo = credit),
+    idempotent,
+    worth(amount = cart.prices.iter().sum::<u64>(), currency = cart.currency),
+    limit = BANK
+)]
 pub async fn invoice(_cx: &StepCx<Gateway>, cart: &Cart) -> Result<usize, Refused> {
     Ok(cart.prices.len())
 }
 
-#[step(may_stay, idempotent, worth(amount = names.len(), currency = "seats"), link = "https://hall.example?key={key}")]
+#[step(
+    compensable(undo = unseat),
+    idempotent,
+    worth(amount = names.len(), currency = "seats"),
+    link = "https://hall.example?key={key}"
+)]
 pub async fn seat(_cx: &StepCx<Gateway>, _slot: &Done<reserve>, names: &[String]) -> Result<usize, Refused> {
     Ok(names.len())
 }
@@ -75,4 +85,17 @@ fn steps_and_sagas_know_what_they_declare() {
     assert_eq!([invoice::CONTRACT.two_people, capture::CONTRACT.two_people], [false, true]);
     assert!(reserve::EXTRAS.is_none());
     assert_eq!(order::ALONE.map(|(name, _)| name), Some("account"));
+}
+
+async fn credit(_cx: &StepCx<Gateway>, _cart: &Cart, _made: Option<&usize>) -> Result<(), Refused> {
+    Ok(())
+}
+
+async fn unseat(
+    _cx: &StepCx<Gateway>,
+    _slot: &Done<reserve>,
+    _names: &[String],
+    _made: Option<&usize>,
+) -> Result<(), Refused> {
+    Ok(())
 }

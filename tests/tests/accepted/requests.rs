@@ -14,7 +14,7 @@ async fn serve(cx: &mut Saga, asked: IsFree, reply: Reply<IsFree>) -> Result<(),
     Ok(())
 }
 
-#[saga(version = 1, owner = "me", parts(serve))]
+#[saga(version = 1, owner = "me", parts(serve), allow(lost_signal))]
 pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     for _ in 0..id {
         let (asked, reply) = request::<IsFree>(cx).forever().await;

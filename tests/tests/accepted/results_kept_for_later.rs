@@ -73,8 +73,7 @@ fn fingerprints_are_as_they_were() {
 }
 
 /// What a pattern binds may have the name of the result.
-#[allow(deprecated, reason = "the slot is meant to stay")]
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "me", allow(effect_left_behind))]
 pub async fn bound_again(cx: &mut Saga, quick: bool) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await;
     match slot {

@@ -89,3 +89,45 @@ fn a_version_continues_all_that_the_one_before_it_continues() {
     assert_eq!(order::continued().iter().map(|definition| definition.version).collect::<Vec<_>>(), [2, 1]);
     assert!(v1::order::continued().is_empty());
 }
+
+/// A loop may move into a part, also if the part leaves it in another way.
+pub mod loop_in_a_part {
+    use super::*;
+
+    pub mod v1 {
+        use super::*;
+
+        #[saga(version = 1, owner = "me")]
+        pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+            let mut decision = None;
+            for _ in 0..3 {
+                thank(cx).await?;
+                decision = signal::<Decision>(cx).within(days(1)).await;
+                if decision.is_some() {
+                    break;
+                }
+            }
+            let Some(Decision::Approve) = decision else { return Err(Refusal::No) };
+            publish(cx, 1).await?;
+            Ok(())
+        }
+    }
+
+    #[part]
+    async fn approval(cx: &mut Saga) -> Result<(), Refusal> {
+        for _ in 0..3 {
+            thank(cx).await?;
+            if let Some(decision) = signal::<Decision>(cx).within(days(1)).await {
+                return if matches!(decision, Decision::Approve) { Ok(()) } else { Err(Refusal::No) };
+            }
+        }
+        Err(Refusal::No)
+    }
+
+    #[saga(version = 2, owner = "me", continues = v1::order, parts(approval))]
+    pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+        approval(cx).await?;
+        publish(cx, 1).await?;
+        Ok(())
+    }
+}

@@ -4,12 +4,12 @@ use saga_tests::prelude::*;
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
-    let mut slots = all!(cx, id in [1, 2] => { reserve(cx, id).await }).await;
+    let slots = all!(cx, id in [1, 2] => { reserve(cx, id).await }).await;
     if slots.is_err() {
         sleep(cx, seconds(60)).await;
-        slots = all!(cx, id in [1, 2] => { reserve(cx, id).await }).await;
+        all!(cx, id in [1, 2] => { reserve(cx, id).await }).await?;
     }
-    publish(cx, slots?.len() as u64).await?;
+    publish(cx, 1).await?;
     Ok(())
 }
 

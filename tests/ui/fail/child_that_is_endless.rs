@@ -3,6 +3,7 @@ use typed_sagas::again;
 
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+    sleep(cx, days(1)).await;
     again(cx, order(id + 1)).await
 }
 

@@ -20,6 +20,14 @@ impl fmt::Display for Gone {
     }
 }
 
+/// Implementations that apply to more types than in a release: the released line, and today's. The lists cannot show that one
+/// bound follows from another.
+const WIDENED: &[(&str, &str)] = &[(
+    // A step without an environment runs in any. For all other steps, the new bound is the old one.
+    "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
+    "impl<S: Step<Lookupsaga_core::saga::environment::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
+)];
+
 /// What is missing in today's lists. More than there was is no fault.
 pub(super) fn gone(kept: &Lists, today: &Lists) -> Vec<Gone> {
     let aliases: BTreeMap<&str, &str> = today
@@ -33,7 +41,12 @@ pub(super) fn gone(kept: &Lists, today: &Lists) -> Vec<Gone> {
         // Both sides say the new name: also where only one of two places has it.
         let renamed: BTreeSet<String> = now.iter().map(|line| with(line, &aliases)).collect();
         for was in list.lines().filter(|line| !line.starts_with("alias ")) {
-            if now.contains(was) || renamed.contains(&with(was, &aliases)) || is_alias(was, &now, &aliases) {
+            let is_widened = WIDENED.iter().any(|(old, new)| *old == was && now.contains(new));
+            if now.contains(was)
+                || is_widened
+                || renamed.contains(&with(was, &aliases))
+                || is_alias(was, &now, &aliases)
+            {
                 continue;
             }
             let same = |line: &&&str| head(line) == head(was);

@@ -7,6 +7,7 @@ mod accepted;
 pub(super) mod alone;
 pub(super) mod approvals;
 mod commit;
+pub(super) mod compounds;
 pub(super) mod limits;
 pub(super) mod liveness;
 mod pauses;

@@ -59,7 +59,7 @@ fn a_late_failure_report_does_not_refuse_a_payment_that_was_made() {
     assert_played(&explore(payment).events(0).faults(2).prove(), &["settle-failed"]);
 }
 
-#[saga(version = 1, owner = "shop", keeps(charge))]
+#[saga(version = 1, owner = "shop", keeps(charge), allow(busy_loop))]
 pub async fn subscription(cx: &mut Saga, month: u32) -> Result<(), PlainFailure> {
     charge(cx).await?;
     again(cx, subscription(month + 1)).await

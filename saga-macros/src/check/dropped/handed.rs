@@ -1,16 +1,16 @@
 //! What the expressions of a body do with evidence: which take it over, undo, keep, pass on or drop it.
 
 use super::held::{Call, CallId, Value};
-use super::syntax::ends_in;
+use super::syntax::{ends_in, gives_a_result};
 use super::{Inside, Reading, Walk};
 use crate::messages;
-use crate::model::{Branches, called, is_first, mentions};
+use crate::model::{Branches, called, cover, is_first, mentions, step_called};
 use quote::ToTokens;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use syn::spanned::Spanned;
 use syn::visit;
-use syn::{Expr, ExprAssign, ExprAwait, ExprCall, ExprMethodCall, Ident, Macro};
+use syn::{Expr, ExprAssign, ExprAwait, ExprCall, ExprMethodCall, Ident, Macro, Pat};
 
 /// Methods of a list that take one out of it.
 const ONE_OF_A_LIST: &[&str] = &["pop", "pop_back", "pop_front", "remove", "swap_remove"];
@@ -47,6 +47,19 @@ impl Walk<'_> {
             return list.all();
         }
         BTreeSet::new()
+    }
+
+    /// The list that is empty if `value` does not match `pat`, as in `let Some(last) = slots.pop() else { .. }`.
+    pub(super) fn empty_unless(&self, pat: &Pat, value: &Expr) -> Option<Value> {
+        let Expr::MethodCall(call) = value else { return None };
+        let list = match &*call.receiver {
+            Expr::MethodCall(inner) if inner.method == "into_iter" => &*inner.receiver,
+            list => list,
+        };
+        let Expr::Path(list) = list else { return None };
+        let takes_any = ["pop", "pop_back", "pop_front", "next"].iter().any(|name| call.method == name);
+        let list = self.state.names.get(&list.path.get_ident()?.to_string())?;
+        (takes_any && list.is_list && cover(pat).all_ok && self.jumps.is_empty()).then(|| list.clone())
     }
 
     pub(super) fn awaited(&mut self, wait: &ExprAwait) -> Value {
@@ -88,8 +101,7 @@ impl Walk<'_> {
             self.state.undo(&left);
             return Value::default();
         }
-        if name == "child" || name == "show_state" || name == "answer_request" || crate::model::starts_a_run(name, call)
-        {
+        if step_called(wait, self.handle).is_none() {
             return Value::default();
         }
         self.handed_on.extend(&left);
@@ -103,8 +115,8 @@ impl Walk<'_> {
             && value.out_of_date
             && let Some(name) = step.segments.last().map(|last| &last.ident)
         {
-            let matters = super::super::has_an_effect(self.krate, step);
-            self.errors.warn_if(argument.span(), &matters, &messages::data_of_what_is_undone(name));
+            let matters = self.callees.has_an_effect(step);
+            self.errors.warn_if(argument.span(), &matters, messages::data_of_what_is_undone(name));
         }
     }
 
@@ -154,9 +166,9 @@ impl Walk<'_> {
             if let Some((item, value)) = &items {
                 self.state.bind(&mut self.calls, item, value.clone());
             }
-            let jumps = std::mem::take(&mut self.jumps);
+            let outer = (std::mem::take(&mut self.jumps), std::mem::take(&mut self.returns_evidence));
             let value = self.block(branch, true);
-            self.jumps = jumps;
+            (self.jumps, self.returns_evidence) = outer;
             settled.extend(before.there.keys().copied().filter(|call| !self.state.there.contains_key(call)));
             standing.append(&mut self.state.standing);
             parts.push(value);
@@ -164,13 +176,16 @@ impl Walk<'_> {
         (self.state, self.outside) = (before, outside);
         self.state.standing.extend(standing);
         settled.iter().for_each(|call| _ = self.state.there.remove(call));
-        let left = parts.iter().flat_map(Value::all).filter(|call| self.calls[*call].hears.is_none()).collect();
         let holds = match items {
-            _ if is_first(mac) => parts.into_iter().fold(Value::default(), Value::and),
+            _ if is_first(mac) => {
+                let decided = branches.iter().any(gives_a_result).then(|| mac.path.span());
+                Value { decided, ..parts.into_iter().fold(Value::default(), Value::and) }
+            }
+            None if parts.len() == 1 => parts.pop().unwrap_or_default(),
             Some(_) => Value { is_list: true, ..parts.pop().unwrap_or_default() },
             None => Value { parts, ..Value::default() },
         };
-        let call = Call { left, holds: Some(holds), ..Call::default() };
+        let call = Call { holds: Some(holds), ..Call::default() };
         Value { answers: BTreeSet::from([self.call(mac, call)]), ..Value::default() }
     }
 
@@ -193,7 +208,7 @@ impl Walk<'_> {
             && let Some(name) = name.path.get_ident()
             && self.reading == Reading::First
         {
-            self.warn(name.span(), effect, &messages::evidence_dropped(name, self.handle));
+            self.warn(name.span(), effect, messages::evidence_dropped(name, self.handle));
         }
         self.state.settle(&inside);
         Value::default()
@@ -232,12 +247,12 @@ impl Walk<'_> {
         {
             self.warn(call.method.span(), effect, messages::FILTERED);
         }
-        if of(&["is_ok"])
+        if of(&["is_ok", "is_err"])
             && let Some(answer) = on.answers.first()
-            && let Some((path, name)) = self.calls[*answer].asks()
+            && let Some((is_answer, name)) = self.asks(*answer)
             && self.reading == Reading::First
         {
-            self.errors.warn_if(name.span(), &self.yes_or_no(path), &messages::yes_or_no_answered(name));
+            self.errors.warn_if(name.span(), &is_answer, messages::answer_unread(&name, &call.method));
         }
         if of(&[
             "map_err",
@@ -271,7 +286,7 @@ impl Walk<'_> {
             && let Some(effect) = self.state.still_there(&given)
         {
             if self.reading == Reading::First {
-                self.warn(call.method.span(), effect, &messages::dropped_for_another(&call.method, self.handle));
+                self.warn(call.method.span(), effect, messages::dropped_for_another(&call.method, self.handle));
             }
             self.state.settle(&given);
             return self.state.took_place(&self.calls, on);
@@ -298,7 +313,7 @@ impl Walk<'_> {
                 if let Some(effect) = self.state.still_there(&on)
                     && self.reading == Reading::First
                 {
-                    self.warn(call.method.span(), effect, &messages::evidence_cleared(&name, self.handle));
+                    self.warn(call.method.span(), effect, messages::evidence_cleared(&name, self.handle));
                 }
                 self.state.settle(&on);
                 self.state.names.remove(&name);
@@ -311,7 +326,7 @@ impl Walk<'_> {
                     self.warn(
                         call.method.span(),
                         effect,
-                        &messages::evidence_sorted_out(&name, &call.method, self.handle),
+                        messages::evidence_sorted_out(&name, &call.method, self.handle),
                     );
                 }
                 Value::default()
@@ -350,7 +365,7 @@ impl Walk<'_> {
                 && !mentions(right, &name.to_string())
                 && self.reading == Reading::First
         }) {
-            self.warn(name.span(), lost, &messages::bound_over(name, self.handle));
+            self.warn(name.span(), lost, messages::bound_over(name, self.handle));
         }
     }
 }

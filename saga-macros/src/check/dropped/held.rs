@@ -31,15 +31,6 @@ pub(super) struct Call {
     pub(super) hears: Option<Span>,
 }
 
-impl Call {
-    /// The step, if its name is a question: `is_solvent`.
-    pub(super) fn asks(&self) -> Option<(&Path, &Ident)> {
-        let step = self.step.as_ref()?;
-        let name = &step.segments.last()?.ident;
-        super::super::is_question(name).then_some((step, name))
-    }
-}
-
 /// What an expression may be.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Value {
@@ -53,6 +44,8 @@ pub(super) struct Value {
     pub(super) data: BTreeSet<CallId>,
     /// One of these was undone since then.
     pub(super) out_of_date: bool,
+    /// It is the value of this `first!`.
+    pub(super) decided: Option<Span>,
     /// Those of a tuple.
     pub(super) parts: Vec<Value>,
     /// Any number of them, from one call.
@@ -74,6 +67,7 @@ impl Value {
         self.is_list |= other.is_list;
         self.partly |= other.partly;
         self.picked |= other.picked;
+        self.decided = self.decided.or(other.decided);
         if self.parts.len() == other.parts.len() {
             self.parts = self.parts.into_iter().zip(other.parts).map(|(left, right)| left.and(right)).collect();
         } else if self.parts.is_empty() {

@@ -1,13 +1,15 @@
 //! What a statement drops or a name hides: evidence, refusals, and the answers of people and of questions.
 
 use super::held::{CallId, Value};
-use super::syntax::ends_in;
+use super::syntax::{ends_in, gives_a_result};
 use super::{Reading, Walk};
 use crate::messages;
+use crate::model::{Branches, child_called, is_first, mentions};
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use quote::ToTokens;
 use std::collections::BTreeMap;
-use syn::{Block, Expr, Ident, Pat, Path, Stmt};
+use syn::spanned::Spanned;
+use syn::{Block, Expr, Ident, Pat, Stmt};
 
 impl Walk<'_> {
     /// Warns of evidence that a variable held, and gives to nobody: `best.replace(slot);`.
@@ -20,7 +22,7 @@ impl Walk<'_> {
             self.warn(
                 call.method.span(),
                 effect,
-                &messages::evidence_replaced(&call.receiver, &call.method, self.handle),
+                messages::evidence_replaced(&call.receiver, &call.method, self.handle),
             );
         }
     }
@@ -33,19 +35,42 @@ impl Walk<'_> {
         let step =
             |call: &CallId| self.calls[*call].step.as_ref().and_then(|step| Some((step, &step.segments.last()?.ident)));
         let given = dropped.all();
-        if let Some((_, name)) = dropped.all_answers().iter().find_map(step) {
-            self.errors.warn(name.span(), &messages::refusal_dropped(name));
+        let awaited = match expr {
+            Expr::Try(attempt) if let Expr::Await(wait) = &*attempt.expr => Some(wait),
+            _ => None,
+        };
+        if let Some((step, name)) = dropped.all_answers().iter().find_map(step) {
+            self.errors.warn_if(name.span(), &self.callees.can_fail(step), messages::refusal_dropped(name));
+        } else if let Some(wait) = awaited
+            && let Some((saga, name)) = child_called(wait)
+            && let Some(is_answer) = self.callees.child_gives_an_answer(saga)
+        {
+            self.errors.warn_of_flow(name.span(), &is_answer, &messages::answer_dropped(name));
+        } else if let Some(Expr::Macro(fork)) = awaited.map(|wait| &*wait.base)
+            && let Some(Ok(branches)) = Branches::of(&fork.mac, &self.handle.to_string())
+            && !is_first(&fork.mac)
+            && branches
+                .blocks()
+                .iter()
+                .any(|branch| gives_a_result(branch) && mentions(branch.to_token_stream(), "signal"))
+            && given.iter().all(|call| self.calls[*call].hears.is_none())
+        {
+            self.errors.warn(fork.mac.path.span(), messages::ANSWERS_DROPPED);
+        } else if let Some(at) = dropped.decided {
+            self.errors.warn(at, messages::RACE_RESULT_DROPPED);
         } else if let Some(at) = given.iter().find_map(|call| self.calls[*call].hears) {
             self.errors.warn(at, messages::ANSWER_DROPPED);
-        } else if let Some((path, name)) = given.iter().find_map(|call| self.calls[*call].asks()) {
-            self.errors.warn_if(name.span(), &self.yes_or_no(path), &messages::yes_or_no_dropped(name));
+        } else {
+            for (is_answer, name) in given.iter().filter_map(|call| self.asks(*call)).collect::<Vec<_>>() {
+                self.errors.warn_if(name.span(), &is_answer, messages::answer_dropped(&name));
+            }
         }
     }
 
-    /// Whether the step answers with a `bool`, as only the compiler knows.
-    pub(super) fn yes_or_no(&self, step: &Path) -> TokenStream {
-        let krate = self.krate;
-        super::super::yes_or_no(krate, &quote!(<#step as #krate::Step>::Output))
+    /// The condition under which a call gives an answer, and the name of what it calls.
+    pub(super) fn asks(&self, call: CallId) -> Option<(TokenStream, Ident)> {
+        let callee = self.calls[call].step.as_ref()?;
+        Some((self.callees.gives_an_answer(callee)?, callee.segments.last()?.ident.clone()))
     }
 
     /// Warns of a variable that hides one for the same step, and ends with its effect still there: `let car = ..` for `car = ..`.
@@ -60,7 +85,7 @@ impl Walk<'_> {
             let step = |call: CallId| self.calls[call].step.as_ref().map(|step| step.to_token_stream().to_string());
             let stays = self.state.there.contains_key(&inner) && !self.handed_on.contains(&inner);
             if hidden != inner && self.handed_on.contains(&hidden) && stays && step(hidden) == step(inner) {
-                self.warn(name.ident.span(), inner, &messages::hides_another(&name.ident, self.handle));
+                self.warn(name.ident.span(), inner, messages::hides_another(&name.ident, self.handle));
             }
         }
     }
@@ -75,7 +100,7 @@ impl Walk<'_> {
                 && let Some(old) = self.state.names.get(&name.ident.to_string()).cloned()
                 && let Some(effect) = self.state.still_there(&old)
             {
-                self.warn(name.ident.span(), effect, &messages::evidence_dropped(&name.ident, self.handle));
+                self.warn(name.ident.span(), effect, messages::evidence_dropped(&name.ident, self.handle));
             }
         }
     }
@@ -92,7 +117,7 @@ impl Walk<'_> {
             && self.handed_on.contains(new)
             && !self.handed_on.contains(&old)
         {
-            self.warn(name.span(), old, &messages::bound_over(name, self.handle));
+            self.warn(name.span(), old, messages::bound_over(name, self.handle));
         }
     }
 }

@@ -8,9 +8,11 @@ mod lost;
 mod sides;
 mod syntax;
 
+use super::callees::Callees;
 use crate::errors::Errors;
+use crate::lint::Warning;
 use crate::messages;
-use crate::model::{Branches, cover, mentions};
+use crate::model::{Branches, arguments, cover, evidence_in, mentions};
 use held::{Call, CallId, State, Value};
 use proc_macro2::Span;
 use quote::{ToTokens, quote};
@@ -22,10 +24,16 @@ use syn::visit::{self, Visit};
 use syn::{Block, Expr, Ident, Lifetime, Local, Pat, Path, Stmt};
 use syntax::{bound_in, cases, declared, ends_in, says_no, without_calls};
 
-/// Warns of effects that the body of a saga leaves behind.
-pub(super) fn check(krate: &Path, handle: &Ident, body: &Block, errors: &mut Errors) {
+/// Warns of effects that a body leaves behind. `part` is its signature, if it is that of a part.
+pub(super) fn check(
+    callees: Callees<'_>,
+    handle: &Ident,
+    part: Option<&syn::Signature>,
+    body: &Block,
+    errors: &mut Errors,
+) {
     let mut walk = Walk {
-        krate,
+        callees,
         handle,
         errors,
         calls: Vec::new(),
@@ -38,12 +46,13 @@ pub(super) fn check(krate: &Path, handle: &Ident, body: &Block, errors: &mut Err
         outside: BTreeSet::new(),
         reading: Reading::First,
         early: false,
+        returns_evidence: false,
     };
-    walk.block(body, true);
+    walk.body(part, body);
     // Only now is it known which effects are handed on.
     if !walk.handed_on.is_empty() {
         (walk.state, walk.reading) = (State::default(), Reading::Second);
-        walk.block(body, true);
+        walk.body(part, body);
     }
 }
 
@@ -75,7 +84,7 @@ struct Jumps {
 }
 
 struct Walk<'a> {
-    krate: &'a Path,
+    callees: Callees<'a>,
     handle: &'a Ident,
     errors: &'a mut Errors,
     calls: Vec<Call>,
@@ -94,9 +103,32 @@ struct Walk<'a> {
     reading: Reading,
     /// Whether a `return` is being read.
     early: bool,
+    /// Whether evidence in the returned value goes on to the caller of a part.
+    returns_evidence: bool,
 }
 
 impl Walk<'_> {
+    /// A part begins with the evidence that it is given by value.
+    fn body(&mut self, part: Option<&syn::Signature>, body: &Block) {
+        for input in part.into_iter().flat_map(|part| &part.inputs) {
+            if let syn::FnArg::Typed(input) = input
+                && !matches!(*input.ty, syn::Type::Reference(_))
+                && let [step] = &evidence_in(&input.ty)[..]
+            {
+                let call = self.call(input, Call { step: Some(step.clone()), ..Call::default() });
+                let is_list = arguments(&input.ty, "Vec").is_some();
+                self.state.there.insert(call, None);
+                self.state.bind(
+                    &mut self.calls,
+                    &input.pat,
+                    Value { evidence: BTreeSet::from([call]), is_list, ..Value::default() },
+                );
+            }
+        }
+        self.returns_evidence = part.is_some();
+        self.block(body, true);
+    }
+
     /// `at` is what is written there: a call is read more than once.
     fn call<T>(&mut self, at: &T, call: Call) -> CallId {
         let next = self.calls.len();
@@ -111,10 +143,9 @@ impl Walk<'_> {
     }
 
     /// Warns of an effect, if it is one that can be undone.
-    fn warn(&mut self, at: Span, of: CallId, words: &str) {
+    fn warn(&mut self, at: Span, of: CallId, warning: impl std::borrow::Borrow<Warning>) {
         if let Some(step) = &self.calls[of].step {
-            let krate = self.krate;
-            self.errors.warn_if(at, &quote!(<#step as #krate::Step>::CONTRACT.is_compensable()), words);
+            self.errors.warn_if(at, &self.callees.gives_evidence(step), warning);
         }
     }
 
@@ -145,9 +176,10 @@ impl Walk<'_> {
 
     fn local(&mut self, local: &Local) {
         let Some(init) = &local.init else { return };
-        let value = self.value(&init.expr);
+        let (empty, value) = (self.empty_unless(&local.pat, &init.expr), self.value(&init.expr));
         if let Some((_, other)) = &init.diverge {
             let before = self.state.clone();
+            empty.iter().for_each(|list| self.state.settle(list));
             self.state.bind_not(&self.calls, &local.pat, &value);
             self.value(other);
             self.state = before;
@@ -249,9 +281,10 @@ impl Walk<'_> {
                 first.or(self.condition(&both.right))
             }
             Expr::Let(form) => {
-                let value = self.value(&form.expr);
+                let (empty, value) = (self.empty_unless(&form.pat, &form.expr), self.value(&form.expr));
                 self.moved(&form.expr);
                 let mut otherwise = self.state.clone();
+                empty.iter().for_each(|list| otherwise.settle(list));
                 otherwise.bind_not(&self.calls, &form.pat, &value);
                 self.state.bind(&mut self.calls, &form.pat, value);
                 otherwise
@@ -278,6 +311,9 @@ impl Walk<'_> {
         let mut value = self.value(expr);
         if !matches!(expr, Expr::Call(call) if ends_in(&call.func, &["Ok"])) {
             value = self.state.took_place(&self.calls, value);
+        }
+        if self.returns_evidence && !says_no(expr, self.early) {
+            self.handed_on.extend(value.all().into_iter().filter(|call| self.calls[*call].hears.is_none()));
         }
         if self.reading == Reading::Second && !says_no(expr, self.early) {
             self.state.refused(&self.calls, &value.hides);
@@ -321,10 +357,11 @@ impl Walk<'_> {
                 Some(step) => messages::left_without_a_name(&step, self.handle),
                 None => return,
             },
-            (Some(Some(step)), _, Some(name)) => {
-                messages::left_after_refusal(name, &step.segments[step.segments.len() - 1].ident)
+            (Some(Some(step)), _, Some(name)) if let Some(made_by) = &self.calls[call].step => {
+                let (is_evidence, can_fail) = (self.callees.gives_evidence(made_by), self.callees.can_fail(step));
+                let warning = messages::left_after_refusal(name, &step.segments[step.segments.len() - 1].ident);
+                return self.errors.warn_if(at, &quote!(#is_evidence && #can_fail), warning);
             }
-            (Some(None), _, Some(name)) => messages::left_beside_a_refusal(name),
             _ => return,
         };
         self.warn(at, call, &words);
@@ -477,7 +514,7 @@ impl Walk<'_> {
             && let (Some(name), Some(step)) = (self.calls[call].name.clone(), self.calls[call].step.clone())
             && let Some(last) = body.stmts.last()
         {
-            self.warn(last.span(), call, &messages::ends_with_the_turn(&name, &step, self.handle));
+            self.warn(last.span(), call, messages::ends_with_the_turn(&name, &step, self.handle));
             self.state.there.remove(&call);
         }
     }

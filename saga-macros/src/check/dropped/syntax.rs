@@ -74,3 +74,30 @@ pub(super) fn cases(arm: &Arm) -> Vec<(&Arm, &Pat, Option<&Expr>)> {
         _ => vec![(arm, pat, guard)],
     }
 }
+
+/// Whether a branch of `first!` may end with a value that says what happened: not `()`, and not the output of a step.
+pub(super) fn gives_a_result(branch: &syn::Block) -> bool {
+    fn of_value(value: &Expr) -> bool {
+        match value {
+            Expr::Tuple(unit) => !unit.elems.is_empty(),
+            Expr::Try(inner) => of_value(&inner.expr),
+            Expr::Unary(inner) => of_value(&inner.expr),
+            Expr::MethodCall(call) if call.method == "into_inner" => of_value(&call.receiver),
+            Expr::Await(wait) => crate::model::called(wait).is_none() && !matches!(*wait.base, Expr::Macro(_)),
+            _ => true,
+        }
+    }
+    fn of_tail(tail: &Expr) -> bool {
+        match tail {
+            Expr::Call(ok) if ends_in(&ok.func, &["Ok"]) => ok.args.first().is_some_and(of_value),
+            Expr::Block(block) => gives_a_result(&block.block),
+            Expr::If(choice) => {
+                gives_a_result(&choice.then_branch)
+                    || choice.else_branch.as_ref().is_some_and(|(_, other)| of_tail(other))
+            }
+            Expr::Match(choice) => choice.arms.iter().any(|arm| of_tail(&arm.body)),
+            _ => false,
+        }
+    }
+    matches!(branch.stmts.last(), Some(Stmt::Expr(tail, None)) if of_tail(tail))
+}

@@ -1,115 +1,138 @@
 //! Branches that go on side by side: where each leads, and what is known behind them.
 
+use super::evidence::{Holds, settle};
 use super::sides::MOST_WAYS;
 use super::{Reading, Walk, exit, not_followed};
 use crate::messages;
-use crate::model::branches::{Branches, is_first};
+use crate::model::branches::{Branches, is_block, is_first};
 use crate::model::calls::result_variant;
-use crate::model::graph::{Exit, Frontier, Kind, Outcome};
+use crate::model::graph::{Exit, Fork, Frontier, Kind, Outcome};
 use crate::model::{bindings, conditional};
-use quote::quote;
-use std::ops::Range;
-use syn::spanned::Spanned;
+use quote::{ToTokens, quote};
 use syn::{Block, Expr, Macro, Stmt};
 
 impl Walk<'_> {
     /// The value is `Ok` where all branches came to their ends, and `Err` on every way on which one of them failed.
-    pub(super) fn branches(&mut self, branches: &Branches, mac: &Macro, mut from: Frontier) -> Outcome {
+    pub(super) fn branches(&mut self, branches: &Branches, mac: &Macro, mut from: Frontier) -> (Outcome, Holds) {
         if let Branches::All { items, most, .. } = branches {
             for before in [Some(items), most.as_ref()].into_iter().flatten() {
                 from = self.expr(before, from).all();
             }
         }
         self.leaves_out = true;
+        if branches.race(mac) || is_block(mac) {
+            self.refuse_what_outlives_a_branch(branches, !is_block(mac));
+        }
+        if let (Branches::Join(blocks), true) = (branches, is_block(mac)) {
+            return self.undone_on_error(&blocks[0], from);
+        }
         if branches.race(mac) {
-            self.refuse_what_outlives_a_branch(branches);
             from = vec![exit(self.graph.place(Kind::Race, quote!(), from))];
         }
         let fork = self.graph.place(Kind::Fork, quote!(), from);
-        let outer = std::mem::take(&mut self.branch_states);
-        let outcome = match branches {
+        let (outcome, holds) = match branches {
             Branches::Join(blocks) if is_first(mac) => self.one_of(blocks, fork),
             _ => self.side_by_side(branches, fork),
         };
-        let inner = std::mem::replace(&mut self.branch_states, outer);
-        self.warn_of_shared_signals(branches, &inner);
-        outcome
+        let is_per_item = matches!(branches, Branches::All { .. });
+        self.graph.forks.push(Fork { nodes: fork + 1..self.graph.nodes.len(), is_per_item, is_first: is_first(mac) });
+        let name = mac.path.segments.last().map(|last| format!("{}!", last.ident)).unwrap_or_default();
+        self.add_compound(fork, name, mac.path.to_token_stream(), &mac.tokens);
+        match holds {
+            // Its value is not the list.
+            _ if is_first(mac) && is_per_item => (outcome, Holds::Nothing),
+            holds => (outcome, holds.wrapped()),
+        }
+    }
+
+    /// The errors of the block pass one node, at which its calls are undone.
+    fn undone_on_error(&mut self, block: &Block, from: Frontier) -> (Outcome, Holds) {
+        let start = self.graph.place(Kind::Block, quote!(), from);
+        let (mut ended, early, holds) = self.inside(block, start);
+        ended.join(early);
+        let Outcome { ok, err, other } = ended;
+        let failed = self.graph.place(Kind::BlockFailed, quote!(), [err, other.clone()].concat());
+        (Outcome { ok: [ok, other].concat(), err: vec![exit(failed)], other: Frontier::new() }, holds.wrapped())
     }
 
     /// The branches share one end, because only the steps of one of them stay.
-    fn one_of(&mut self, blocks: &[Block], fork: usize) -> Outcome {
-        let mut ended = Outcome::default();
+    fn one_of(&mut self, blocks: &[Block], fork: usize) -> (Outcome, Holds) {
+        let (mut ended, mut winner) = (Outcome::default(), Holds::Nothing);
         for block in blocks {
             if let Some(Stmt::Expr(Expr::Return(last), _)) = block.stmts.last()
                 && matches!(last.expr.as_deref(), Some(Expr::Call(value)) if result_variant(&value.func) == Some(true))
             {
                 self.errors.at(last.return_token, messages::RETURN_IN_A_RACE);
             }
-            let (tail, early) = self.inside(block, fork);
+            let (tail, early, holds) = self.inside(block, fork);
+            winner = winner.or(holds.made_from(fork));
             ended.join(tail);
             ended.join(early);
         }
         let Outcome { ok, err, other } = ended;
         let end = self.graph.place(Kind::BranchEnd, quote!(), [ok, other.clone()].concat());
         let joined = self.graph.place(Kind::Joined, quote!(), vec![exit(end)]);
-        Outcome { ok: vec![exit(joined)], err: [err, other].concat(), other: Frontier::new() }
+        (Outcome { ok: vec![exit(joined)], err: [err, other].concat(), other: Frontier::new() }, winner)
     }
 
-    fn side_by_side(&mut self, branches: &Branches, fork: usize) -> Outcome {
-        let mut failed = Frontier::new();
-        let mut ends = Frontier::new();
-        match branches {
+    fn side_by_side(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
+        let (mut failed, mut values) = (Frontier::new(), Vec::new());
+        let (ok, holds) = match branches {
             Branches::Join(blocks) => {
                 let results = blocks.iter().filter(|block| result_given(block).is_some()).count();
                 self.tells_more |= results > 0;
-                if self.reading == Reading::Precise && results > 0 && 1 << results <= MOST_WAYS {
-                    let ended = blocks.iter().map(|block| self.sides_of(block, fork, &mut failed)).collect();
-                    return Outcome { ok: self.joined(ended), err: failed, other: Frontier::new() };
-                }
-                blocks.iter().for_each(|block| ends.push(self.branch_of(block, fork, Frontier::new(), &mut failed)));
+                let ok = if self.reading == Reading::Precise && results > 0 && 1 << results <= MOST_WAYS {
+                    let ended =
+                        blocks.iter().map(|block| self.sides_of(block, fork, &mut failed, &mut values)).collect();
+                    self.joined(ended)
+                } else {
+                    let ends = blocks
+                        .iter()
+                        .map(|block| self.branch_of(block, fork, Frontier::new(), &mut failed, &mut values));
+                    let ends = ends.collect();
+                    vec![exit(self.graph.place(Kind::Joined, quote!(), ends))]
+                };
+                (ok, Holds::Tuple(values))
             }
-            Branches::All { branch, items, .. } => {
-                let sure = self.has_a_turn(items);
+            Branches::All { branch, item, items, .. } => {
+                let (sure, list) = (self.has_a_turn(items), self.held(items));
                 self.tells_more |= sure;
                 // There may be no item at all.
                 let none = if sure && self.reading == Reading::Precise { Frontier::new() } else { vec![exit(fork)] };
-                ends.push(self.branch_of(branch, fork, none, &mut failed));
+                let end = self.scoped(|walk| {
+                    bindings::names(item).iter().for_each(|name| _ = walk.holding.remove(name));
+                    walk.bind_evidence(item, list.item());
+                    let outer = walk.loop_names.len();
+                    walk.loop_names.extend(bindings::names(item));
+                    let end = walk.branch_of(branch, fork, none, &mut failed, &mut values);
+                    walk.loop_names.truncate(outer);
+                    end
+                });
+                let drained = self.drained(&list, fork, end.from);
+                let mut ok = vec![exit(self.graph.place(Kind::Joined, quote!(), vec![end]))];
+                settle(&mut ok, &drained);
+                (ok, Holds::List(Box::new(values.pop().unwrap_or_default())))
             }
-        }
-        let joined = self.graph.place(Kind::Joined, quote!(), ends);
-        Outcome { ok: vec![exit(joined)], err: failed, other: Frontier::new() }
-    }
-
-    /// Of two branches that wait for one type of signal, each could take what was meant for the other.
-    fn warn_of_shared_signals(&mut self, branches: &Branches, states: &[Range<usize>]) {
-        let waits = |states: &Range<usize>| {
-            let waits = self.graph.nodes[states.clone()].iter().filter_map(|node| match &node.kind {
-                Kind::Site(site) => Some((site.generics.clone()?, site.chooses, node.at.clone())),
-                _ => None,
-            });
-            waits.collect::<Vec<_>>()
         };
-        let waits: Vec<_> = states.iter().map(waits).collect();
-        let all = matches!(branches, Branches::All { .. });
-        for (number, here) in waits.iter().enumerate() {
-            for (signal, chooses, at) in here {
-                let shares = |(other, also, _): &_| other == signal && !(*chooses && *also);
-                if all && !chooses || waits[..number].iter().flatten().any(shares) {
-                    self.errors.warn(at.span(), &messages::shared_signal(&signal.args));
-                }
-            }
-        }
+        (Outcome { ok, err: failed, other: Frontier::new() }, holds)
     }
 
     /// A branch that gives the result of a step has an end for each side of it.
-    fn sides_of(&mut self, block: &Block, fork: usize, failed: &mut Frontier) -> Vec<(Option<bool>, Exit)> {
+    fn sides_of(
+        &mut self,
+        block: &Block,
+        fork: usize,
+        failed: &mut Frontier,
+        values: &mut Vec<Holds>,
+    ) -> Vec<(Option<bool>, Exit)> {
         let Some(result) = result_given(block) else {
-            return vec![(None, self.branch_of(block, fork, Frontier::new(), failed))];
+            return vec![(None, self.branch_of(block, fork, Frontier::new(), failed, values))];
         };
         let mut bare = block.clone();
         bare.stmts.pop();
         bare.stmts.push(Stmt::Expr(result.clone(), None));
-        let (tail, ended) = self.inside(&bare, fork);
+        let (tail, ended, holds) = self.inside_whole(&bare, fork);
+        values.push(holds);
         failed.extend(ended.err);
         let early = [ended.ok, ended.other].concat();
         if !early.is_empty() || !tail.other.is_empty() {
@@ -140,8 +163,16 @@ impl Walk<'_> {
         ways.into_iter().map(place).collect()
     }
 
-    fn branch_of(&mut self, block: &Block, fork: usize, mut done: Frontier, failed: &mut Frontier) -> Exit {
-        let (tail, mut ended) = self.inside(block, fork);
+    fn branch_of(
+        &mut self,
+        block: &Block,
+        fork: usize,
+        mut done: Frontier,
+        failed: &mut Frontier,
+        values: &mut Vec<Holds>,
+    ) -> Exit {
+        let (tail, mut ended, holds) = self.inside(block, fork);
+        values.push(holds);
         ended.join(tail);
         failed.extend(ended.err);
         failed.extend(ended.other.iter().cloned());
@@ -150,19 +181,28 @@ impl Walk<'_> {
         exit(self.graph.place(Kind::BranchEnd, quote!(), done))
     }
 
-    /// Reads a branch: where it stands at its end, and where `?` and `return` left it.
-    fn inside(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome) {
+    /// Reads a branch: where it stands at its end, where `?` and `return` left it, and the evidence in its `Ok`.
+    fn inside(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
+        let (tail, ended, holds) = self.inside_whole(block, fork);
+        (tail, ended, holds.inner())
+    }
+
+    /// The same with the evidence in its whole value.
+    fn inside_whole(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
         conditional::refuse(block, self.errors);
         self.declared.extend(bindings::declared(block));
         self.rebound.extend(not_followed(self.reading, block));
         let scopes = std::mem::take(&mut self.scopes);
         self.branch_ends.push(Outcome::default());
-        let first = self.graph.nodes.len();
+        let mark = self.values.len();
         let tail = self.block(block, vec![exit(fork)]);
-        self.branch_states.push(first..self.graph.nodes.len());
         let ended = self.branch_ends.pop().unwrap_or_default();
+        // A branch that returns early may leave out what it has made.
+        let holds =
+            if ended.ok.is_empty() && ended.other.is_empty() { self.held_by_block(block) } else { Holds::Nothing };
+        self.values.truncate(mark);
         self.scopes = scopes;
-        (tail, ended)
+        (tail, ended, holds)
     }
 }
 

@@ -1,8 +1,10 @@
 //! Branches, loops and jumps of a body.
 
+use super::evidence::{Holds, settle};
 use super::{Reading, Scope, Walk, exit, label_all};
+use crate::model::bindings::{all_names, names};
 use crate::model::conditional;
-use crate::model::graph::{Frontier, Kind, Outcome, label};
+use crate::model::graph::{Exit, Frontier, Kind, Outcome, label};
 use crate::model::jumps;
 use crate::model::patterns::cover;
 use crate::model::patterns::fit;
@@ -26,8 +28,8 @@ impl Walk<'_> {
                     Expr::Let(_) | Expr::Binary(_) if fresh(&walk.graph.nodes, known, &yes) => {}
                     _ if splits(&yes, &no) => {}
                     cond => {
-                        let node = walk.graph.place(Kind::Branch(label(cond)), quote!(), [yes, no].concat());
-                        (yes, no) = (vec![exit(node)], vec![exit(node)]);
+                        let node = walk.graph.place(Kind::Branch(label(cond)), quote!(), [&yes[..], &no].concat());
+                        (yes, no) = (vec![continued(&yes, node)], vec![continued(&no, node)]);
                     }
                 }
                 if let Expr::Let(condition) = &*branch.cond {
@@ -54,6 +56,7 @@ impl Walk<'_> {
             }
             Expr::Binary(binary) if matches!(binary.op, BinOp::And(_)) => {
                 let (yes, no) = self.condition(&binary.left, from);
+                self.conditions += 1;
                 let (both, second) = self.condition(&binary.right, yes);
                 (both, [no, second].concat())
             }
@@ -71,6 +74,9 @@ impl Walk<'_> {
                 let Outcome { mut ok, mut err, other } = self.expr(&call.receiver, from);
                 ok.extend(other.iter().cloned());
                 err.extend(other);
+                if let holds @ Holds::Attempt(_) = self.held(&call.receiver) {
+                    settle(&mut err, &holds.settles());
+                }
                 if call.method == "is_ok" { (ok, err) } else { (err, ok) }
             }
             _ => {
@@ -97,19 +103,21 @@ impl Walk<'_> {
             let node = self.graph.place(Kind::Branch(label(&choice.expr)), quote!(), value.all());
             value = Outcome::unknown(vec![exit(node)]);
         }
-        let mut outcome = Outcome::default();
-        for arm in &choice.arms {
+        let (mut outcome, holds) = (Outcome::default(), self.held(&choice.expr));
+        for (number, arm) in choice.arms.iter().enumerate() {
             let (pat, guard) = match &arm.pat {
                 Pat::Guard(guarded) => (&*guarded.pat, Some(&*guarded.guard)),
                 pat => (pat, None),
             };
             let (mut taken, _) = self.divide(value.clone(), pat);
+            settle(&mut taken, &holds.absent(&earlier(choice, number), Some(&arm.pat)));
             if leaves {
                 label_all(&mut taken, &label(&arm.pat));
             }
             let outside = self.seen();
-            self.binds(&arm.pat, &choice.expr);
+            self.binds_to(&arm.pat, &choice.expr, holds.clone());
             if let Some(guard) = guard {
+                self.conditions += 1;
                 let (yes, no) = self.condition(guard, taken);
                 taken = yes;
                 // What the guard awaited has happened, whichever arm is taken in the end.
@@ -133,8 +141,8 @@ impl Walk<'_> {
 
     /// A `match` on a tuple of whose parts something is known.
     fn choice_of_cases(&mut self, choice: &ExprMatch, mut cases: Vec<(Vec<Option<bool>>, Frontier)>) -> Outcome {
-        let mut outcome = Outcome::default();
-        for arm in &choice.arms {
+        let (mut outcome, holds) = (Outcome::default(), self.held(&choice.expr));
+        for (number, arm) in choice.arms.iter().enumerate() {
             let conditional = conditional::cfg(&arm.attrs).is_some();
             let mut taken = Frontier::new();
             for (sides, from) in &mut cases {
@@ -144,10 +152,12 @@ impl Walk<'_> {
                     from.clear();
                 }
             }
+            settle(&mut taken, &holds.absent(&earlier(choice, number), Some(&arm.pat)));
             label_all(&mut taken, &label(&arm.pat));
             let outside = self.seen();
-            self.binds(&arm.pat, &choice.expr);
+            self.binds_to(&arm.pat, &choice.expr, holds.clone());
             if let Pat::Guard(guarded) = &arm.pat {
+                self.conditions += 1;
                 let (yes, no) = self.condition(&guarded.guard, taken);
                 taken = yes;
                 if jumps::awaits_in_expr(&guarded.guard) {
@@ -166,7 +176,7 @@ impl Walk<'_> {
         }
         let head = self.graph.place(Kind::Branch("loop".to_owned()), quote!(), from);
         self.enter(cycle.label.as_ref(), Some(head));
-        let end = self.block(&cycle.body, vec![exit(head)]).all();
+        let end = self.iteration(&cycle.body, Vec::new(), vec![exit(head)]);
         self.graph.connect(end, head);
         self.exit_scope()
     }
@@ -179,11 +189,20 @@ impl Walk<'_> {
         let text = format!("while {}", label(&cycle.cond));
         let head = self.graph.place(Kind::Branch(text), quote!(), from);
         self.enter(cycle.label.as_ref(), Some(head));
-        let (end, no) = self.scoped(|walk| {
+        let list = self.drained_by(&cycle.cond);
+        let (end, mut no) = self.scoped(|walk| {
+            walk.draining = list.as_ref().map(|(slot, _)| *slot);
             let (yes, no) = walk.condition(&cycle.cond, vec![exit(head)]);
-            (walk.block(&cycle.body, yes).all(), no)
+            walk.draining = None;
+            let mut bound = Vec::new();
+            if let Expr::Let(form) = &*cycle.cond {
+                bound = names(&form.pat);
+                list.iter().for_each(|(_, list)| walk.bind_evidence(&form.pat, list.item().wrapped()));
+            }
+            (walk.iteration(&cycle.body, bound, yes), no)
         });
         self.graph.connect(end, head);
+        list.iter().for_each(|(_, list)| settle(&mut no, &self.drained(list, head, head)));
         let mut outcome = self.exit_scope();
         outcome.other.extend(no);
         outcome
@@ -192,23 +211,38 @@ impl Walk<'_> {
     pub(super) fn for_loop(&mut self, cycle: &ExprForLoop, from: Frontier) -> Outcome {
         let from = self.expr(&cycle.expr, from).all();
         if !jumps::in_block(&cycle.body, 1) {
-            return self.round(cycle.label.as_ref(), &cycle.body, from);
+            let item = self.held(&cycle.expr).item();
+            return self.scoped(|walk| {
+                walk.bind_evidence(&cycle.pat, item);
+                walk.round(cycle.label.as_ref(), &cycle.body, from)
+            });
         }
         let text = format!("for {} in {}", label(&cycle.pat), label(&cycle.expr));
         let head = self.graph.place(Kind::Branch(text), quote!(), from);
         self.enter(cycle.label.as_ref(), Some(head));
+        let list = self.held(&cycle.expr);
         let end = self.scoped(|walk| {
-            walk.binds(&cycle.pat, &cycle.expr);
-            walk.block(&cycle.body, vec![exit(head)]).all()
+            walk.binds_to(&cycle.pat, &cycle.expr, list.item());
+            walk.iteration(&cycle.body, names(&cycle.pat), vec![exit(head)])
         });
         // A `continue` leads to the head, which does not tell whether there was a turn.
         let sure = self.has_a_turn(&cycle.expr) && !mentions(cycle.body.to_token_stream(), "continue");
         self.tells_more |= sure;
-        let ends = if sure && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
+        let mut ends = if sure && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
         self.graph.connect(end, head);
+        settle(&mut ends, &self.drained(&list, head, head));
         let mut outcome = self.exit_scope();
         outcome.other.extend(ends);
         outcome
+    }
+
+    /// Walks the body of a loop whose head binds these names.
+    fn iteration(&mut self, body: &syn::Block, bound: Vec<String>, from: Frontier) -> Frontier {
+        let outer = self.loop_names.len();
+        self.loop_names.extend(bound.into_iter().chain(all_names(body)));
+        let end = self.block(body, from).all();
+        self.loop_names.truncate(outer);
+        end
     }
 
     /// A loop in which nothing is awaited has no place in the machine, but the handle may be misused in it.
@@ -273,6 +307,18 @@ impl Walk<'_> {
         }
         Outcome::default()
     }
+}
+
+/// The exit of a node to which `frontier` leads, with what holds on all of those ways.
+fn continued(frontier: &Frontier, node: usize) -> Exit {
+    let mut settles = frontier.first().map(|first| first.settles.clone()).unwrap_or_default();
+    settles.retain(|settle| frontier.iter().all(|exit| exit.settles.contains(settle)));
+    Exit { settles, ..exit(node) }
+}
+
+/// The patterns of the arms before this one.
+fn earlier(choice: &ExprMatch, arm: usize) -> Vec<&Pat> {
+    choice.arms[..arm].iter().filter(|arm| conditional::cfg(&arm.attrs).is_none()).map(|arm| &arm.pat).collect()
 }
 
 /// Whether all loose ends come from an awaited call that was placed since `known`: its arrows can carry the words themselves.

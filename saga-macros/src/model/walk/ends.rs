@@ -1,26 +1,42 @@
 //! Where a body, or a branch of it, ends: `?`, `return` and its last expression, and which of these ends share a state.
 
+use super::evidence::Holds;
 use super::{Walk, exit};
 use crate::messages;
-use crate::model::calls::{called, is_handle};
-use crate::model::graph::{Exit, Frontier, Kind, On, Outcome, Returned};
+use crate::model::calls::{called, is_handle, plain};
+use crate::model::graph::{Exit, Frontier, Kind, On, Outcome, Returned, Source};
 use quote::{ToTokens, quote};
 use syn::Expr;
 
 impl Walk<'_> {
     pub(super) fn question(&mut self, attempt: &syn::ExprTry, from: Frontier) -> Outcome {
+        let known = self.graph.compounds.len();
         let Outcome { ok, mut err, other } = self.expr(&attempt.expr, from);
+        if matches!(*attempt.expr, Expr::Await(_))
+            && self.awaited_a_compound
+            && let Some(compound) = self.graph.compounds[known..].last_mut()
+        {
+            compound.is_propagated = true;
+        }
         err.extend(other.iter().cloned());
         self.leave(Returned::Err, attempt.question_token.to_token_stream(), err);
         Outcome::unknown([ok, other].concat())
     }
 
     /// `again(cx, this_saga(..)).await` never returns.
-    pub(super) fn again(&mut self, at: &syn::ExprPath, from: Frontier) -> Outcome {
+    pub(super) fn again(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
         if !self.branch_ends.is_empty() {
             self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
         }
-        let node = self.graph.place(Kind::Again, at.to_token_stream(), from);
+        let is_passed_on = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
+            let value = match plain(argument) {
+                Expr::MethodCall(call) if call.method == "clone" => &*call.receiver,
+                value => value,
+            };
+            matches!((value, parameter), (Expr::Path(value), Some(parameter)) if value.path.is_ident(parameter))
+        };
+        let has_same_input = matches!(start.map(plain), Some(Expr::Call(start)) if start.args.iter().zip(&self.parameters).all(is_passed_on));
+        let node = self.graph.place(Kind::Again { has_same_input }, at.to_token_stream(), from);
         self.leave(Returned::Ok, quote!(), vec![exit(node)]);
         Outcome::default()
     }
@@ -38,6 +54,17 @@ impl Walk<'_> {
             && !self.parts.contains(step)
         {
             self.placed.instead_of(value, value, messages::EVIDENCE_RETURNED);
+        }
+    }
+
+    /// Notes the calls whose evidence a part returns.
+    pub(super) fn returns_evidence(&mut self, holds: &Holds) {
+        for settle in holds.settles().into_iter().filter(|_| self.is_part && self.branch_ends.is_empty()) {
+            if let Source::Node(call) = settle.source
+                && !self.graph.returned.contains(&call)
+            {
+                self.graph.returned.push(call);
+            }
         }
     }
 

@@ -21,6 +21,10 @@ impl Walk<'_> {
         for (index, statement) in statements.iter().enumerate() {
             let before = std::mem::take(&mut outcome).all();
             let skipped = conditional::of_statement(statement).map(|_| before.clone());
+            if self.is_bound_unawaited(statement, &statements[index + 1..]) {
+                outcome = Outcome::unknown(before);
+                continue;
+            }
             if self.reading == Reading::Precise
                 && skipped.is_none()
                 && let Some((name, init)) = super::sides::named(statement)
@@ -92,7 +96,22 @@ impl Walk<'_> {
 
     pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
+        let (mark, first) = (self.values.len(), self.graph.nodes.len());
+        let is_conditional = matches!(
+            expr,
+            Expr::If(_)
+                | Expr::Match(_)
+                | Expr::Loop(_)
+                | Expr::While(_)
+                | Expr::ForLoop(_)
+                | Expr::Break(_)
+                | Expr::Continue(_)
+        );
+        self.conditions += usize::from(is_conditional);
         let mut outcome = self.evaluated(expr, from);
+        if self.follows_evidence {
+            self.evaluated_to(expr, mark, first);
+        }
         outcome.other.extend(skipped.into_iter().flatten());
         outcome
     }
@@ -102,7 +121,12 @@ impl Walk<'_> {
             return outcome;
         }
         match expr {
-            Expr::Await(wait) => self.awaited(wait, from),
+            Expr::Await(wait) => {
+                let (outcome, holds, is_compound) = self.awaited(wait, from);
+                (self.awaited, self.awaited_a_compound) = (holds, is_compound);
+                outcome
+            }
+            Expr::Field(field) if self.is_unawaited(&field.base) => Outcome::unknown(from),
             Expr::Try(attempt) => self.question(attempt, from),
             Expr::Return(jump) => {
                 let value = match &jump.expr {
@@ -111,6 +135,7 @@ impl Walk<'_> {
                 };
                 if let Some(value) = &jump.expr {
                     self.refuse_evidence(value);
+                    self.returns_evidence(&self.held(value));
                 }
                 self.returns(value, &jump.to_token_stream());
                 Outcome::default()

@@ -9,6 +9,7 @@
 mod branches;
 mod control;
 mod ends;
+mod evidence;
 mod expressions;
 mod macros;
 mod races;
@@ -19,11 +20,14 @@ mod values;
 
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
 use super::placed::Placed;
+use super::tokens::mentions;
 use super::{bindings, conditional};
 use crate::errors::Errors;
+use crate::model::arguments;
+use evidence::{Holds, Slot};
 use quote::{ToTokens, quote};
 use std::collections::HashMap;
-use syn::{Block, Ident, Stmt};
+use syn::{Block, FnArg, Ident, Signature, Stmt};
 
 /// `saga_core::definition::LONGEST_BODY`: a longer one is no gain.
 const MOST_STATES: usize = 256;
@@ -40,7 +44,8 @@ pub(super) enum Reading {
 /// What the walk knows of the function around a body.
 #[derive(Clone, Copy)]
 pub(super) struct Around<'a> {
-    pub(super) name: &'a Ident,
+    pub(super) krate: &'a syn::Path,
+    pub(super) signature: &'a Signature,
     /// The name of the handle, the body's first parameter.
     pub(super) handle: &'a str,
     /// The parts that its attribute names.
@@ -56,6 +61,8 @@ pub(super) struct Read {
     pub(super) placed: Placed,
     /// Whether it means something that it does not say: see `spelled_out`.
     pub(super) leaves_out: bool,
+    /// Whether a branch has a syntax error, so that the graph lacks it.
+    pub(super) is_half_typed: bool,
 }
 
 /// The walk over one body.
@@ -75,8 +82,6 @@ pub(super) struct Walk<'a> {
     pub(super) scopes: Vec<Scope>,
     /// Where the branches around this place end by `?` and `return`, the innermost last.
     pub(super) branch_ends: Vec<Outcome>,
-    /// The states of each branch that was read beside others.
-    pub(super) branch_states: Vec<std::ops::Range<usize>>,
     /// Variables that hold the result of a call, by the nodes of these calls.
     pub(super) results: HashMap<String, Vec<usize>>,
     /// For the precise reading: on which side the value of a variable is, on the way that is being read.
@@ -94,6 +99,11 @@ pub(super) struct Walk<'a> {
     pub(super) filled: std::collections::HashSet<String>,
     /// Names that are bound more than once: they are not followed.
     pub(super) rebound: Vec<String>,
+    /// The names that a macro may bind in a way that the walk does not see.
+    opaque: Vec<String>,
+    has_a_break: bool,
+    /// The parameters of a part that are evidence, each with its step.
+    given_evidence: HashMap<String, syn::Type>,
     /// Names of what the body declares or imports.
     pub(super) declared: std::collections::HashSet<String>,
     /// Whether a misuse of the handle has been reported: what follows from it is not reported on top.
@@ -105,6 +115,29 @@ pub(super) struct Walk<'a> {
     pub(super) completed: Option<usize>,
     /// The state in which a refused call leads out.
     pub(super) refused: Option<usize>,
+    pub(super) is_half_typed: bool,
+    /// Whether the `.await` that was walked last is that of the last compound.
+    pub(super) awaited_a_compound: bool,
+    pub(super) krate: &'a syn::Path,
+    /// The parameters after the handle; `None` for one that the body may change.
+    pub(super) parameters: Vec<Option<Ident>>,
+    /// The names that the loops around this place bind.
+    pub(super) loop_names: Vec<String>,
+    /// Variables that are evidence if a condition holds: they come from a part, or are a parameter of this one.
+    pub(super) perhaps_done: HashMap<String, proc_macro2::TokenStream>,
+    /// Whether any note could settle an effect. If not, the following fields are not kept up.
+    pub(super) follows_evidence: bool,
+    /// The evidence in the expressions that were walked last, by their addresses.
+    pub(super) values: Vec<(usize, Holds)>,
+    /// That of the `.await` that was walked last.
+    pub(super) awaited: Holds,
+    /// The variables in scope, as indices into `slots`.
+    pub(super) holding: HashMap<String, usize>,
+    pub(super) slots: Vec<Slot>,
+    /// How many conditions and jumps the walk has passed.
+    pub(super) conditions: usize,
+    /// The list that the condition of a `while let` takes an item from.
+    pub(super) draining: Option<usize>,
 }
 
 /// A loop or a labelled block that can be left by a jump.
@@ -124,7 +157,7 @@ impl<'a> Walk<'a> {
         let mut walk = Walk::new(Reading::Recorded, around, body, errors);
         walk.placed = placed;
         walk.whole(body);
-        let Walk { graph, placed, tells_more, leaves_out, .. } = walk;
+        let Walk { graph, placed, tells_more, leaves_out, is_half_typed, .. } = walk;
         let precise = tells_more.then(|| {
             // The mistakes have been reported.
             let mut errors = Errors::default();
@@ -134,22 +167,33 @@ impl<'a> Walk<'a> {
             walk.graph
         });
         let precise = precise.filter(|precise| precise.nodes.len() <= MOST_STATES && !precise.is_like(&graph));
-        Read { graph, precise, placed, leaves_out }
+        Read { graph, precise, placed, leaves_out, is_half_typed }
     }
 
     fn new(reading: Reading, around: Around<'a>, body: &Block, errors: &'a mut Errors) -> Walk<'a> {
-        Walk {
+        let rebound = std::cell::LazyCell::new(|| bindings::all_names(body));
+        let follows_evidence =
+            around.is_part || ["undo", "again"].iter().any(|name| mentions(body.to_token_stream(), name));
+        let unchanged = |input: &FnArg| match input {
+            FnArg::Typed(input)
+                if let syn::Pat::Ident(name) = &*input.pat
+                    && follows_evidence =>
+            {
+                (name.mutability.is_none() && !rebound.contains(&name.ident.to_string())).then(|| name.ident.clone())
+            }
+            _ => None,
+        };
+        let mut walk = Walk {
             graph: Graph::default(),
             reading,
             tells_more: false,
             errors,
-            saga: around.name.clone(),
+            saga: around.signature.ident.clone(),
             handle: around.handle.to_owned(),
             parts: around.parts,
             is_part: around.is_part,
             scopes: Vec::new(),
             branch_ends: Vec::new(),
-            branch_states: Vec::new(),
             results: HashMap::new(),
             sides: HashMap::new(),
             given: HashMap::new(),
@@ -158,18 +202,56 @@ impl<'a> Walk<'a> {
             filled: std::collections::HashSet::new(),
             done: std::collections::HashSet::new(),
             rebound: not_followed(reading, body),
+            opaque: bindings::bound_out_of_sight(body, around.handle),
+            has_a_break: follows_evidence && mentions(body.to_token_stream(), "break"),
+            given_evidence: HashMap::new(),
             declared: bindings::declared(body),
             astray: false,
             placed: Placed::default(),
             leaves_out: false,
             completed: None,
             refused: None,
+            is_half_typed: false,
+            awaited_a_compound: false,
+            krate: around.krate,
+            parameters: around.signature.inputs.iter().skip(1).map(unchanged).collect(),
+            loop_names: Vec::new(),
+            perhaps_done: HashMap::new(),
+            follows_evidence,
+            values: Vec::new(),
+            awaited: Holds::Nothing,
+            holding: HashMap::new(),
+            slots: Vec::new(),
+            conditions: 0,
+            draining: None,
+        };
+        for input in around.signature.inputs.iter().filter(|_| around.is_part) {
+            if let FnArg::Typed(input) = input {
+                let holds = Holds::of_type(&input.ty);
+                if matches!(holds, Holds::Evidence { .. }) {
+                    walk.perhaps_done.extend(bindings::names(&input.pat).into_iter().map(|name| (name, quote!(true))));
+                }
+                if !holds.settles().is_empty() && mentions(body.to_token_stream(), "undo") {
+                    // A step that consumes it is not undone alone.
+                    walk.tells_more = true;
+                    let names = bindings::names(&input.pat).into_iter().filter(|_| reading == Reading::Precise);
+                    walk.evidence.extend(names.map(|name| (name, vec![None])));
+                }
+                if let (syn::Pat::Ident(name), Some([step])) = (&*input.pat, arguments(&input.ty, "Done").as_deref())
+                    && !rebound.contains(&name.ident.to_string())
+                {
+                    walk.given_evidence.insert(name.ident.to_string(), step.clone());
+                }
+                walk.bind_evidence(&input.pat, holds);
+            }
         }
+        walk
     }
 
     fn whole(&mut self, body: &Block) {
         let start = self.graph.place(Kind::Start, quote!(), Vec::new());
         let end = self.block(body, vec![exit(start)]);
+        self.returns_evidence(&self.held_by_block(body));
         let at = match body.stmts.last() {
             Some(Stmt::Expr(tail, None)) => {
                 self.refuse_evidence(tail);
@@ -190,7 +272,7 @@ fn not_followed(reading: Reading, body: &Block) -> Vec<String> {
 }
 
 pub(super) fn exit(from: usize) -> Exit {
-    Exit { from, on: On::Any, label: String::new() }
+    Exit::new(from, On::Any)
 }
 
 /// Names the loose ends that have no name yet.

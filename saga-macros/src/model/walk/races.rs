@@ -11,25 +11,36 @@ use syn::{Expr, ExprAwait, Ident, Macro};
 const WRITERS: &[&str] = &["push", "push_back", "push_front", "insert", "extend", "replace", "get_or_insert"];
 
 impl Walk<'_> {
-    pub(super) fn refuse_what_outlives_a_branch(&mut self, branches: &Branches) {
+    pub(super) fn refuse_what_outlives_a_branch(&mut self, branches: &Branches, is_race: bool) {
         for block in branches.blocks() {
             let mut found = Found {
                 handle: quote::format_ident!("{}", self.handle),
                 own: Vec::new(),
                 given: Vec::new(),
                 written: Vec::new(),
+                updated: Vec::new(),
                 calls_steps: false,
             };
             if let Branches::All { item, .. } = branches {
                 found.visit_pat(item);
             }
             found.visit_block(block);
-            let Found { own, given, written, calls_steps, .. } = found;
-            if let Some(name) = given.iter().find(|name| !own.contains(name) && self.done.contains(&name.to_string())) {
-                self.errors.at(name, messages::evidence_in_a_race(name));
+            let Found { own, mut given, written, updated, calls_steps, .. } = found;
+            given.retain(|name| is_race && !own.contains(name));
+            if let Some(name) = given.iter().find(|name| self.done.contains(&name.to_string())) {
+                self.errors.at(name, messages::evidence_moved_into_a_race(name));
             }
-            if let Some(name) = written.iter().find(|name| calls_steps && !own.contains(name)) {
-                self.errors.at(name, messages::written_in_a_race(name));
+            for (name, is_evidence) in
+                given.iter().filter_map(|name| Some((name, self.perhaps_done.get(&name.to_string())?)))
+            {
+                self.errors.warn_if(name.span(), is_evidence, messages::evidence_in_a_race(name));
+            }
+            let is_outer = |name: &&Ident| calls_steps && !own.contains(name);
+            if let Some(name) = written.iter().find(is_outer) {
+                self.errors.at(name, messages::written_in_a_branch(name, is_race));
+            } else if let Some(name) = updated.iter().find(is_outer) {
+                // Earlier releases accepted this, and a count of attempts is right.
+                self.errors.warn(name.span(), messages::updated_in_a_branch(name, is_race));
             }
         }
     }
@@ -43,6 +54,8 @@ struct Found {
     /// Passed to a step by value.
     given: Vec<Ident>,
     written: Vec<Ident>,
+    /// Changed with an operator such as `+=`.
+    updated: Vec<Ident>,
     calls_steps: bool,
 }
 
@@ -70,6 +83,11 @@ impl Visit<'_> for Found {
             Expr::Reference(borrowed) if borrowed.mutability.is_some() => variable(&borrowed.expr),
             _ => None,
         };
+        if let Expr::Binary(update) = expr
+            && is_update(update.op)
+        {
+            self.updated.extend(variable(&update.left));
+        }
         self.written.extend(written.filter(|name| *name != self.handle));
         visit::visit_expr(self, expr);
     }
@@ -77,7 +95,7 @@ impl Visit<'_> for Found {
     fn visit_macro(&mut self, mac: &Macro) {
         let Some(Ok(inner)) = Branches::of(mac, &self.handle.to_string()) else { return };
         // A race within this one reports for itself.
-        if !inner.race(mac) {
+        if !inner.race(mac) && !crate::model::branches::is_block(mac) {
             if let Branches::All { item, .. } = &inner {
                 self.visit_pat(item);
             }
@@ -100,4 +118,21 @@ fn variable(place: &Expr) -> Option<Ident> {
 /// `text.replace(from, to)` changes nothing; `option.replace(value)` does.
 fn is_text_replacement(call: &syn::ExprMethodCall) -> bool {
     call.method == "replace" && call.args.len() == 2
+}
+
+fn is_update(operator: syn::BinOp) -> bool {
+    use syn::BinOp::*;
+    matches!(
+        operator,
+        AddAssign(_)
+            | SubAssign(_)
+            | MulAssign(_)
+            | DivAssign(_)
+            | RemAssign(_)
+            | BitXorAssign(_)
+            | BitAndAssign(_)
+            | BitOrAssign(_)
+            | ShlAssign(_)
+            | ShrAssign(_)
+    )
 }

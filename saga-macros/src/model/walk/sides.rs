@@ -3,6 +3,7 @@
 //! Decides only that. Where a variable may be on either side, the rest of its block is read once for each: a result that is kept for later then still says
 //! on which way it came about.
 
+use super::evidence::settle;
 use super::{Reading, Walk};
 use crate::model::graph::{Exit, Frontier, Outcome, Returned};
 use crate::model::jumps;
@@ -125,6 +126,8 @@ impl Walk<'_> {
         let given = call.args.first().and_then(certain);
         match call.method.to_string().as_str() {
             "ok" | "ok_or" | "ok_or_else" | "is_ok" | "is_some" | "clone" | "as_deref_mut" => value,
+            // Of anyhow and eyre.
+            "context" | "with_context" | "wrap_err" | "wrap_err_with" => value,
             "err" | "is_err" | "is_none" => value.turned(),
             "and" | "and_then" => match given {
                 Some(true) => value,
@@ -201,6 +204,14 @@ impl Walk<'_> {
 
     /// Where the flow stands when a value matches a pattern, and when it does not.
     pub(super) fn matched(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
+        let (mut matched, mut rest) = self.divided(value, pat, from);
+        let holds = self.held(value);
+        settle(&mut matched, &holds.absent(&[], Some(pat)));
+        settle(&mut rest, &holds.absent(&[pat], None));
+        (matched, rest)
+    }
+
+    fn divided(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
         let Some(cases) = self.cases(value, &from) else {
             let value = self.expr(value, from);
             return self.divide(value, pat);

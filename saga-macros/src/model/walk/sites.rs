@@ -1,12 +1,13 @@
 //! Awaited calls: the only places where a body may wait, and what counts as one.
 
+use super::evidence::{Holds, settle};
 use super::{Reading, Walk};
 use crate::messages;
-use crate::model::branches::Branches;
+use crate::model::branches::{Branches, is_block, is_half_typed};
 use crate::model::calls::{
     WAITS, base_of, has_closure_with, is_handle, makes_a_value, plain, result_variant, saga_of, takes_handle,
 };
-use crate::model::graph::{Exit, Frontier, Kind, On, Outcome, Site};
+use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Site};
 use crate::model::jumps;
 use crate::model::tokens::mentions;
 use crate::source;
@@ -17,20 +18,75 @@ use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
 /// What may be said of a wait for a signal before it is awaited.
 const WAITED: &[&str] = &["within", "until", "forever", "matching", "any"];
 
+fn is_waited(method: &syn::Ident) -> bool {
+    WAITED.iter().any(|known| method == known)
+}
+
+/// Whether it is a call with the handle, followed at most by the methods of a wait.
+fn is_call_with_limits(expr: &Expr, handle: &str) -> bool {
+    match plain(expr) {
+        Expr::MethodCall(call) => is_waited(&call.method) && is_call_with_limits(&call.receiver, handle),
+        call @ Expr::Call(ExprCall { func, .. }) => takes_handle(call, handle) && !makes_a_value(func),
+        _ => false,
+    }
+}
+
+/// Whether each use of a variable goes on with `.await`, a method of a wait, or a name that is still being typed.
+fn is_only_completed(tokens: TokenStream, variable: &syn::Ident) -> bool {
+    use proc_macro2::TokenTree::{Group, Ident, Punct};
+    let trees: Vec<_> = tokens.into_iter().collect();
+    trees.iter().enumerate().all(|(index, tree)| match (tree, &trees[index + 1..]) {
+        (Group(group), _) => is_only_completed(group.stream(), variable),
+        (Ident(name), _) if name != variable => true,
+        (Ident(_), [Punct(dot), Ident(method), Group(_), ..]) if method != "await" => {
+            dot.as_char() == '.' && is_waited(method)
+        }
+        (Ident(_), rest) => matches!(rest, [Punct(dot), Ident(_), ..] if dot.as_char() == '.'),
+        _ => true,
+    })
+}
+
 impl Walk<'_> {
-    pub(super) fn awaited(&mut self, wait: &ExprAwait, mut from: Frontier) -> Outcome {
-        let mut base = plain(&wait.base);
+    /// Also returns the evidence in the value, and whether it is that of a compound.
+    pub(super) fn awaited(&mut self, wait: &ExprAwait, from: Frontier) -> (Outcome, Holds, bool) {
+        let base = plain(&wait.base);
         if let Expr::Macro(invocation) = base
             && let Some(branches) = Branches::of(&invocation.mac, &self.handle)
         {
-            return match branches {
-                Ok(branches) => self.branches(&branches, &invocation.mac, from),
-                Err(_) => {
-                    self.placed.instead_of(base, &invocation.mac.path, messages::branches(&self.handle));
-                    Outcome::unknown(from)
+            let mac = &invocation.mac;
+            match branches {
+                Ok(branches) => {
+                    let (outcome, holds) = self.branches(&branches, mac, from);
+                    return (outcome, holds, !is_block(mac));
                 }
-            };
+                Err(_) if is_half_typed(mac) => self.is_half_typed = true,
+                Err(_) => self.placed.instead_of(base, &mac.path, messages::branches(&mac.path, &self.handle)),
+            }
+            return (Outcome::unknown(from), Holds::Nothing, false);
         }
+        let mut node = None;
+        let outcome = self.awaited_call(wait, from, &mut node);
+        match node.map(|node| (node, &self.graph.nodes[node].kind)) {
+            Some((node, Kind::Site(site))) if site.is_part => {
+                let at = self.graph.nodes[node].at.clone();
+                self.add_compound(node, at.to_string().replace(' ', ""), at, &base.to_token_stream());
+                (outcome, Holds::OfPart { node, is_item: false }.wrapped(), true)
+            }
+            Some((node, Kind::Site(site))) if site.is_step() => (outcome, Holds::of_call(node), false),
+            _ => (outcome, Holds::Nothing, false),
+        }
+    }
+
+    /// `call` is all of its tokens.
+    pub(super) fn add_compound(&mut self, node: usize, name: String, at: TokenStream, call: &TokenStream) {
+        let repeats = !self.loop_names.iter().any(|name| mentions(call.clone(), name));
+        self.graph.compounds.push(Compound { node, at, name, is_propagated: false, repeats });
+        self.leaves_out = true;
+    }
+
+    /// Sets `placed` to the node of a call whose value is a `Result`.
+    fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, placed: &mut Option<usize>) -> Outcome {
+        let mut base = plain(&wait.base);
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
             if !takes_handle(base_of(base), &self.handle) {
@@ -53,7 +109,7 @@ impl Walk<'_> {
             self.errors.at(name, messages::bound_inside(name));
             return Outcome::unknown(from);
         }
-        if let Some(unknown) = chained.iter().find(|call| !WAITED.iter().any(|known| call.method == known)) {
+        if let Some(unknown) = chained.iter().find(|call| !is_waited(&call.method)) {
             self.placed.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
             return Outcome::unknown(from);
         }
@@ -81,7 +137,12 @@ impl Walk<'_> {
             self.shows(function, generics.take());
         }
         if is(&["again"]) && saga_of(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
-            return self.again(function, from);
+            return self.again(function, call.args.get(1), from);
+        }
+        if let (true, Some(Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }))) =
+            (is(&["since"]), call.args.get(1))
+        {
+            self.graph.since.extend(number.base10_parse().ok().map(|version| (version, number.span())));
         }
         let child = match is(&["child", "start_detached"]).then(|| saga_of(call)) {
             Some(None) => {
@@ -111,6 +172,11 @@ impl Walk<'_> {
                 .unwrap_or_else(|| vec![None]),
             _ => vec![None],
         };
+        let parameter = match call.args.get(1).filter(|_| is(&["undo"])).map(plain) {
+            Some(Expr::Path(name)) => name.path.get_ident().and_then(|name| self.given_evidence.get(&name.to_string())),
+            _ => None,
+        };
+        let parameter = parameter.cloned();
         let of_a_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
         if let Some(evidence) = call.args.get(1).filter(|_| undone.iter().flatten().any(of_a_child)) {
             self.placed.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
@@ -122,16 +188,25 @@ impl Walk<'_> {
         let site =
             |undone: Option<usize>| Site { path, bounded, chooses, generics: generics.clone(), child, undone, is_part };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
+        *placed = (!value_is_plain).then_some(node);
+        self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));
         // What the step had taken over is undone behind it. Only the first place is checked.
         for taken in &undone[1..] {
-            let before = vec![Exit { from: node, on: On::Done, label: String::new() }];
+            let before = vec![Exit::new(node, On::Done)];
             node = self.graph.place(Kind::Site(site(*taken)), TokenStream::new(), before);
         }
-        let end = |on| vec![Exit { from: node, on, label: String::new() }];
+        let end = |on| vec![Exit::new(node, on)];
         if value_is_plain {
             return Outcome::unknown(end(On::Any));
         }
-        Outcome { ok: end(On::Done), err: end(On::Refused), other: Vec::new() }
+        // A step that takes evidence by value consumes it, and so does `undo`. A part has notes of its own.
+        let mut ok = end(On::Done);
+        for argument in call.args.iter().skip(1).filter(|_| !is_part && child.is_none()) {
+            if let holds @ (Holds::Evidence { .. } | Holds::OfPart { .. }) = self.held(argument) {
+                settle(&mut ok, &holds.settles());
+            }
+        }
+        Outcome { ok, err: end(On::Refused), other: Vec::new() }
     }
 
     /// A saga shows one type, so that whoever reads its state knows which.
@@ -213,10 +288,32 @@ impl Walk<'_> {
         }
     }
 
+    /// Reports a call that is not awaited yet, and leaves its type alone, so that an editor can complete what follows.
+    pub(super) fn is_unawaited(&mut self, expr: &Expr) -> bool {
+        let is_unawaited = is_call_with_limits(expr, &self.handle);
+        if let (true, Expr::Call(call)) = (is_unawaited, base_of(expr)) {
+            self.errors.at(&call.func, messages::not_awaited(&self.handle));
+            self.astray = true;
+        }
+        is_unawaited
+    }
+
+    /// The same for `let wait = signal::<M>(cx);`, unless `rest` uses the variable as if it had been awaited.
+    pub(super) fn is_bound_unawaited(&mut self, statement: &syn::Stmt, rest: &[syn::Stmt]) -> bool {
+        let Some((name, call)) = super::sides::named(statement) else { return false };
+        is_call_with_limits(call, &self.handle)
+            && rest.iter().all(|statement| is_only_completed(statement.to_token_stream(), name))
+            && self.is_unawaited(call)
+    }
+
     pub(super) fn method(&mut self, call: &ExprMethodCall, from: Frontier) -> Outcome {
         if takes_handle(base_of(&call.receiver), &self.handle) {
-            let base = base_of(&call.receiver);
-            self.placed.at(base, base, messages::not_awaited(&self.handle));
+            let (base, message) = (base_of(&call.receiver), messages::not_awaited(&self.handle));
+            // The methods of a wait keep their types.
+            match is_waited(&call.method) && is_call_with_limits(&call.receiver, &self.handle) {
+                true => self.placed.at(call, base, message),
+                false => self.placed.at(base, base, message),
+            }
             return Outcome::unknown(from);
         }
         let value = self.expr(&call.receiver, from);

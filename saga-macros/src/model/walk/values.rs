@@ -2,6 +2,7 @@
 //!
 //! Decides only that. What cannot be told counts as either.
 
+use super::evidence::Holds;
 use super::{Reading, Walk};
 use crate::model::bindings::names;
 use crate::model::calls::{called, is_handle};
@@ -19,6 +20,8 @@ pub(super) struct Seen {
     evidence: HashMap<String, Vec<Option<syn::Path>>>,
     filled: HashSet<String>,
     done: HashSet<String>,
+    perhaps_done: HashMap<String, proc_macro2::TokenStream>,
+    holding: HashMap<String, usize>,
 }
 
 impl Walk<'_> {
@@ -39,6 +42,8 @@ impl Walk<'_> {
             } else {
                 self.results.insert(text, value.exits().map(|exit| exit.from).collect());
             }
+        } else {
+            self.tells_more |= value.says() && (!self.graph.compounds.is_empty() || self.graph.has_races());
         }
     }
 
@@ -50,19 +55,34 @@ impl Walk<'_> {
             self.evidence.remove(&name);
             self.filled.remove(&name);
             self.done.remove(&name);
+            self.perhaps_done.remove(&name);
+            self.holding.remove(&name);
         }
     }
 
     /// The names of a pattern stand for something new: for evidence, as in `let slot = reserve(cx).await?;`, or for anything else.
     pub(super) fn binds(&mut self, pat: &Pat, value: &Expr) {
+        self.binds_to(pat, value, self.held(value));
+    }
+
+    /// The same where the pattern takes only some of the value, such as an item.
+    pub(super) fn binds_to(&mut self, pat: &Pat, value: &Expr, holds: Holds) {
         self.forget(names(pat));
+        self.bind_evidence(pat, holds);
         for name in names(pat) {
             let step = step_behind(pat, value, &self.handle);
             let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
             if step.is_some_and(|(step, _)| !is_child(step) && !self.parts.contains(step)) {
                 self.done.insert(name.clone());
+            } else if let Some((part, _)) = step.filter(|(part, _)| self.parts.contains(part)) {
+                let krate = self.krate;
+                self.perhaps_done.insert(name.clone(), quote::quote!(<#part as #krate::Part>::RETURNS_EVIDENCE));
             }
-            let step = step.filter(|_| !self.rebound.contains(&name));
+            self.tells_more |= step.is_some() && self.rebound.contains(&name) && self.follows_evidence;
+            let step = match self.reading {
+                Reading::Recorded => step.filter(|_| !self.rebound.contains(&name)),
+                Reading::Precise => step.filter(|_| !self.opaque.contains(&name)),
+            };
             let effects = match step {
                 Some((step, call)) => self.undone_with(step, call),
                 None if may_hold_evidence(value, &self.evidence) => vec![None],
@@ -97,6 +117,8 @@ impl Walk<'_> {
             evidence: self.evidence.clone(),
             filled: self.filled.clone(),
             done: self.done.clone(),
+            perhaps_done: self.perhaps_done.clone(),
+            holding: self.holding.clone(),
         }
     }
 
@@ -107,6 +129,8 @@ impl Walk<'_> {
             evidence: self.evidence,
             filled: self.filled,
             done: self.done,
+            perhaps_done: self.perhaps_done,
+            holding: self.holding,
         } = seen;
     }
 

@@ -1,0 +1,312 @@
+//! The structure of a definition: which nodes call the same step, and how branches and blocks nest.
+//!
+//! Nodes come in the order of the text, so each scope is a range of nodes: from a fork to its last `Joined`, or from the
+//! first to the last mark of an `undo_on_error!` block. The fields are arrays of numbers, because the compiler checks
+//! each element of any other array when it stores a constant.
+
+use crate::contract::StepName;
+use crate::definition::marks::{BLOCK, BLOCK_FAILED, RACE};
+use crate::definition::notes::Note;
+use crate::definition::states::{Follow, States};
+use crate::definition::text::same_text;
+use crate::definition::{Definition, LONGEST_BODY, NodeKind};
+
+const NONE: u16 = u16::MAX;
+const SLOTS: usize = 2 * LONGEST_BODY;
+
+const fn node(number: u16) -> Option<usize> {
+    if number == NONE { None } else { Some(number as usize) }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(in crate::definition) struct Layout {
+    /// The first node of the innermost scope around each node. A scope's first node belongs to the scope around it.
+    scope: [u16; LONGEST_BODY],
+    /// For the first node of a scope, its last node.
+    last: [u16; LONGEST_BODY],
+    /// The first node of the branch that a node is in, in its innermost scope.
+    branch: [u16; LONGEST_BODY],
+    /// For a call, the first node that calls the same step. That node stands for the step.
+    step: [u16; LONGEST_BODY],
+    /// For a step, the next one with the same name from another module.
+    namesake: [u16; LONGEST_BODY],
+    /// A hash table from a name to its first step.
+    by_name: [u16; SLOTS],
+    /// For an `undo` whose node does not name its step: that step, if a note does.
+    undone: [u16; LONGEST_BODY],
+    /// Those of them that undo no other step.
+    pub(super) undo_one_step: States,
+    /// The calls that come after a call of another step with the same name.
+    pub(super) name_clashes: States,
+    pub(super) forks: States,
+    pub(super) races: States,
+    pub(super) blocks: States,
+    /// The forks with one branch for each item of a collection.
+    pub(super) per_item: States,
+    pub(super) branch_ends: States,
+    pub(super) pivots: States,
+    /// Whether some step has `requires`.
+    pub(super) has_requirements: bool,
+}
+
+impl Layout {
+    pub(in crate::definition) const fn of(definition: &Definition) -> Layout {
+        let (nodes, none) = (definition.nodes, [NONE; LONGEST_BODY]);
+        let mut layout = Layout {
+            scope: none,
+            last: none,
+            branch: none,
+            step: none,
+            namesake: none,
+            by_name: [NONE; SLOTS],
+            undone: none,
+            undo_one_step: States::NONE,
+            name_clashes: States::NONE,
+            forks: States::NONE,
+            races: States::NONE,
+            blocks: States::NONE,
+            per_item: States::NONE,
+            branch_ends: States::NONE,
+            pivots: States::NONE,
+            has_requirements: false,
+        };
+        let (mut index, mut scope, count) = (0, NONE, nodes.len());
+        while index < count {
+            layout.scope[index] = scope;
+            if scope != NONE {
+                layout.add_to_branch(definition, index, scope as usize);
+            }
+            let kind = &nodes[index].kind;
+            match kind {
+                NodeKind::Step(contract) | NodeKind::Child { contract, .. } => {
+                    layout.add_call(definition, index, contract.id());
+                    layout.has_requirements |= !matches!(contract.requires, []);
+                    if contract.is_irreversible() {
+                        layout.pivots = layout.pivots.with(index);
+                    }
+                }
+                NodeKind::Fork => {
+                    layout.forks = layout.forks.with(index);
+                    if index > 0 && nodes[index - 1].kind.is_mark(RACE) {
+                        layout.races = layout.races.with(index);
+                    }
+                    (scope, layout.last[index]) = (index as u16, count as u16 - 1);
+                }
+                NodeKind::BranchEnd => layout.branch_ends = layout.branch_ends.with(index),
+                // There may be one for each way in which the branches ended together.
+                NodeKind::Joined if index + 1 < count && matches!(nodes[index + 1].kind, NodeKind::Joined) => {}
+                NodeKind::Joined if scope != NONE => scope = layout.close(scope as usize, index),
+                NodeKind::Value(_) if kind.is_mark(BLOCK) => {
+                    layout.blocks = layout.blocks.with(index);
+                    (scope, layout.last[index]) = (index as u16, count as u16 - 1);
+                }
+                NodeKind::Value(_) if scope != NONE && kind.is_mark(BLOCK_FAILED) => {
+                    scope = layout.close(scope as usize, index);
+                }
+                _ => {}
+            }
+            index += 1;
+        }
+        layout
+    }
+
+    pub(super) const fn add_notes(&mut self, definition: &Definition, mut notes: &[Note]) {
+        while let [note, others @ ..] = notes {
+            if let Note::Undoes(undo, evidence) = note
+                && let Some(step) = self.steps_named(definition, evidence.step).first()
+            {
+                self.undone[*undo as usize] = step as u16;
+                if !evidence.consumes_others {
+                    self.undo_one_step = self.undo_one_step.with(*undo as usize);
+                }
+            }
+            notes = others;
+        }
+    }
+
+    /// The step that a note names for this `undo`.
+    pub(super) const fn noted_step(&self, undo: usize) -> Option<usize> {
+        node(self.undone[undo])
+    }
+
+    const fn add_to_branch(&mut self, definition: &Definition, index: usize, scope: usize) {
+        let mut previous = index - 1;
+        while previous != scope && self.scope[previous] as usize != scope {
+            previous = self.scope[previous] as usize;
+        }
+        let begins = match definition.nodes[index].kind {
+            _ if previous == scope => true,
+            NodeKind::BranchEnd => false,
+            NodeKind::Joined => true,
+            // The branches of a race may share one end.
+            _ if self.races.has(scope) => definition.successors(scope, Follow::Possible).has(index),
+            _ => self.branch_ends.has(previous),
+        };
+        self.branch[index] = if begins { index as u16 } else { self.branch[previous] };
+    }
+
+    /// Ends a scope, and returns the one around it.
+    const fn close(&mut self, scope: usize, last: usize) -> u16 {
+        self.last[scope] = last as u16;
+        let ends = self.ends_of(scope);
+        if let Some(end) = ends.first()
+            && ends.len() == 1
+            && self.branch[end] as usize == scope + 1
+        {
+            self.per_item = self.per_item.with(scope);
+        }
+        self.scope[scope]
+    }
+
+    const fn add_call(&mut self, definition: &Definition, index: usize, id: StepName) {
+        let slot = self.slot(definition, id.name);
+        self.step[index] = index as u16;
+        let Some(mut step) = node(self.by_name[slot]) else {
+            self.by_name[slot] = index as u16;
+            return;
+        };
+        let first = step;
+        while !is_of_module(definition, step, id.module) {
+            if self.namesake[step] == NONE {
+                self.namesake[step] = index as u16;
+            }
+            step = self.namesake[step] as usize;
+        }
+        self.step[index] = step as u16;
+        if self.namesake[first] != NONE {
+            self.name_clashes = self.name_clashes.with(index);
+        }
+    }
+
+    const fn slot(&self, definition: &Definition, name: &str) -> usize {
+        let (mut slot, mut bytes) = (0, name.as_bytes());
+        while let [byte, rest @ ..] = bytes {
+            (slot, bytes) = ((slot * 131 + *byte as usize * 7) % SLOTS, rest);
+        }
+        while self.by_name[slot] != NONE && !same_text(definition.name_at(self.by_name[slot] as usize), name) {
+            slot = (slot + 1) % SLOTS;
+        }
+        slot
+    }
+
+    /// The node that stands for the step which is called here.
+    pub(super) const fn step_at(&self, call: usize) -> usize {
+        self.step[call] as usize
+    }
+
+    /// The steps with this name, of any module.
+    pub(super) const fn steps_named(&self, definition: &Definition, name: &str) -> States {
+        let (mut steps, mut step) = (States::NONE, self.by_name[self.slot(definition, name)]);
+        while step != NONE {
+            (steps, step) = (steps.with(step as usize), self.namesake[step as usize]);
+        }
+        steps
+    }
+
+    pub(super) const fn find_step(&self, definition: &Definition, id: StepName) -> Option<usize> {
+        let mut step = self.by_name[self.slot(definition, id.name)];
+        while step != NONE && !is_of_module(definition, step as usize, id.module) {
+            step = self.namesake[step as usize];
+        }
+        node(step)
+    }
+
+    /// Those of `nodes` that call one of `steps`.
+    pub(super) const fn calls_of(&self, steps: States, mut nodes: States) -> States {
+        let mut calls = States::NONE;
+        while let Some(call) = nodes.pop() {
+            if self.step[call] != NONE && steps.has(self.step[call] as usize) {
+                calls = calls.with(call);
+            }
+        }
+        calls
+    }
+
+    pub(super) const fn scope_of(&self, index: usize) -> Option<usize> {
+        node(self.scope[index])
+    }
+
+    pub(super) const fn last_of(&self, scope: usize) -> usize {
+        self.last[scope] as usize
+    }
+
+    /// The nodes of a scope, without its first.
+    pub(super) const fn inside(&self, scope: usize) -> States {
+        States::range(scope + 1, self.last[scope] as usize)
+    }
+
+    pub(super) const fn contains(&self, scope: usize, index: usize) -> bool {
+        scope < index && index <= self.last[scope] as usize
+    }
+
+    /// The ends of a fork's own branches.
+    pub(super) const fn ends_of(&self, fork: usize) -> States {
+        let (mut all, mut own) = (self.branch_ends.and(self.inside(fork)), States::NONE);
+        while let Some(end) = all.pop() {
+            if self.scope[end] as usize == fork {
+                own = own.with(end);
+            }
+        }
+        own
+    }
+
+    /// The nodes that may run at the same time as `index` because of this fork around it.
+    pub(super) const fn other_branches(&self, fork: usize, mut index: usize) -> States {
+        if index == fork || self.per_item.has(fork) {
+            return self.inside(fork);
+        }
+        while self.scope[index] as usize != fork {
+            index = self.scope[index] as usize;
+        }
+        let (first, mut last) = (self.branch[index], index);
+        while last < self.last[fork] as usize
+            && (self.scope[last + 1] as usize != fork || self.branch[last + 1] == first)
+        {
+            last += 1;
+        }
+        self.inside(fork).without(States::range(first as usize, last))
+    }
+
+    /// The same for all of `forks` that are around it.
+    pub(super) const fn concurrent_with(&self, index: usize, forks: States) -> States {
+        let (mut others, mut scope) = (States::NONE, self.scope[index]);
+        while scope != NONE {
+            if forks.has(scope as usize) {
+                others = others.or(self.other_branches(scope as usize, index));
+            }
+            scope = self.scope[scope as usize];
+        }
+        others
+    }
+
+    /// Whether this transition leaves the fork because a branch has failed.
+    pub(super) const fn is_error_exit(&self, definition: &Definition, fork: usize, from: usize, to: usize) -> bool {
+        let is_joined = matches!(definition.nodes[from].kind, NodeKind::Joined) && self.scope[from] as usize == fork;
+        !is_joined && (from == fork || self.contains(fork, from)) && !self.contains(fork, to)
+    }
+
+    /// The outermost scope that may undo what has happened at this node while the run goes on: a race, or an
+    /// `undo_on_error!` block that can still fail.
+    pub(in crate::definition) const fn revoking_scope(&self, definition: &Definition, index: usize) -> Option<usize> {
+        let (mut found, mut around) = (None, self.scope[index]);
+        while around != NONE {
+            let scope = around as usize;
+            if self.races.has(scope) || self.blocks.has(scope) && self.can_fail_after(definition, scope, index) {
+                found = Some(scope);
+            }
+            around = self.scope[scope];
+        }
+        found
+    }
+
+    const fn can_fail_after(&self, definition: &Definition, block: usize, index: usize) -> bool {
+        let (inside, failed) = (self.inside(block), self.last_of(block));
+        let others = self.concurrent_with(index, self.forks.and(inside));
+        let next = definition.successors(index, Follow::Done).or(others.without(self.branch_ends));
+        definition.reach(next, States::ALL.without(inside), Follow::Possible).has(failed)
+    }
+}
+
+const fn is_of_module(definition: &Definition, call: usize, module: &str) -> bool {
+    matches!(definition.nodes[call].kind.contract(), Some(contract) if same_text(contract.module, module))
+}

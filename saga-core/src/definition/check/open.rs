@@ -1,0 +1,361 @@
+//! Which calls may have an effect that nothing has undone or consumed: at the end of a turn, and after a compound has
+//! failed.
+//!
+//! A compound is a part, `join!`, `all!` or `first!`. Unlike a step or a child, it can return `Err` and leave effects:
+//! those of the steps that it has completed, in the failing branch and in the branches that run to their end.
+
+use super::layout::Layout;
+use super::required::failed_block;
+use crate::definition::marks::AGAIN;
+use crate::definition::notes::{Calls, Note};
+use crate::definition::states::{Follow, States};
+use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
+
+/// The calls that may have an effect at one place.
+#[derive(Debug, Clone, Copy)]
+struct Open {
+    any: States,
+    /// Those that may have several, so that one undo is not enough.
+    several: States,
+}
+
+impl Open {
+    const NONE: Open = Open { any: States::NONE, several: States::NONE };
+
+    const fn or(self, other: Open) -> Open {
+        Open { any: self.any.or(other.any), several: self.several.or(other.several) }
+    }
+
+    const fn only(self, calls: States) -> Open {
+        Open { any: self.any.and(calls), several: self.several.and(calls) }
+    }
+
+    const fn without(self, calls: States) -> Open {
+        Open { any: self.any.without(calls), several: self.several.without(calls) }
+    }
+
+    /// Removes one effect of these calls, if it is certain which.
+    const fn without_one_of(self, calls: States) -> Open {
+        if self.any.and(calls).len() == 1 && !self.several.meets(calls) { self.without(calls) } else { self }
+    }
+}
+
+/// A part, or the branches of one fork.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Compound {
+    pub(super) first: usize,
+    pub(super) last: usize,
+    /// An error leaves it on a transition from one of these nodes to one of `handlers`.
+    pub(super) failing: States,
+    pub(super) handlers: States,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Mode {
+    /// From the start of the body. A path ends at a pivot, after which no undo is owed.
+    Turn,
+    /// From the start of a compound to its exits.
+    Inside,
+    /// From the error exits of the compound that begins at this node. No effects are added.
+    AfterFailure(usize),
+}
+
+pub(super) struct Search<'a> {
+    definition: &'a Definition,
+    layout: &'a Layout,
+    notes: &'a [Note],
+    /// The nodes that a [`Note::Settles`] leaves.
+    noted: States,
+    mode: Mode,
+    reached: States,
+    open: [Open; LONGEST_BODY],
+}
+
+impl<'a> Search<'a> {
+    const fn new(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note], mode: Mode) -> Search<'a> {
+        let (mut noted, mut rest) = (States::NONE, notes);
+        while let [note, others @ ..] = rest {
+            if let Note::Settles { from, .. } = note {
+                noted = noted.with(*from as usize);
+            }
+            rest = others;
+        }
+        Search { definition, layout, notes, noted, mode, reached: States::NONE, open: [Open::NONE; LONGEST_BODY] }
+    }
+
+    pub(super) const fn of_turn(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note]) -> Search<'a> {
+        let mut search = Search::new(definition, layout, notes, Mode::Turn);
+        search.reached = States::one(0);
+        search.run(0, definition.nodes.len() - 1);
+        search
+    }
+
+    /// A call whose undo may be open when the turn ends at `end`, and whose step the saga does not keep.
+    pub(super) const fn open_undo(&self, end: usize) -> Option<usize> {
+        let (mut kept, mut notes, open) = (States::NONE, self.notes, self.open[end].any);
+        while let [note, others @ ..] = notes {
+            if let Note::Keeps(name) = note {
+                kept = kept.or(self.layout.steps_named(self.definition, name));
+            }
+            notes = others;
+        }
+        open.without(self.layout.calls_of(kept, open)).first()
+    }
+
+    /// Whether the body may keep or repeat an effect of a compound that has failed. An effect without an undo is meant
+    /// to stay, so it counts only if it is repeated; `repeats` says that a second call would be the same work.
+    pub(super) const fn is_half_done(
+        definition: &'a Definition,
+        layout: &'a Layout,
+        notes: &'a [Note],
+        compound: &Compound,
+        repeats: bool,
+    ) -> bool {
+        let mut inside = Search::new(definition, layout, notes, Mode::Inside);
+        inside.reached = States::one(compound.first);
+        inside.run(compound.first, compound.last);
+        let mut after = Search::new(definition, layout, notes, Mode::AfterFailure(compound.first));
+        let mut failing = compound.failing.and(inside.reached);
+        while let Some(from) = failing.pop() {
+            let node = &definition.nodes[from];
+            let mut edge = node.first as usize;
+            while edge < (node.first + node.edges) as usize {
+                let to = definition.edges[edge].to as usize;
+                if compound.handlers.has(to)
+                    && !after.fails_an_outer_fork(from, to)
+                    && let Some(open) = inside.on_edge(from, edge)
+                {
+                    after.add(to, open);
+                }
+                edge += 1;
+            }
+        }
+        after.run(0, definition.nodes.len() - 1);
+        after.does_harm(compound.first, repeats)
+    }
+
+    /// Whether the effect of a call may still be there when the loop around it begins again at `head`.
+    pub(super) const fn lasts_until(
+        definition: &'a Definition,
+        layout: &'a Layout,
+        notes: &'a [Note],
+        call: usize,
+        head: usize,
+    ) -> bool {
+        let mut search = Search::new(definition, layout, notes, Mode::AfterFailure(call));
+        let mut next = definition.successors(call, Follow::Done);
+        while let Some(node) = next.pop() {
+            search.add(node, Open { any: States::one(call), several: States::NONE });
+        }
+        search.run(head, definition.nodes.len() - 1);
+        search.open[head].any.has(call)
+    }
+
+    const fn does_harm(&self, compound: usize, repeats: bool) -> bool {
+        let (mut left, mut reached) = (States::NONE, self.reached);
+        while let Some(node) = reached.pop() {
+            left = left.or(self.open[node].any);
+        }
+        let mut compensable = States::NONE;
+        while let Some(call) = left.pop() {
+            if matches!(self.definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
+                compensable = compensable.with(call);
+            }
+        }
+        reached = self.reached;
+        while let Some(node) = reached.pop() {
+            let (open, kind) = (self.open[node].any, &self.definition.nodes[node].kind);
+            let (ends_turn, lasting) = (kind.is_mark(AGAIN), open.without(compensable));
+            let keeps =
+                matches!(kind, NodeKind::Return(Returned::Ok | Returned::Either)) || self.layout.pivots.has(node);
+            if open.meets(compensable) && (keeps || ends_turn || node == compound) {
+                return true;
+            }
+            let calls_again = kind.contract().is_some()
+                && !self.layout.calls_of(States::one(self.layout.step_at(node)), lasting).is_empty();
+            if repeats && !lasting.is_empty() && (ends_turn || calls_again) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Walks the nodes from `first` to `last` to the fixed point.
+    const fn run(&mut self, first: usize, last: usize) {
+        let mut again = !self.reached.is_empty();
+        while again {
+            again = false;
+            let mut index = first;
+            while index <= last {
+                let node = &self.definition.nodes[index];
+                let (mut edge, end) = (node.first as usize, (node.first + node.edges) as usize);
+                while edge < end && self.reached.has(index) {
+                    let to = self.definition.edges[edge].to as usize;
+                    let is_within = first <= to && to <= last;
+                    if is_within
+                        && let Some(open) = self.on_edge(index, edge)
+                        && self.add(to, open)
+                    {
+                        // The error exits of a fork, which come earlier, read the ends of its branches.
+                        let to_node = &self.definition.nodes[to];
+                        again |= to <= index && to_node.edges > 0 || matches!(to_node.kind, NodeKind::BranchEnd);
+                    }
+                    edge += 1;
+                }
+                index += 1;
+            }
+        }
+    }
+
+    /// Returns whether that is news.
+    const fn add(&mut self, node: usize, open: Open) -> bool {
+        if matches!(self.mode, Mode::AfterFailure(_)) && open.any.is_empty() {
+            return false;
+        }
+        let known = self.open[node];
+        if self.reached.has(node) && known.any.covers(open.any) && known.several.covers(open.several) {
+            return false;
+        }
+        (self.reached, self.open[node]) = (self.reached.with(node), known.or(open));
+        true
+    }
+
+    /// What is open after a transition; `None` if the search does not follow it.
+    const fn on_edge(&self, from: usize, edge: usize) -> Option<Open> {
+        let (to, on) = (self.definition.edges[edge].to as usize, self.definition.edges[edge].on);
+        let (kind, before) = (&self.definition.nodes[from].kind, self.open[from]);
+        let mut open = match kind {
+            _ if matches!(on, On::Refused) && !kind.can_be_refused() => return None,
+            NodeKind::Step(_) | NodeKind::Child { .. } => match self.after_call(from, on) {
+                Some(open) => open,
+                None => return None,
+            },
+            NodeKind::BranchEnd if !matches!(self.mode, Mode::AfterFailure(_)) => match self.joined(from, to) {
+                Some(open) => open,
+                None => return None,
+            },
+            NodeKind::Value(_) if let Some(block) = failed_block(self.layout, from) => {
+                let inside = self.layout.inside(block);
+                before.without(inside).or(self.open[block].only(inside))
+            }
+            _ => before,
+        };
+        if self.noted.has(from) {
+            open = self.settled(from, to, open);
+        }
+        // In a compound, a note that matches nothing is about an effect from outside.
+        if let Some(name) = kind.undoes()
+            && open.any.is(before.any)
+            && (!self.noted.has(from) || matches!(self.mode, Mode::Turn))
+        {
+            open = open.without_one_of(self.calls_named(name, open));
+        }
+        if self.layout.forks.is_empty() {
+            Some(open)
+        } else if !matches!(self.mode, Mode::AfterFailure(_)) {
+            Some(self.with_other_branches(from, to, open))
+        } else if self.fails_an_outer_fork(from, to) {
+            None
+        } else {
+            Some(open)
+        }
+    }
+
+    const fn after_call(&self, call: usize, on: On) -> Option<Open> {
+        let (kind, mut open) = (&self.definition.nodes[call].kind, self.open[call]);
+        let Some(contract) = kind.contract() else { return Some(open) };
+        let is_counted = match self.mode {
+            Mode::Turn if contract.is_irreversible() => {
+                return if matches!(on, On::Done) || contract.retriable { None } else { Some(open) };
+            }
+            Mode::Turn => kind.has_an_undo(),
+            Mode::Inside => kind.has_an_undo() || kind.has_a_lasting_effect(),
+            Mode::AfterFailure(_) => false,
+        };
+        if is_counted {
+            // Also on a refusal: what the body learns about this call says nothing about the earlier one.
+            if open.any.has(call) {
+                open.several = open.several.with(call);
+            }
+            if !matches!(on, On::Refused) {
+                open.any = open.any.with(call);
+            }
+        }
+        Some(open)
+    }
+
+    /// What is open when all branches have ended: what one of them has made, and what none of them has undone.
+    const fn joined(&self, end: usize, joined: usize) -> Option<Open> {
+        let Some(fork) = self.layout.scope_of(end) else { return Some(self.open[end]) };
+        let (inside, mut ends) = (self.layout.inside(fork), self.layout.ends_of(fork));
+        let (mut made, mut earlier) = (Open::NONE, self.open[end].without(inside));
+        while let Some(other) = ends.pop() {
+            if self.definition.successors(other, Follow::Possible).has(joined) {
+                if !self.reached.has(other) {
+                    return None;
+                }
+                (made, earlier) = (made.or(self.open[other].only(inside)), earlier.only(self.open[other].any));
+            }
+        }
+        if self.layout.per_item.has(fork) {
+            made.several = made.any;
+        }
+        Some(made.or(earlier))
+    }
+
+    /// Adds the effects of the other branches to a transition on which a branch fails. The losers of a race are undone.
+    const fn with_other_branches(&self, from: usize, to: usize, mut open: Open) -> Open {
+        let mut around = if self.layout.forks.has(from) { Some(from) } else { self.layout.scope_of(from) };
+        while let Some(fork) = around
+            && !self.layout.contains(fork, to)
+        {
+            if self.layout.forks.without(self.layout.races).has(fork)
+                && self.layout.is_error_exit(self.definition, fork, from, to)
+            {
+                let mut ends = self.layout.ends_of(fork).and(self.layout.other_branches(fork, from));
+                while let Some(end) = ends.pop() {
+                    open = open.or(self.open[end].only(self.layout.inside(fork)));
+                }
+                if self.layout.per_item.has(fork) {
+                    open.several = open.several.or(open.any.and(self.layout.inside(fork)));
+                }
+            }
+            around = self.layout.scope_of(fork);
+        }
+        open
+    }
+
+    /// Whether the transition passes the error on to a fork around the compound, which is checked by itself.
+    const fn fails_an_outer_fork(&self, from: usize, to: usize) -> bool {
+        let Mode::AfterFailure(mut scope) = self.mode else { return false };
+        while let Some(outer) = self.layout.scope_of(scope) {
+            if self.layout.forks.has(outer) && self.layout.is_error_exit(self.definition, outer, from, to) {
+                return true;
+            }
+            scope = outer;
+        }
+        false
+    }
+
+    const fn settled(&self, source: usize, target: usize, mut open: Open) -> Open {
+        let mut notes = self.notes;
+        while let [note, others @ ..] = notes {
+            if let Note::Settles { from, to, calls, all } = *note
+                && from as usize == source
+                && to as usize == target
+            {
+                let calls = match calls {
+                    Calls::At(call) => States::one(call as usize),
+                    Calls::Of(name) => self.calls_named(name, open),
+                };
+                open = if all { open.without(calls) } else { open.without_one_of(calls) };
+            }
+            notes = others;
+        }
+        open
+    }
+
+    const fn calls_named(&self, name: &str, open: Open) -> States {
+        self.layout.calls_of(self.layout.steps_named(self.definition, name), open.any)
+    }
+}

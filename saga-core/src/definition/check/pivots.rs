@@ -1,0 +1,173 @@
+//! Where an irreversible step may have completed: on the way to a node, or in a branch beside it.
+//!
+//! The order `compensable* pivot? retriable*` is from Mehrotra, Rastogi, Korth, Silberschatz, "A transaction model for
+//! multidatabase systems", ICDCS 1992. Among branches, whichever irreversible call comes first is the pivot.
+
+use super::layout::Layout;
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
+
+/// The node is not reached.
+const UNREACHED: u16 = u16::MAX;
+/// The node is reached, and no pivot may have completed.
+const NO_PIVOT: u16 = u16::MAX - 1;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Pivots {
+    /// An irreversible call on the way to each node, or one of the two marks.
+    before: [u16; LONGEST_BODY],
+    /// An irreversible call that may run at the same time, or [`NO_PIVOT`].
+    beside: [u16; LONGEST_BODY],
+    /// The calls whose refusal may end the body with an error, although a pivot may have completed.
+    pub(super) refused_too_late: States,
+}
+
+impl Pivots {
+    /// Walks the definition to its fixed point. One pass is enough unless a transition leads back.
+    pub(super) const fn of(definition: &Definition, layout: &Layout) -> Pivots {
+        let (nodes, edges, count) = (definition.nodes, definition.edges, definition.nodes.len());
+        let mut pivots = Pivots {
+            before: [UNREACHED; LONGEST_BODY],
+            beside: [NO_PIVOT; LONGEST_BODY],
+            refused_too_late: States::NONE,
+        };
+        let mut refusals = Refusals { failing: None, judged: States::NONE, too_late: States::NONE };
+        // The fork whose error exits carry the pivot beside a node.
+        let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
+        pivots.before[0] = NO_PIVOT;
+        let mut again = true;
+        while again {
+            again = false;
+            let mut index = 0;
+            while index < count {
+                let (node, before) = (&nodes[index], pivots.before[index]);
+                let [refused, otherwise] = match node.kind {
+                    _ if before == UNREACHED => [UNREACHED; 2],
+                    NodeKind::Step(contract) | NodeKind::Child { contract, .. } => [
+                        if contract.retriable {
+                            UNREACHED
+                        } else if before == NO_PIVOT || refusals.is_too_late(definition, index) {
+                            // The call is reported. What follows from it is not reported on top.
+                            NO_PIVOT
+                        } else {
+                            before
+                        },
+                        if before == NO_PIVOT && contract.is_irreversible() { index as u16 } else { before },
+                    ],
+                    // An undo after a pivot is reported, and so the error that follows from it is not.
+                    NodeKind::Value(_) if node.kind.undoes().is_some() => [NO_PIVOT, before],
+                    _ => [before, before],
+                };
+                let mut edge = node.first as usize;
+                while edge < (node.first + node.edges) as usize {
+                    let to = edges[edge].to as usize;
+                    let mut after = if matches!(edges[edge].on, On::Refused) { refused } else { otherwise };
+                    if after == NO_PIVOT
+                        && exits_of[index] != NO_PIVOT
+                        && layout.is_error_exit(definition, exits_of[index] as usize, index, to)
+                    {
+                        after = pivots.beside[index];
+                    }
+                    // The marks are above every node: a pivot wins over none, and that over not being reached.
+                    if pivots.before[to] >= NO_PIVOT && after < pivots.before[to] {
+                        pivots.before[to] = after;
+                        again |= to <= index && nodes[to].edges > 0;
+                    }
+                    edge += 1;
+                }
+                index += 1;
+            }
+        }
+        pivots.refused_too_late = refusals.too_late;
+        pivots
+    }
+
+    /// Fills `beside`. Returns for each node the fork that it shares with that pivot, unless a call in that fork is
+    /// reported already.
+    const fn mark_branches(
+        &mut self,
+        definition: &Definition,
+        layout: &Layout,
+        refusals: &mut Refusals,
+    ) -> [u16; LONGEST_BODY] {
+        let (mut shared, mut marked) = ([NO_PIVOT; LONGEST_BODY], States::NONE);
+        // A pivot in a race is refused by another rule.
+        let mut forks = layout.forks.without(layout.races);
+        while let Some(fork) = forks.pop() {
+            let (mut pivots, before) = (layout.pivots.and(layout.inside(fork)), marked);
+            while let Some(pivot) = pivots.pop() {
+                // A branch may also fail before its first node.
+                let mut others = layout.other_branches(fork, pivot).with(fork).without(marked);
+                marked = marked.or(others);
+                while let Some(other) = others.pop() {
+                    self.beside[other] = pivot as u16;
+                    if definition.nodes[other].kind.can_be_refused() {
+                        refusals.is_too_late(definition, other);
+                    }
+                }
+            }
+            let mut new = marked.without(before);
+            if !refusals.too_late.meets(layout.inside(fork)) {
+                while let Some(node) = new.pop() {
+                    shared[node] = fork as u16;
+                }
+            }
+        }
+        shared
+    }
+
+    pub(super) const fn is_reached(&self, node: usize) -> bool {
+        self.before[node] != UNREACHED
+    }
+
+    /// An irreversible call that may have completed when the node is reached.
+    pub(super) const fn at(&self, node: usize) -> Option<usize> {
+        match (self.before[node], self.beside[node]) {
+            (pivot @ ..NO_PIVOT, _) | (_, pivot @ ..NO_PIVOT) => Some(pivot as usize),
+            _ => None,
+        }
+    }
+}
+
+/// Decides whether the refusal of a call is what makes the body return an error.
+struct Refusals {
+    /// The nodes that return an error, and those that lead there without a refusal. Few sagas need them.
+    failing: Option<(States, States)>,
+    judged: States,
+    too_late: States,
+}
+
+impl Refusals {
+    /// Asked only where a pivot may have completed. If the body goes on without the call, a refusal does no harm.
+    const fn is_too_late(&mut self, definition: &Definition, call: usize) -> bool {
+        if !self.judged.has(call) {
+            self.judged = self.judged.with(call);
+            if self.causes_an_error(definition, call) {
+                self.too_late = self.too_late.with(call);
+            }
+        }
+        self.too_late.has(call)
+    }
+
+    const fn causes_an_error(&mut self, definition: &Definition, call: usize) -> bool {
+        let (refused, done) = (definition.successors(call, Follow::Refused), definition.successors(call, Follow::Done));
+        if done.covers(refused) {
+            return false;
+        }
+        let (errors, failing) = match self.failing {
+            Some(known) => known,
+            None => {
+                let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
+                (errors, definition.leading_to(errors, States::ALL, Follow::Done))
+            }
+        };
+        self.failing = Some((errors, failing));
+        if !refused.meets(failing) {
+            return false;
+        }
+        // An error that the body also returns if the call completes is reported where it is returned.
+        let stop = States::ALL.without(failing).with(call);
+        let anyway = definition.reach(done, stop, Follow::Done);
+        !anyway.covers(definition.reach(refused, stop, Follow::Done).and(errors))
+    }
+}

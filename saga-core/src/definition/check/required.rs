@@ -1,0 +1,241 @@
+//! `requires(..)`: which steps may not have completed when a node is reached, and why.
+
+use super::layout::Layout;
+use super::pivots::Pivots;
+use crate::contract::StepName;
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::text::{same_text, starts_with};
+use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
+
+/// For each node, the steps that some path to it has not completed. A step is the node of its first call.
+pub(super) struct Missing([States; LONGEST_BODY]);
+
+/// Why a required step may not have completed.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Cause {
+    NeverCalled,
+    /// Only this child calls it.
+    InChild(&'static str),
+    CalledLater,
+    InAnotherBranch,
+    Undone,
+    UndoneInAnotherBranch,
+    /// An `undo` whose evidence is not known.
+    PerhapsUndone,
+    BlockFailed,
+    Refused,
+    /// The loop with this head may end without it.
+    Loop(&'static str),
+    NoItems,
+    RaceLost,
+    BranchFailed,
+    /// It depends on this node.
+    Condition(usize),
+}
+
+impl Missing {
+    pub(super) const fn of(definition: &Definition, layout: &Layout, pivots: &Pivots) -> Missing {
+        let (nodes, count) = (definition.nodes, definition.nodes.len());
+        let mut missing = [States::NONE; LONGEST_BODY];
+        missing[0] = States::ALL;
+        let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
+        while let Some(undo) = undos.pop() {
+            if pivots.is_reached(undo) {
+                // After its undo, a step has to complete again. Nothing orders the undo and the other branches.
+                let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, States::one(undo));
+                while let Some(outer) = layout.scope_of(scope) {
+                    if layout.forks.has(outer) && !layout.per_item.has(outer) {
+                        let others = layout.other_branches(outer, undo);
+                        nodes = nodes.or(definition.successors(outer, Follow::Possible).and(others));
+                    }
+                    scope = outer;
+                }
+                while let Some(node) = nodes.pop() {
+                    missing[node] = missing[node].or(undone);
+                }
+            }
+        }
+        let mut missing = Missing(missing);
+        let mut again = true;
+        while again {
+            again = false;
+            let mut index = 0;
+            while index < count {
+                let mut edge = nodes[index].first as usize;
+                while edge < (nodes[index].first + nodes[index].edges) as usize {
+                    let to = definition.edges[edge].to as usize;
+                    let after = missing.on_edge(definition, layout, index, edge);
+                    if !missing.0[to].covers(after) {
+                        missing.0[to] = missing.0[to].or(after);
+                        again |= to <= index && nodes[to].edges > 0;
+                    }
+                    edge += 1;
+                }
+                index += 1;
+            }
+        }
+        missing
+    }
+
+    const fn on_edge(&self, definition: &Definition, layout: &Layout, from: usize, edge: usize) -> States {
+        let (edge, before) = (&definition.edges[edge], self.0[from]);
+        match (&definition.nodes[from].kind, edge.on) {
+            (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, On::Refused) if contract.retriable => {
+                States::NONE
+            }
+            (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => before.without(States::one(layout.step_at(from))),
+            // All branches have run, so it is enough that one of them completes a step.
+            (NodeKind::BranchEnd, _) if let Some(fork) = layout.scope_of(from) => {
+                let (mut ends, mut in_all) = (layout.ends_of(fork), before);
+                while let Some(end) = ends.pop() {
+                    if definition.successors(end, Follow::Possible).has(edge.to as usize) {
+                        in_all = in_all.and(self.0[end]);
+                    }
+                }
+                in_all
+            }
+            (NodeKind::Value(_), _) if let Some(block) = failed_block(layout, from) => {
+                if before.is_empty() {
+                    before
+                } else {
+                    before.or(self.0[block])
+                }
+            }
+            _ => before,
+        }
+    }
+
+    /// The first of the call's requirements that is not met on every path.
+    pub(super) const fn unmet(&self, definition: &Definition, layout: &Layout, call: usize) -> Option<usize> {
+        let Some(contract) = definition.nodes[call].kind.contract() else { return None };
+        let mut number = 0;
+        while number < contract.requires.len() {
+            let required = contract.requires[number];
+            let is_missing = match layout.find_step(definition, required) {
+                // What is no step has no name, and has been reported where it is required.
+                _ if required.name.is_empty() => false,
+                Some(step) => self.0[call].has(step),
+                None => !self.0[call].is_empty(),
+            };
+            if is_missing {
+                return Some(number);
+            }
+            number += 1;
+        }
+        None
+    }
+
+    /// Goes back from `target` on the paths without the step, to the nearest node that explains why it is missing.
+    pub(super) const fn cause(&self, definition: &Definition, layout: &Layout, target: usize, id: StepName) -> Cause {
+        let Some(step) = layout.find_step(definition, id) else {
+            let children = nodes_where!(definition, NodeKind::Child { definition: child, .. } if calls(child, id));
+            return match children.first() {
+                Some(child) => Cause::InChild(definition.name_at(child)),
+                None => Cause::NeverCalled,
+            };
+        };
+        let all = States::range(0, definition.nodes.len() - 1);
+        let (calls, beside) = (layout.calls_of(States::one(step), all), layout.concurrent_with(target, layout.forks));
+        let before = definition.leading_to(States::one(target), States::range(0, target), Follow::Possible);
+        if !before.meets(calls) {
+            return if beside.meets(calls.without(States::range(target, target))) && !is_own(layout, target, calls) {
+                Cause::InAnotherBranch
+            } else {
+                Cause::CalledLater
+            };
+        }
+        let leading = definition.leading_to(calls, all.without(States::one(target)), Follow::Possible);
+        let (mut on_a_path, mut node, mut cause) = (States::one(target), target, Cause::BranchFailed);
+        while node > 0 {
+            node -= 1;
+            if !self.leads_without(definition, layout, node, on_a_path, step) {
+                continue;
+            }
+            on_a_path = on_a_path.with(node);
+            match &definition.nodes[node].kind {
+                _ if calls.has(node) && fails_a_fork(definition, layout, node, target) => return Cause::BranchFailed,
+                _ if calls.has(node) => return Cause::Refused,
+                kind @ NodeKind::Value(name)
+                    if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
+                {
+                    let is_known =
+                        !same_text(name, "undo") || matches!(layout.noted_step(node), Some(noted) if noted == step);
+                    return if is_known { Cause::Undone } else { Cause::PerhapsUndone };
+                }
+                NodeKind::Value(_) if failed_block(layout, node).is_some() => return Cause::BlockFailed,
+                _ if !leading.has(node) => {}
+                NodeKind::Fork if layout.races.has(node) && !layout.per_item.has(node) => return Cause::RaceLost,
+                NodeKind::Fork if layout.per_item.has(node) => return Cause::NoItems,
+                NodeKind::Fork => return Cause::BranchFailed,
+                NodeKind::Branch(head) if is_loop(head) => return Cause::Loop(head),
+                _ => return Cause::Condition(node),
+            }
+        }
+        // No path from the start lacks it, so an undo in another branch or in an earlier iteration has removed it.
+        let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
+        while let Some(undo) = undos.pop() {
+            if undone_at(definition, layout, undo).has(step) {
+                cause = if beside.has(undo) { Cause::UndoneInAnotherBranch } else { Cause::Undone };
+            }
+        }
+        cause
+    }
+
+    /// Whether a transition on which the step is missing leads from this node to one of `to`.
+    const fn leads_without(
+        &self,
+        definition: &Definition,
+        layout: &Layout,
+        from: usize,
+        to: States,
+        step: usize,
+    ) -> bool {
+        let node = &definition.nodes[from];
+        let mut edge = node.first as usize;
+        while edge < (node.first + node.edges) as usize {
+            if to.has(definition.edges[edge].to as usize) && self.on_edge(definition, layout, from, edge).has(step) {
+                return true;
+            }
+            edge += 1;
+        }
+        false
+    }
+}
+
+/// Whether a refusal of the call fails the fork around it, which `target` is not in.
+const fn fails_a_fork(definition: &Definition, layout: &Layout, call: usize, target: usize) -> bool {
+    matches!(layout.scope_of(call), Some(fork) if layout.forks.has(fork)
+        && !layout.contains(fork, target)
+        && !definition.successors(call, Follow::Refused).meets(layout.inside(fork)))
+}
+
+/// Whether the calls are only beside `target` because its own branch runs once for each item.
+const fn is_own(layout: &Layout, target: usize, calls: States) -> bool {
+    !layout.concurrent_with(target, layout.forks.without(layout.per_item)).meets(calls)
+}
+
+const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> States {
+    match definition.nodes[undo].kind.undoes() {
+        _ if let (Some(step), true) = (layout.noted_step(undo), layout.undo_one_step.has(undo)) => States::one(step),
+        Some(name) if same_text(name, "undo") => States::ALL,
+        Some(name) => layout.steps_named(definition, name),
+        None => States::NONE,
+    }
+}
+
+/// The `undo_on_error!` block whose errors pass this node.
+pub(super) const fn failed_block(layout: &Layout, node: usize) -> Option<usize> {
+    match layout.scope_of(node) {
+        Some(block) if layout.blocks.has(block) && layout.last_of(block) == node => Some(block),
+        _ => None,
+    }
+}
+
+const fn calls(definition: &Definition, id: StepName) -> bool {
+    !nodes_where!(definition, NodeKind::Step(step) if same_text(step.name, id.name)).is_empty()
+}
+
+/// Whether a [`NodeKind::Branch`] with this label is the head of a loop.
+pub(in crate::definition) const fn is_loop(label: &str) -> bool {
+    starts_with(label, "for ") || starts_with(label, "while ") || same_text(label, "loop")
+}

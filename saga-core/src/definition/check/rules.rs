@@ -1,0 +1,152 @@
+//! The order rules: what is wrong at each node of a definition.
+
+use super::layout::Layout;
+use super::pivots::Pivots;
+use super::required::Missing;
+use crate::definition::marks::{ANSWERS, SHOWS};
+use crate::definition::notes::Note;
+use crate::definition::states::{Follow, States};
+use crate::definition::{Definition, LONGEST_BODY, NodeKind, Returned};
+
+/// A broken rule. A node has at most one: the first that applies.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::definition) enum Violation {
+    /// Awaited, but neither a step nor a wait.
+    NotJournaled,
+    EndlessChild,
+    /// `undo` of a step that is not compensable. A part cannot tell that of evidence which it is given.
+    NothingToUndo {
+        step: usize,
+        is_local: bool,
+    },
+    EndlessWait,
+    SameName,
+    /// The index into the step's `requires`.
+    Unmet {
+        requirement: usize,
+    },
+    /// The effect cannot be undone, and this race or block may undo its calls.
+    Outlives {
+        scope: usize,
+    },
+    /// The body shows a state or answers a request after this call, which its race or block may undo.
+    ToldBeforeUndo {
+        scope: usize,
+        call: usize,
+    },
+    RefusedAfter {
+        pivot: usize,
+    },
+    UndoAfter {
+        pivot: usize,
+    },
+    ErrorAfter {
+        pivot: usize,
+    },
+    PerhapsErrorAfter {
+        pivot: usize,
+    },
+    /// The effect can be undone only for a time, and the saga's deadline allows more.
+    UndoTooLate,
+}
+
+const MET: u16 = u16::MAX;
+
+#[derive(Debug, Clone, Copy)]
+pub(in crate::definition) struct Analysis {
+    pub(super) layout: Layout,
+    pub(super) pivots: Pivots,
+    /// The first requirement of each call that is not met.
+    unmet: [u16; LONGEST_BODY],
+}
+
+impl Analysis {
+    pub(in crate::definition) const fn of(definition: &Definition, notes: &[Note]) -> Analysis {
+        assert!(definition.nodes.len() <= LONGEST_BODY, "this saga body has more than 256 states: split it");
+        let mut layout = Layout::of(definition);
+        layout.add_notes(definition, notes);
+        let (pivots, mut unmet) = (Pivots::of(definition, &layout), [MET; LONGEST_BODY]);
+        if layout.has_requirements {
+            let (missing, mut node) = (Missing::of(definition, &layout, &pivots), 0);
+            while node < definition.nodes.len() {
+                if let Some(requirement) = missing.unmet(definition, &layout, node) {
+                    unmet[node] = requirement as u16;
+                }
+                node += 1;
+            }
+        }
+        Analysis { layout, pivots, unmet }
+    }
+
+    pub(in crate::definition) const fn violation(&self, definition: &Definition, node: usize) -> Option<Violation> {
+        let kind = &definition.nodes[node].kind;
+        Some(match kind {
+            NodeKind::Start | NodeKind::Branch(_) | NodeKind::Return(Returned::Ok) => return None,
+            _ if !self.pivots.is_reached(node) => return None,
+            NodeKind::NotJournaled(_) => Violation::NotJournaled,
+            NodeKind::Child { definition: child, .. } if !kind.is_detached() && child.is_endless() => {
+                Violation::EndlessChild
+            }
+            NodeKind::Signal { bounded: false, .. } => Violation::EndlessWait,
+            NodeKind::Step(_) | NodeKind::Child { .. } => return self.of_call(definition, node),
+            NodeKind::Value(_) if kind.is_mark(SHOWS) || kind.is_mark(ANSWERS) => {
+                return self.of_told(definition, node);
+            }
+            NodeKind::Value(_) if let Some(step) = kind.undoes() => return self.of_undo(definition, node, step),
+            NodeKind::Return(returned) => match (returned, self.pivots.at(node)) {
+                (Returned::Err, Some(pivot)) => Violation::ErrorAfter { pivot },
+                (_, Some(pivot)) => Violation::PerhapsErrorAfter { pivot },
+                (_, None) => return None,
+            },
+            _ => return None,
+        })
+    }
+
+    const fn of_call(&self, definition: &Definition, call: usize) -> Option<Violation> {
+        let kind = &definition.nodes[call].kind;
+        Some(if self.layout.name_clashes.has(call) {
+            Violation::SameName
+        } else if self.unmet[call] != MET {
+            Violation::Unmet { requirement: self.unmet[call] as usize }
+        } else if self.layout.scope_of(call).is_some()
+            && kind.family().lasting.is_some()
+            && let Some(scope) = self.layout.revoking_scope(definition, call)
+        {
+            Violation::Outlives { scope }
+        } else if self.pivots.refused_too_late.has(call)
+            && let Some(pivot) = self.pivots.at(call)
+        {
+            Violation::RefusedAfter { pivot }
+        } else if definition.may_undo_too_late(kind) {
+            Violation::UndoTooLate
+        } else {
+            return None;
+        })
+    }
+
+    const fn of_undo(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {
+        let noted = self.layout.noted_step(undo);
+        let mut steps =
+            if let Some(step) = noted { States::one(step) } else { self.layout.steps_named(definition, step) };
+        while let Some(step) = steps.pop() {
+            if matches!(definition.nodes[step].kind, NodeKind::Step(contract) if !contract.is_compensable()) {
+                return Some(Violation::NothingToUndo { step, is_local: noted.is_none() });
+            }
+        }
+        match self.pivots.at(undo) {
+            Some(pivot) => Some(Violation::UndoAfter { pivot }),
+            None => None,
+        }
+    }
+
+    const fn of_told(&self, definition: &Definition, node: usize) -> Option<Violation> {
+        let Some(scope) = self.layout.revoking_scope(definition, node) else { return None };
+        let mut before = definition.leading_to(States::one(node), self.layout.inside(scope), Follow::Possible);
+        while let Some(call) = before.pop() {
+            if matches!(definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
+                return Some(Violation::ToldBeforeUndo { scope, call });
+            }
+        }
+        None
+    }
+}

@@ -1,0 +1,296 @@
+//! The conditions of the warnings that follow from the flow of a definition. `#[saga]` has their texts, because only a
+//! macro can emit a warning. Each takes a node as it was written, so the call of a part stands for all nodes of the part.
+
+use super::Checked;
+use super::open::{Compound, Search};
+use super::required::is_loop;
+use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
+use crate::definition::marks::{AGAIN, ANSWERS};
+use crate::definition::notes::Note;
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::text::same_text;
+use crate::definition::{Definition, NodeKind, Returned};
+
+impl Checked {
+    /// Whether there is no error. Nothing is reported on top of one.
+    pub(crate) const fn may_warn(&self) -> bool {
+        !self.is_incomplete && self.broken.or(self.open_turns).is_empty()
+    }
+
+    /// Whether the body may keep or repeat what the part or fork at `index` has done before it failed.
+    pub(crate) const fn is_half_done(&self, index: usize, repeats: bool) -> bool {
+        let Some(compound) = self.compound(index) else { return false };
+        Search::is_half_done(self.definition, &self.analysis.layout, self.notes, &compound, repeats)
+    }
+
+    /// Whether a compound that has failed may leave the effect of this call.
+    pub(super) const fn is_left_by_a_failure(&self, call: usize) -> bool {
+        let count = match &self.written {
+            Some((written, _)) => written.nodes.len(),
+            None => self.definition.nodes.len(),
+        };
+        let mut index = 0;
+        while index < count {
+            if matches!(self.compound(index), Some(compound) if compound.first < call && call <= compound.last)
+                && self.is_half_done(index, false)
+            {
+                return true;
+            }
+            index += 1;
+        }
+        false
+    }
+
+    const fn compound(&self, index: usize) -> Option<Compound> {
+        let ((first, last), layout) = (self.span(index), &self.analysis.layout);
+        if let (Some(part), Some((written, offsets))) = (self.part_at(index), &self.written) {
+            let (mut returns, mut failing) =
+                (nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)), States::NONE);
+            while let Some(node) = returns.pop() {
+                failing = failing.with(first + node);
+            }
+            let (mut next, mut handlers) = (written.successors(index, Follow::Refused), States::NONE);
+            while let Some(node) = next.pop() {
+                handlers = handlers.with(offsets.first(node));
+            }
+            return Some(Compound { first, last, failing, handlers });
+        }
+        if !layout.forks.has(first) {
+            return None;
+        }
+        let (last, mut end) = (layout.last_of(first), layout.last_of(first));
+        while matches!(self.definition.nodes[end].kind, NodeKind::Joined) {
+            end -= 1;
+        }
+        Some(Compound {
+            first,
+            last,
+            failing: States::range(first, end),
+            handlers: States::ALL.without(layout.inside(first)),
+        })
+    }
+
+    /// The nodes that a run reaches if no call is refused.
+    const fn without_refusals(&self) -> States {
+        let (definition, start) = (self.definition, States::one(0));
+        // There is a `Joined` for each way in which the branches may end together.
+        let mut ends = self.analysis.layout.branch_ends.without(definition.reach(start, States::NONE, Follow::Done));
+        let mut joined = States::NONE;
+        while let Some(end) = ends.pop() {
+            joined = joined.or(definition.successors(end, Follow::Done));
+        }
+        definition.reach(start, joined, Follow::Done).without(joined)
+    }
+
+    /// Whether a call here has completed in a loop that goes round only if a later call is refused, and then repeats it.
+    pub(crate) const fn is_retried_after_completion(&self, index: usize) -> bool {
+        let (definition, happy) = (self.definition, self.without_refusals());
+        let effects =
+            nodes_where!(definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
+        let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
+        // A part reports its own loops, and its own failure has another warning.
+        let heads = if self.is_half_done(index, true) { States::NONE } else { heads.without(self.nodes(index)) };
+        let mut calls = effects.and(happy).and(self.nodes(index));
+        while let Some(call) = calls.pop() {
+            let (mut heads, next) = (heads.and(States::range(0, call)), definition.successors(call, Follow::Done));
+            while let Some(head) = heads.pop() {
+                let stop = States::range(0, head).or(States::ALL.without(happy));
+                if !definition.reach(next, stop, Follow::Done).has(head)
+                    && Search::lasts_until(definition, &self.analysis.layout, self.notes, call, head)
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether the turn ends here only because of a refusal after an irreversible step. With the same input, the next
+    /// turn repeats that step.
+    pub(crate) const fn retries_a_pivot(&self, index: usize) -> bool {
+        let (definition, happy) = (self.definition, self.without_refusals());
+        let (mut pivots, ends) =
+            (self.analysis.layout.pivots.and(happy), nodes_where!(definition, kind if kind.is_mark(AGAIN)));
+        while let Some(pivot) = pivots.pop() {
+            let next = definition.successors(pivot, Follow::Done);
+            if definition.reach(next, States::NONE, Follow::Possible).meets(self.nodes(index))
+                && !definition.reach(next, States::ALL.without(happy), Follow::Done).meets(ends)
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a detached saga with a pivot is started here, and this saga may still be refused.
+    pub(crate) const fn detaches_too_early(&self, index: usize) -> bool {
+        let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
+        let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
+        // A saga that only reads and starts others has no deal that could fail half-way.
+        let stakes = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
+        let waits = nodes_where!(definition, NodeKind::Signal { .. });
+        let mut nodes = self.nodes(index);
+        while let Some(node) = nodes.pop() {
+            if definition.nodes[node].kind.family().starts_a_pivot {
+                let later = definition.after(States::one(node), Follow::Done);
+                if later.meets(errors) && (!stakes.is_empty() || later.meets(waits.or(pivots))) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether the turn that ends here is followed by the same turn, or by turns without an end, with no wait in between.
+    pub(crate) const fn spins(&self, index: usize, has_same_input: bool) -> bool {
+        let (definition, end) = (self.definition, self.span(index).0);
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let can_complete = definition
+            .reach(States::one(0), ends, Follow::Possible)
+            .meets(nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either)));
+        let waits = nodes_where!(definition, NodeKind::Signal { .. } | NodeKind::Sleep);
+        let children = nodes_where!(definition, kind @ NodeKind::Child { .. } if !kind.is_detached());
+        let waits = waits.or(children);
+        let after_a_wait = definition.after(waits, Follow::Possible);
+        let (start, end_itself) = (States::one(0), States::one(end));
+        let retries_at_once = has_same_input
+            && definition.reach(start, waits, Follow::Possible).meets(end_itself)
+            && !definition.reach(start, waits, Follow::Done).meets(ends);
+        if retries_at_once {
+            return true;
+        }
+        if after_a_wait.has(end) || can_complete && !has_same_input {
+            return false;
+        }
+        // A saga that waits only when it has found no work is right.
+        let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if !call.is_read_only());
+        !after_a_wait.meets(ends) || !definition.after(effects, Follow::Done).has(end)
+    }
+
+    /// Whether a wait here could take a signal that is meant for another branch.
+    pub(crate) const fn shares_a_signal(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), self.noted(false));
+        let mut own = waits.and(nodes);
+        while let Some(wait) = own.pop() {
+            // A part reports its own branches. Of two waits, the later one is reported.
+            let forks = layout.forks.without(nodes);
+            let mut others = waits.and(layout.concurrent_with(wait, forks)).and(States::range(0, wait));
+            while let Some(other) = others.pop() {
+                let is_rival = other == wait || layout.concurrent_with(wait, forks.without(layout.per_item)).has(other);
+                if is_rival
+                    && same_text(self.signal(wait), self.signal(other))
+                    && !(choosing.has(wait) && choosing.has(other))
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a branch of a repeated race takes a signal here, and may still lose while it handles it.
+    pub(crate) const fn may_lose_a_signal(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
+        let mut waits = nodes_where!(definition, NodeKind::Signal { .. }).and(nodes);
+        while let Some(wait) = waits.pop() {
+            let mut scope = wait;
+            while let Some(race) = layout.scope_of(scope) {
+                scope = race;
+                // A part reports a race that it repeats itself.
+                let end = States::one(layout.last_of(race));
+                let is_reported =
+                    nodes.has(race) && definition.reach(end, States::ALL.without(nodes), Follow::Possible).has(race);
+                if layout.races.without(layout.per_item).has(race) && !is_reported {
+                    let outside = States::ALL.without(layout.inside(race));
+                    let work = definition.reach(States::one(wait), outside, Follow::Done).without(outside);
+                    let later = definition.after(States::one(layout.last_of(race)), Follow::Possible);
+                    if work.meets(effects)
+                        && (later.has(race) || later.meets(nodes_where!(definition, kind if kind.is_mark(AGAIN))))
+                    {
+                        return true;
+                    }
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a request is taken here, and no path answers one afterwards.
+    pub(crate) const fn never_answers(&self, index: usize) -> bool {
+        let mut requests = self.noted(true).and(self.nodes(index));
+        while let Some(request) = requests.pop() {
+            let answers = nodes_where!(self.definition, kind if kind.is_mark(ANSWERS));
+            if !self.definition.after(States::one(request), Follow::Possible).meets(answers) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The waits that take a request, or else those that say which signal they are for.
+    const fn noted(&self, requests: bool) -> States {
+        let (mut waits, mut notes) = (States::NONE, self.notes);
+        while let [note, others @ ..] = notes {
+            if let (Note::Request(wait), true) | (Note::Chooses(wait), false) = (note, requests) {
+                waits = waits.with(*wait as usize);
+            }
+            notes = others;
+        }
+        waits
+    }
+}
+
+/// What the warnings about the call of a step ask of a part instead. Used by generated code.
+#[derive(Debug, Clone, Copy)]
+pub struct PartSummary {
+    /// It calls a step that is compensable or irreversible.
+    pub has_an_effect: bool,
+    /// It calls an irreversible step.
+    pub has_a_pivot: bool,
+    /// It calls a step whose effect may be there although the step has failed.
+    pub may_be_there_twice: bool,
+    /// It calls only `read_only` steps, and never waits.
+    pub only_reads: bool,
+    /// It may return an error.
+    pub can_fail: bool,
+    /// It waits for a signal.
+    pub awaits_a_signal: bool,
+    /// The longest [`PartSummary::timeout_of`] among its steps.
+    pub longest_timeout: u128,
+}
+
+impl PartSummary {
+    /// The `timeout` that a step declares, in microseconds; 0 if it has the default.
+    pub const fn timeout_of(step: &StepContract) -> u128 {
+        if step.timeout.as_micros() == DEFAULT_TIMEOUT.as_micros() { 0 } else { step.timeout.as_micros() }
+    }
+
+    /// Summarizes the machine of a part.
+    pub const fn of(part: &Definition) -> PartSummary {
+        let effects = nodes_where!(part, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable() || call.is_irreversible());
+        let unknown = nodes_where!(part, NodeKind::Step(step) if matches!((step.reversibility, step.idempotency), (Reversibility::Kept, Idempotency::NotIdempotent)));
+        let reads = nodes_where!(part, NodeKind::Step(step) if step.is_read_only());
+        let calls =
+            nodes_where!(part, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Sleep);
+        let errors = nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either));
+        let (mut steps, mut longest_timeout) = (calls, 0);
+        while let Some(node) = steps.pop() {
+            if let NodeKind::Step(step) = part.nodes[node].kind
+                && Self::timeout_of(step) > longest_timeout
+            {
+                longest_timeout = Self::timeout_of(step);
+            }
+        }
+        PartSummary {
+            longest_timeout,
+            has_an_effect: !effects.is_empty(),
+            has_a_pivot: part.has_pivot(),
+            may_be_there_twice: !unknown.is_empty(),
+            only_reads: reads.covers(calls) && !reads.is_empty(),
+            can_fail: part.reach(States::one(0), States::NONE, Follow::Possible).meets(errors),
+            awaits_a_signal: !nodes_where!(part, NodeKind::Signal { .. }).is_empty(),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Strings in constant evaluation, where `==` and `format!` are not available.
+
+pub(crate) const fn same_text(left: &str, right: &str) -> bool {
+    left.len() == right.len() && starts_with(left, right)
+}
+
+pub(super) const fn starts_with(text: &str, prefix: &str) -> bool {
+    let (mut text, mut prefix) = (text.as_bytes(), prefix.as_bytes());
+    // Slice patterns need no calls, which are what constant evaluation spends its time on.
+    loop {
+        match (text, prefix) {
+            (_, []) => return true,
+            ([one, rest @ ..], [other, others @ ..]) if *one == *other => (text, prefix) = (rest, others),
+            _ => return false,
+        }
+    }
+}
+
+pub(super) const fn is_among(name: &str, mut names: &[&str]) -> bool {
+    while let [first, others @ ..] = names {
+        if same_text(name, first) {
+            return true;
+        }
+        names = others;
+    }
+    false
+}
+
+/// The longest message. A longer one is cut, which no name in a real program reaches.
+const LONGEST: usize = 640;
+
+/// A message that is put together in a constant.
+pub(super) struct Text {
+    bytes: [u8; LONGEST],
+    length: usize,
+}
+
+impl Text {
+    pub(super) const fn of(pieces: &[&str]) -> Text {
+        Text { bytes: [0; LONGEST], length: 0 }.and(pieces)
+    }
+
+    pub(super) const fn and(mut self, mut pieces: &[&str]) -> Text {
+        while let [piece, others @ ..] = pieces {
+            let mut bytes = piece.as_bytes();
+            while let [byte, rest @ ..] = bytes
+                && self.length < LONGEST
+            {
+                self.bytes[self.length] = *byte;
+                self.length += 1;
+                bytes = rest;
+            }
+            pieces = others;
+        }
+        self
+    }
+
+    pub(super) const fn as_str(&self) -> &str {
+        match core::str::from_utf8(self.bytes.split_at(self.length).0) {
+            Ok(text) => text,
+            Err(_) => "the order rules of this saga are not met",
+        }
+    }
+
+    /// Ends the compilation with this message.
+    #[track_caller]
+    #[allow(clippy::panic, reason = "it is evaluated while the user's crate compiles: a panic there is the message")]
+    pub(super) const fn report(&self) -> ! {
+        panic!("{}", self.as_str())
+    }
+}

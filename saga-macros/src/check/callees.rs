@@ -1,0 +1,118 @@
+//! What only the compiler knows about the step or the part that a body calls, as constant expressions. A warning about
+//! a call asks here, so that it treats both alike.
+
+use crate::model::alias;
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::spanned::Spanned;
+use syn::{Ident, Path};
+
+#[derive(Clone, Copy)]
+pub(super) struct Callees<'a> {
+    pub(super) krate: &'a Path,
+    pub(super) parts: &'a [Path],
+    /// All awaited paths.
+    pub(super) paths: &'a [Path],
+}
+
+impl Callees<'_> {
+    pub(super) fn is_part(self, callee: &Path) -> bool {
+        self.parts.contains(callee)
+    }
+
+    /// `of_part` is a constant of `Part`, and `of_step` an expression of `contract`.
+    fn either(self, callee: &Path, of_part: TokenStream, of_step: TokenStream) -> TokenStream {
+        let krate = self.krate;
+        match self.is_part(callee) {
+            true => quote!(<#callee as #krate::Part>::#of_part),
+            false => quote!((match <#callee as #krate::Step>::CONTRACT { contract => #of_step })),
+        }
+    }
+
+    /// Whether it matters if the call is left out or made twice.
+    pub(super) fn has_an_effect(self, callee: &Path) -> TokenStream {
+        self.either(
+            callee,
+            quote!(SUMMARY.has_an_effect),
+            quote!(contract.is_compensable() || contract.is_irreversible()),
+        )
+    }
+
+    pub(super) fn is_irreversible(self, callee: &Path) -> TokenStream {
+        self.either(callee, quote!(SUMMARY.has_a_pivot), quote!(contract.is_irreversible()))
+    }
+
+    pub(super) fn can_fail(self, callee: &Path) -> TokenStream {
+        self.either(callee, quote!(SUMMARY.can_fail), quote!(!contract.retriable))
+    }
+
+    /// Whether it matters that the body continues after its refusal.
+    pub(super) fn has_an_effect_and_can_fail(self, callee: &Path) -> TokenStream {
+        let (has_an_effect, can_fail) = (self.has_an_effect(callee), self.can_fail(callee));
+        quote!(#has_an_effect && #can_fail)
+    }
+
+    /// The longest time that it declares for one attempt, in microseconds.
+    pub(super) fn declared_timeout(self, callee: &Path) -> TokenStream {
+        let krate = self.krate;
+        self.either(
+            callee,
+            quote!(SUMMARY.longest_timeout),
+            quote!(#krate::definition::PartSummary::timeout_of(&contract)),
+        )
+    }
+
+    pub(super) fn only_reads(self, callee: &Path) -> TokenStream {
+        self.either(callee, quote!(SUMMARY.only_reads), quote!(contract.is_read_only()))
+    }
+
+    /// Whether its value is the evidence of a compensable step.
+    pub(super) fn gives_evidence(self, callee: &Path) -> TokenStream {
+        self.either(callee, quote!(RETURNS_EVIDENCE), quote!(contract.is_compensable()))
+    }
+
+    /// Whether its effect may be there although it has failed.
+    pub(super) fn may_be_there_twice(self, callee: &Path) -> TokenStream {
+        let krate = self.krate;
+        let of_step = quote!(::core::matches!(
+            (contract.reversibility, contract.idempotency),
+            (#krate::contract::Reversibility::Kept, #krate::contract::Idempotency::NotIdempotent)
+        ));
+        self.either(callee, quote!(SUMMARY.may_be_there_twice), of_step)
+    }
+
+    /// A condition for a warning beside the generated assertions, where a saga that does not exist causes no second error.
+    pub(super) fn child_gives_an_answer(self, saga: &Path) -> Option<TokenStream> {
+        let saga = alias(self.paths.iter().position(|known| known == saga)?, saga.span());
+        let [is_bool, is_signal] =
+            [quote!(GIVES_A_BOOL), quote!(GIVES_A_SIGNAL)].map(|what| is(self.krate, &saga, &what));
+        Some(quote!((#is_bool) || (#is_signal)))
+    }
+
+    /// Whether its value is an answer that the body has to look at; `None` if it certainly is not.
+    pub(super) fn gives_an_answer(self, callee: &Path) -> Option<TokenStream> {
+        let krate = self.krate;
+        if self.is_part(callee) {
+            return Some(quote!(<#callee as #krate::Part>::RETURNS_AN_ANSWER));
+        }
+        let output = quote!(<#callee as #krate::Step>::Output);
+        is_question(&callee.segments.last()?.ident).then(|| is(krate, &output, &quote!(BOOL)))
+    }
+}
+
+/// Asks `saga_core::generated::Is` about a type.
+pub(crate) fn is(krate: &impl quote::ToTokens, ty: &impl quote::ToTokens, what: &TokenStream) -> TokenStream {
+    quote!({
+        #[allow(unused_imports)]
+        use #krate::generated::IsNot as _;
+        <#krate::generated::Is<#ty>>::#what
+    })
+}
+
+/// Whether a name is a question: `is_solvent`.
+pub(super) fn is_question(name: &Ident) -> bool {
+    let text = name.to_string();
+    let begins = ["is_", "has_", "can_", "may_", "was_", "should_", "check", "verify", "in_"];
+    begins.iter().any(|word| text.starts_with(word))
+        || ["_is_", "_has_", "_can_", "valid"].iter().any(|word| text.contains(word))
+}

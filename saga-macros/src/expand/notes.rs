@@ -1,0 +1,80 @@
+//! What the macro knows of a body beyond its machine, as `saga_core::definition::notes` has it.
+
+use super::inputs::journal_name;
+use crate::model::{Extent, Graph, Kind, SagaModel, Site, Source, alias};
+use proc_macro2::{Literal, TokenStream};
+use quote::quote;
+use syn::spanned::Spanned;
+
+/// The notes, as the text of an array's elements.
+pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
+    let mut notes = Vec::new();
+    for (from, node) in graph.nodes.iter().enumerate() {
+        for (edge, settle) in node.next.iter().flat_map(|edge| edge.settles.iter().map(move |settle| (edge, settle))) {
+            let calls = match &settle.source {
+                _ if settle.extent == Extent::Item => continue,
+                Source::Node(call) => format!("At({call})"),
+                Source::Step(name) => format!("Of({name:?})"),
+            };
+            let (to, all) = (edge.to, settle.extent == Extent::All);
+            notes.push(format!("Settles {{ from: {from}, to: {to}, calls: ::saga_core::definition::notes::Calls::{calls}, all: {all} }}"));
+        }
+        if let Kind::Site(site) = &node.kind {
+            notes.extend(site.chooses.then(|| format!("Chooses({from})")));
+            notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
+        }
+    }
+    let forks = graph.forks.iter().filter(|fork| !fork.is_first).map(|fork| fork.nodes.start - 1);
+    let failing_fast = forks.filter(|fork| matches!(graph.nodes[fork - 1].kind, Kind::Race));
+    notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
+    notes.extend(graph.returned.iter().map(|call| format!("Returns({call})")));
+    let kept = saga.settings.paths("keeps").into_iter().flatten().filter_map(|step| step.segments.last());
+    notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
+    notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
+    notes.iter().map(|note| format!("::saga_core::definition::notes::Note::{note}, ")).collect()
+}
+
+/// The constants of a reading that has these notes.
+pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
+    let (krate, own) = (&saga.krate, of(saga, graph));
+    let of_parts = graph.nodes.iter().enumerate().filter_map(|(node, kind)| match &kind.kind {
+        Kind::Site(Site { undone: Some(path), .. }) if saga.parts().contains(&graph.paths[*path]) => {
+            let part = alias(*path, graph.paths[*path].span());
+            Some((node, quote!(<#part as #krate::Part>::EVIDENCE)))
+        }
+        _ => None,
+    });
+    let of_parameters =
+        graph.undone_parameters.iter().map(|(node, step)| (*node, quote!(<#step as #krate::Step>::EVIDENCE)));
+    let undos = of_parts.chain(of_parameters).map(|(node, evidence)| {
+        let node = Literal::usize_unsuffixed(node);
+        quote!(#krate::definition::notes::Note::Undoes(#node, #evidence),)
+    });
+    let undos: TokenStream = undos.collect();
+    let own = (!own.is_empty() || !undos.is_empty()).then(|| {
+        let own = super::text::code(&saga.settings, &own);
+        quote!(const NOTES: &'static [#krate::definition::notes::Note] = &[#own #undos];)
+    });
+    let calls = graph.nodes.iter().filter_map(|node| match &node.kind {
+        Kind::Site(site) if site.is_part => Some(alias(site.path, graph.paths[site.path].span())),
+        _ => None,
+    });
+    let calls: Vec<_> = calls.collect();
+    let of_parts = (!calls.is_empty()).then(|| {
+        quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::definition::notes::Note]] = &[#(<#calls as #krate::Part>::NOTES),*];)
+    });
+    quote!(#own #of_parts)
+}
+
+/// The constant `SINCE` of a saga or a part, if it has any such calls.
+pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
+    let (krate, graph) = (&saga.krate, &saga.graph);
+    let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
+    let aliases = parts.iter().map(|path| alias(*path, graph.paths[*path].span()));
+    (!graph.since.is_empty() || !parts.is_empty()).then(|| {
+        quote! {
+            const SINCE: #krate::definition::notes::SinceCalls =
+                #krate::definition::notes::SinceCalls { own: &[#(#own),*], parts: &[#(<#aliases as #krate::Part>::SINCE),*] };
+        }
+    })
+}

@@ -1,0 +1,74 @@
+//! The names of the warnings. A name shows in the first line of its warning, and `allow(..)` takes it.
+
+use std::borrow::Cow;
+
+macro_rules! lints {
+    ($($variant:ident $name:literal)*) => {
+        /// One kind of likely mistake. The book lists them.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub(crate) enum Lint {
+            $($variant),*
+        }
+
+        impl Lint {
+            pub(crate) const ALL: &[Lint] = &[$(Lint::$variant),*];
+
+            pub(crate) fn name(self) -> &'static str {
+                match self {
+                    $(Lint::$variant => $name),*
+                }
+            }
+        }
+    };
+}
+
+lints! {
+    HalfDone "half_done"
+    EffectLeftBehind "effect_left_behind"
+    UndoneDependency "undone_dependency"
+    RepeatedEffect "repeated_effect"
+    DroppedAnswer "dropped_answer"
+    DroppedRefusal "dropped_refusal"
+    UnreachableError "unreachable_error"
+    BusyLoop "busy_loop"
+    OutlastsDeadline "outlasts_deadline"
+    SharedSignal "shared_signal"
+    LostSignal "lost_signal"
+    OutlivesBranch "outlives_branch"
+    UnansweredRequest "unanswered_request"
+    DetachedPivot "detached_pivot"
+    SinceAlwaysTrue "since_always_true"
+    Nondeterministic "nondeterministic"
+    MapKey "map_key"
+    MisusedKey "misused_key"
+    VariesByAttempt "varies_by_attempt"
+    MissingAwait "missing_await"
+    CheckWithEffect "check_with_effect"
+    MissingSettle "missing_settle"
+    IneffectiveRetry "ineffective_retry"
+    OutsideTransaction "outside_transaction"
+    MoneyMayStay "money_may_stay"
+    SkippedField "skipped_field"
+    OverriddenClass "overridden_class"
+}
+
+/// A warning and its text.
+#[derive(Debug, Clone)]
+pub(crate) struct Warning {
+    pub(crate) lint: Lint,
+    pub(crate) text: Cow<'static, str>,
+}
+
+impl Lint {
+    pub(crate) fn named(name: &str) -> Option<Lint> {
+        Lint::ALL.iter().copied().find(|lint| lint.name() == name)
+    }
+
+    pub(crate) const fn says(self, text: &'static str) -> Warning {
+        Warning { lint: self, text: Cow::Borrowed(text) }
+    }
+
+    pub(crate) fn with(self, text: String) -> Warning {
+        Warning { lint: self, text: Cow::Owned(text) }
+    }
+}

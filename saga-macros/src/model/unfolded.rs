@@ -1,0 +1,104 @@
+//! Moves what `matches!`, `vec!` and `format!` await out of the macro, where the walk can read it. These macros evaluate
+//! each argument once and in order, so the meaning stays.
+
+use super::branches::Branches;
+use super::macros::is_named;
+use super::tokens::mentions;
+use proc_macro2::Span;
+use quote::{ToTokens, quote};
+use syn::parse::ParseStream;
+use syn::punctuated::Punctuated;
+use syn::spanned::Spanned;
+use syn::visit_mut::{self, VisitMut};
+use syn::{Block, Expr, ExprMacro, Ident, Macro, Pat, Stmt, Token, parse_quote, parse_quote_spanned};
+
+/// Returns whether there was such a macro.
+pub(super) fn unfold(body: &mut Block, handle: &str) -> bool {
+    let mut unfolder = Unfolder { handle, wrote: false };
+    unfolder.visit_block_mut(body);
+    unfolder.wrote
+}
+
+struct Unfolder<'a> {
+    handle: &'a str,
+    wrote: bool,
+}
+
+impl VisitMut for Unfolder<'_> {
+    fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        if let Expr::Macro(ExprMacro { mac, .. }) = &*expr
+            && let Some(unfolded) = unfolded(mac)
+        {
+            (*expr, self.wrote) = (unfolded, true);
+        }
+        visit_mut::visit_expr_mut(self, expr);
+    }
+
+    fn visit_stmt_mut(&mut self, statement: &mut Stmt) {
+        if let Stmt::Macro(call) = &*statement
+            && let Some(unfolded) = unfolded(&call.mac)
+        {
+            (*statement, self.wrote) = (Stmt::Expr(unfolded, call.semi_token), true);
+        }
+        visit_mut::visit_stmt_mut(self, statement);
+    }
+
+    fn visit_macro_mut(&mut self, mac: &mut Macro) {
+        let tokens = || mac.tokens.clone();
+        if ["matches", "vec", "format"].iter().any(|name| mentions(tokens(), name))
+            && let Some(Ok(mut branches)) = Branches::of(mac, self.handle)
+        {
+            let before = std::mem::take(&mut self.wrote);
+            branches.blocks_mut().iter_mut().for_each(|block| self.visit_block_mut(block));
+            if self.wrote {
+                branches.write_into(mac);
+            }
+            self.wrote |= before;
+        }
+    }
+
+    fn visit_item_mut(&mut self, _: &mut syn::Item) {}
+}
+
+fn unfolded(mac: &Macro) -> Option<Expr> {
+    if !is_named(mac, &["matches", "vec", "format"]) || !mentions(mac.tokens.clone(), "await") {
+        return None;
+    }
+    let (path, tokens, at) = (&mac.path, &mac.tokens, mac.path.span());
+    if is_named(mac, &["matches"]) {
+        let (value, pat, guard) = mac.parse_body_with(parts_of_matches).ok()?;
+        let guard = guard.map(|guard| quote!(if #guard));
+        return Some(parse_quote_spanned!(at=> match #value { #pat #guard => true, _ => false }));
+    }
+    let local = |number: usize| Ident::new(&format!("__awaited{number}"), Span::mixed_site());
+    if is_named(mac, &["vec"]) {
+        let (item, length) = (local(0), local(1));
+        return Some(match syn::parse2(quote!([#tokens])).ok()? {
+            Expr::Repeat(syn::ExprRepeat { expr, len, .. }) => {
+                parse_quote!(match (#expr, #len) { (#item, #length) => #path![#item; #length] })
+            }
+            items => parse_quote!(::std::vec::Vec::from(#items)),
+        });
+    }
+    let mut arguments = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).ok()?;
+    let (mut values, mut names) = (Vec::new(), Vec::new());
+    for argument in arguments.iter_mut().filter(|argument| mentions(argument.to_token_stream(), "await")) {
+        let value = match argument {
+            Expr::Assign(named) => &mut *named.right,
+            value => value,
+        };
+        let name = local(names.len());
+        values.push(std::mem::replace(value, parse_quote!(#name)));
+        names.push(name);
+    }
+    Some(parse_quote!(match (#(&(#values),)*) { (#(#names,)*) => #path!(#arguments) }))
+}
+
+fn parts_of_matches(input: ParseStream<'_>) -> syn::Result<(Expr, Pat, Option<Expr>)> {
+    let value = input.parse()?;
+    input.parse::<Token![,]>()?;
+    let pat = Pat::parse_multi_with_leading_vert(input)?;
+    let guard = if input.parse::<Option<Token![if]>>()?.is_some() { Some(input.parse()?) } else { None };
+    input.parse::<Option<Token![,]>>()?;
+    Ok((value, pat, guard))
+}

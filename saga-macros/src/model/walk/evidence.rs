@@ -1,0 +1,439 @@
+//! Follows evidence through variables, tuples, options and lists, to note on which transitions an effect is settled:
+//! undone, consumed, or never made. The flow analysis in `saga-core` reads these notes.
+//!
+//! What cannot be followed is [`Holds::Nothing`], which settles nothing.
+
+use super::Walk;
+use crate::model::arguments;
+use crate::model::bindings::names;
+use crate::model::calls::{plain, result_variant};
+use crate::model::graph::{Extent, Frontier, Settle, Source};
+use crate::model::patterns::{cover, fit};
+use crate::model::tokens::mentions;
+use quote::ToTokens;
+use syn::{Block, Expr, ExprMethodCall, Pat, Stmt, Type};
+
+/// Where a value has evidence.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(in crate::model) enum Holds {
+    #[default]
+    Nothing,
+    /// One `Done<..>`, from one of these. An item of a list settles only together with all other items.
+    Evidence {
+        sources: Vec<Source>,
+        is_item: bool,
+    },
+    /// Whatever the part at this node returns.
+    OfPart {
+        node: usize,
+        is_item: bool,
+    },
+    /// A `Result` or an `Option` whose `Err` or `None` means that the effect was never made.
+    Attempt(Box<Holds>),
+    /// One whose `Err` or `None` says nothing.
+    Wrapped(Box<Holds>),
+    List(Box<Holds>),
+    Tuple(Vec<Holds>),
+}
+
+/// A variable that has evidence, or may get some.
+pub(in crate::model) struct Slot {
+    /// `None` once it has been changed in a way that is not followed.
+    holds: Option<Holds>,
+    /// [`Walk::conditions`] when it was bound.
+    bound_at: usize,
+}
+
+/// Methods that pass all evidence of their receiver on, in the same form.
+const PASSING: &[&str] =
+    &["collect", "drain", "inspect", "inspect_err", "into_iter", "map_err", "ok", "ok_or", "ok_or_else", "rev", "take"];
+/// Methods that may drop evidence from their receiver.
+const DROPPING: &[&str] = &[
+    "clear",
+    "dedup_by",
+    "dedup_by_key",
+    "extract_if",
+    "pop",
+    "pop_back",
+    "pop_front",
+    "remove",
+    "replace",
+    "retain",
+    "retain_mut",
+    "split_off",
+    "swap_remove",
+    "truncate",
+];
+
+impl Holds {
+    pub(super) fn of_call(node: usize) -> Holds {
+        Holds::Attempt(Box::new(Holds::Evidence { sources: vec![Source::Node(node)], is_item: false }))
+    }
+
+    pub(super) fn wrapped(self) -> Holds {
+        Holds::Wrapped(Box::new(self))
+    }
+
+    /// Those of a parameter of a part, which are known by the name of their step only.
+    pub(super) fn of_type(ty: &Type) -> Holds {
+        let inner = |name| arguments(ty, name).and_then(|inner| inner.into_iter().next());
+        if let Some(Type::Path(step)) = inner("Done")
+            && let Some(last) = step.path.segments.last()
+        {
+            let name = syn::ext::IdentExt::unraw(&last.ident).to_string();
+            return Holds::Evidence { sources: vec![Source::Step(name)], is_item: false };
+        }
+        match (inner("Vec"), inner("Option").or_else(|| inner("Result"))) {
+            (Some(item), _) => Holds::List(Box::new(Holds::of_type(&item))),
+            (_, Some(value)) => Holds::Attempt(Box::new(Holds::of_type(&value))),
+            _ => Holds::Nothing,
+        }
+    }
+
+    /// The value in its `Ok` or `Some`.
+    pub(super) fn inner(self) -> Holds {
+        match self {
+            Holds::Attempt(inner) | Holds::Wrapped(inner) => *inner,
+            part @ Holds::OfPart { .. } => part,
+            _ => Holds::Nothing,
+        }
+    }
+
+    /// One item of it.
+    pub(super) fn item(&self) -> Holds {
+        match self {
+            Holds::List(item) => item.map(&|sources, _| Holds::Evidence { sources, is_item: true }, true),
+            Holds::OfPart { node, .. } => Holds::OfPart { node: *node, is_item: true },
+            _ => Holds::Nothing,
+        }
+    }
+
+    fn map(&self, evidence: &impl Fn(Vec<Source>, bool) -> Holds, into_items: bool) -> Holds {
+        let inside = |inner: &Holds| Box::new(inner.map(evidence, into_items));
+        match self {
+            Holds::Nothing => Holds::Nothing,
+            Holds::Evidence { sources, is_item } => evidence(sources.clone(), *is_item),
+            Holds::OfPart { node, is_item } => Holds::OfPart { node: *node, is_item: *is_item || into_items },
+            Holds::Attempt(inner) => Holds::Attempt(inside(inner)),
+            Holds::Wrapped(inner) => Holds::Wrapped(inside(inner)),
+            Holds::List(inner) => Holds::List(inside(inner)),
+            Holds::Tuple(parts) => Holds::Tuple(parts.iter().map(|part| *inside(part)).collect()),
+        }
+    }
+
+    /// The evidence of both, if they have the same form.
+    pub(super) fn or(self, other: Holds) -> Holds {
+        let both = |one: Box<Holds>, other: Box<Holds>| Box::new(one.or(*other));
+        match (self, other) {
+            (Holds::Nothing, one) | (one, Holds::Nothing) => one,
+            (Holds::Evidence { mut sources, is_item }, Holds::Evidence { sources: more, is_item: other }) => {
+                sources.extend(more.into_iter().filter(|source| !sources.contains(source)).collect::<Vec<_>>());
+                Holds::Evidence { sources, is_item: is_item || other }
+            }
+            (Holds::Attempt(one), Holds::Attempt(other)) => Holds::Attempt(both(one, other)),
+            (Holds::Attempt(one) | Holds::Wrapped(one), Holds::Attempt(other) | Holds::Wrapped(other)) => {
+                Holds::Wrapped(both(one, other))
+            }
+            (Holds::List(one), Holds::List(other)) => Holds::List(both(one, other)),
+            (Holds::Tuple(one), Holds::Tuple(other)) if one.len() == other.len() => {
+                Holds::Tuple(one.into_iter().zip(other).map(|(one, other)| one.or(other)).collect())
+            }
+            (one, other) if one == other => one,
+            _ => Holds::Nothing,
+        }
+    }
+
+    /// Without the evidence of calls before this node. Where one of several values is chosen, the others may still have that.
+    pub(super) fn made_from(&self, first: usize) -> Holds {
+        let keep = |mut sources: Vec<Source>, is_item| {
+            sources.retain(|source| matches!(source, Source::Node(node) if *node >= first));
+            if sources.is_empty() { Holds::Nothing } else { Holds::Evidence { sources, is_item } }
+        };
+        match self {
+            Holds::OfPart { node, .. } if *node < first => Holds::Nothing,
+            _ => self.map(&keep, false),
+        }
+    }
+
+    /// What is settled when all effects in this value are.
+    pub(super) fn settles(&self) -> Vec<Settle> {
+        let settle = |source, is_item| Settle { source, extent: if is_item { Extent::Item } else { Extent::One } };
+        match self {
+            Holds::Nothing => Vec::new(),
+            Holds::Evidence { sources, is_item } => {
+                sources.iter().map(|source| settle(source.clone(), *is_item)).collect()
+            }
+            Holds::OfPart { node, is_item } => vec![settle(Source::Node(*node), *is_item)],
+            Holds::Attempt(inner) | Holds::Wrapped(inner) => inner.settles(),
+            Holds::List(items) => items.settles().into_iter().map(Settle::of_all).collect(),
+            Holds::Tuple(parts) => parts.iter().flat_map(Holds::settles).collect(),
+        }
+    }
+
+    /// What was never made if the value matches none of `earlier`, and matches `pat`.
+    pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
+        match self {
+            Holds::Attempt(inner)
+                if pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok) =>
+            {
+                inner.settles()
+            }
+            Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
+                Some(pat) => {
+                    let unguarded = earlier.iter().filter(|pat| !matches!(pat, Pat::Guard(_)));
+                    inner.absent(&unguarded.filter_map(|pat| inside_ok(pat)).collect::<Vec<_>>(), Some(pat))
+                }
+                None => Vec::new(),
+            },
+            Holds::Tuple(parts) if parts.len() <= 8 => {
+                let sides = |bits: usize| (0..parts.len()).map(|part| Some(bits >> part & 1 == 1)).collect::<Vec<_>>();
+                let arrives = |bits: &usize| {
+                    pat.is_none_or(|pat| fit(pat, &sides(*bits)).may)
+                        && !earlier.iter().any(|pat| fit(pat, &sides(*bits)).must)
+                };
+                let may_be_ok = (0..1 << parts.len()).filter(arrives).fold(0, |any, bits| any | bits);
+                let refused = parts.iter().enumerate().filter(|(number, _)| may_be_ok >> number & 1 == 0);
+                refused
+                    .filter(|(_, part)| matches!(part, Holds::Attempt(_)))
+                    .flat_map(|(_, part)| part.settles())
+                    .collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The pattern in `Ok(..)` or `Some(..)`.
+fn inside_ok(pat: &Pat) -> Option<&Pat> {
+    match pat {
+        Pat::Guard(guarded) => inside_ok(&guarded.pat),
+        Pat::TupleStruct(variant) if cover(pat).ok && !cover(pat).err => variant.elems.first(),
+        _ => None,
+    }
+}
+
+pub(super) fn settle(frontier: &mut Frontier, settles: &[Settle]) {
+    frontier.iter_mut().for_each(|exit| exit.settles.extend_from_slice(settles));
+}
+
+fn is_ok_or_some(function: &Expr) -> bool {
+    result_variant(function) == Some(true) || matches!(function, Expr::Path(path) if path.path.is_ident("Some"))
+}
+
+fn address(expr: &Expr) -> usize {
+    std::ptr::from_ref(expr).addr()
+}
+
+fn variable(expr: &Expr) -> Option<String> {
+    match plain(expr) {
+        Expr::Path(path) => path.path.get_ident().map(ToString::to_string),
+        _ => None,
+    }
+}
+
+impl Walk<'_> {
+    /// The evidence in an expression that has just been walked.
+    pub(super) fn held(&self, expr: &Expr) -> Holds {
+        match self.values.iter().rfind(|(at, _)| *at == address(expr)) {
+            Some((_, holds)) => holds.clone(),
+            None if self.follows_evidence => self.composed(expr, usize::MAX),
+            None => Holds::Nothing,
+        }
+    }
+
+    /// The same for a block, whose last expression may have been walked on several ways.
+    pub(super) fn held_by_block(&self, block: &Block) -> Holds {
+        let Some(Stmt::Expr(tail, None)) = block.stmts.last() else { return Holds::Nothing };
+        let ways = self.values.iter().filter(|(at, _)| *at == address(tail));
+        ways.fold(Holds::Nothing, |all, (_, holds)| all.or(holds.clone()))
+    }
+
+    /// Records the evidence in an expression. Its own values begin at `mark`, and its nodes at `first`.
+    pub(super) fn evaluated_to(&mut self, expr: &Expr, mark: usize, first: usize) {
+        let holds = match expr {
+            Expr::Await(_) => std::mem::take(&mut self.awaited),
+            _ => self.composed(expr, first),
+        };
+        self.changes(expr);
+        self.values.truncate(mark);
+        self.values.push((address(expr), holds));
+    }
+
+    fn composed(&self, expr: &Expr, first: usize) -> Holds {
+        match expr {
+            Expr::Path(_) => self.slot(expr).and_then(|slot| self.slots[slot].holds.clone()).unwrap_or_default(),
+            Expr::Paren(inner) => self.held(&inner.expr),
+            Expr::Group(inner) => self.held(&inner.expr),
+            Expr::Try(attempt) => self.held(&attempt.expr).inner(),
+            Expr::Tuple(tuple) => Holds::Tuple(tuple.elems.iter().map(|part| self.held(part)).collect()),
+            Expr::Array(items) => {
+                Holds::List(Box::new(items.elems.iter().fold(Holds::Nothing, |all, item| all.or(self.held(item)))))
+            }
+            Expr::Field(syn::ExprField { base, member: syn::Member::Unnamed(number), .. }) => match self.held(base) {
+                Holds::Tuple(parts) => parts.into_iter().nth(number.index as usize).unwrap_or_default(),
+                _ => Holds::Nothing,
+            },
+            Expr::Call(call) if is_ok_or_some(&call.func) => {
+                call.args.first().map(|value| self.held(value).wrapped()).unwrap_or_default()
+            }
+            Expr::MethodCall(call) => self.returned_by(call),
+            Expr::Block(block) if block.label.is_none() => self.held_by_block(&block.block),
+            Expr::If(choice) => {
+                let otherwise = choice.else_branch.as_ref().map(|(_, otherwise)| self.held(otherwise));
+                self.held_by_block(&choice.then_branch)
+                    .made_from(first)
+                    .or(otherwise.unwrap_or_default().made_from(first))
+            }
+            Expr::Match(choice) => {
+                choice.arms.iter().fold(Holds::Nothing, |all, arm| all.or(self.held(&arm.body).made_from(first)))
+            }
+            _ => Holds::Nothing,
+        }
+    }
+
+    fn returned_by(&self, call: &ExprMethodCall) -> Holds {
+        let (receiver, method) = (self.held(&call.receiver), call.method.to_string());
+        let argument = call.args.to_token_stream().to_string().replace(' ', "");
+        let keeps_ok =
+            method == "flatten" || method == "filter_map" && (argument == "Result::ok" || argument.ends_with(".ok()"));
+        match receiver {
+            // On an iterator these two leave items out.
+            Holds::List(_) if method == "take" || method == "drain" && argument != ".." => Holds::Nothing,
+            Holds::List(items) if keeps_ok => match *items {
+                Holds::Attempt(inner) | Holds::List(inner) => Holds::List(inner),
+                _ => Holds::Nothing,
+            },
+            Holds::List(_) if method == "chain" => {
+                receiver.or(call.args.first().map(|more| self.held(more)).unwrap_or_default())
+            }
+            Holds::Attempt(inner) if method == "into_iter" => Holds::List(inner),
+            // A list of results that is collected may become one `Result`.
+            Holds::List(items) if method == "collect" && matches!(*items, Holds::Attempt(_)) => Holds::Nothing,
+            _ if method == "unwrap" || method == "expect" => receiver.inner(),
+            _ if PASSING.contains(&&*method) => receiver,
+            _ => Holds::Nothing,
+        }
+    }
+
+    /// Follows what an expression does to a variable.
+    fn changes(&mut self, expr: &Expr) {
+        match expr {
+            Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
+                let method = call.method.to_string();
+                if DROPPING.contains(&&*method) && self.draining != Some(slot) {
+                    self.slots[slot].holds = None;
+                } else if let (true, Some(added)) = (method == "push" || method == "push_back", call.args.first())
+                    && self.is_certain(added)
+                {
+                    // A loop that runs to its end moves all items of its list.
+                    let whole = |sources, is_item| Holds::Evidence { sources, is_item: is_item && self.has_a_break };
+                    let added = Holds::List(Box::new(self.held(added).map(&whole, false)));
+                    self.slots[slot].holds = self.slots[slot].holds.take().map(|list| list.or(added));
+                }
+            }
+            Expr::Assign(assign) if let Some(slot) = self.slot(&assign.left) => {
+                // `let mut seat = None;` and then one `seat = Some(..)`.
+                self.slots[slot].holds = match (&self.slots[slot].holds, self.held(&assign.right)) {
+                    (Some(Holds::Nothing), Holds::Wrapped(inner) | Holds::Attempt(inner))
+                        if self.is_certain(&assign.right) =>
+                    {
+                        Some(Holds::Attempt(inner))
+                    }
+                    _ => None,
+                };
+            }
+            Expr::Reference(borrowed)
+                if borrowed.mutability.is_some()
+                    && let Some(slot) = self.slot(&borrowed.expr) =>
+            {
+                self.slots[slot].holds = None;
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether the evidence in the variables of this expression gets here on every path from where they were bound.
+    fn is_certain(&self, expr: &Expr) -> bool {
+        let is_stale = |slot: &Slot| slot.bound_at != self.conditions && slot.holds != Some(Holds::Nothing);
+        !self.holding.iter().any(|(name, slot)| is_stale(&self.slots[*slot]) && mentions(expr.to_token_stream(), name))
+    }
+
+    fn slot(&self, expr: &Expr) -> Option<usize> {
+        self.holding.get(&variable(expr)?).copied()
+    }
+
+    /// The list in `while let Some(item) = list.pop()`.
+    pub(super) fn drained_by(&self, condition: &Expr) -> Option<(usize, Holds)> {
+        let Expr::Let(form) = condition else { return None };
+        let Expr::MethodCall(call) = &*form.expr else { return None };
+        let takes_one = ["pop", "pop_back", "pop_front", "next"].iter().any(|name| call.method == name);
+        let slot = self.slot(&call.receiver).filter(|_| takes_one && cover(&form.pat).all_ok)?;
+        Some((slot, self.slots[slot].holds.clone()?))
+    }
+
+    /// Gives the names of a pattern their parts of a value.
+    pub(super) fn bind_evidence(&mut self, pat: &Pat, holds: Holds) {
+        if !self.follows_evidence {
+            return;
+        }
+        match (pat, holds) {
+            (Pat::Ident(name), holds) if name.subpat.is_none() && name.by_ref.is_none() => {
+                self.holding.insert(name.ident.to_string(), self.slots.len());
+                self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
+            }
+            (Pat::Type(typed), holds) => self.bind_evidence(&typed.pat, holds),
+            (Pat::Guard(guarded), holds) => self.bind_evidence(&guarded.pat, holds),
+            (Pat::Tuple(parts), Holds::Tuple(values)) if parts.elems.len() == values.len() => {
+                parts.elems.iter().zip(values).for_each(|(part, holds)| self.bind_evidence(part, holds));
+            }
+            // In `(Ok(done), Err(_)) | (Err(_), Ok(done))` a name stands for one of several.
+            (Pat::Or(either), holds) => {
+                let mut all: Vec<Holds> = vec![Holds::Nothing; names(pat).len()];
+                for case in &either.cases {
+                    self.bind_evidence(case, holds.clone());
+                    for (name, all) in names(pat).iter().zip(&mut all) {
+                        let slot = self.holding.remove(name).and_then(|slot| self.slots[slot].holds.take());
+                        *all = std::mem::take(all).or(slot.unwrap_or_default());
+                    }
+                }
+                for (name, holds) in names(pat).into_iter().zip(all) {
+                    self.holding.insert(name, self.slots.len());
+                    self.slots.push(Slot { holds: Some(holds), bound_at: self.conditions });
+                }
+            }
+            (pat, holds) => {
+                inside_ok(pat).into_iter().for_each(|inner| self.bind_evidence(inner, holds.clone().inner()))
+            }
+        }
+    }
+
+    /// What a loop over `list` settles if it ends by itself: each kind of item that every path from `head` to `end` settles.
+    pub(super) fn drained(&self, list: &Holds, head: usize, end: usize) -> Vec<Settle> {
+        let is_settled_on_every_path = |settle: &Settle| {
+            let (mut open, mut seen) = (vec![head], vec![head]);
+            while let Some(node) = open.pop() {
+                let unsettled = self.graph.nodes[node]
+                    .next
+                    .iter()
+                    .filter(|edge| edge.settles.iter().all(|known| known.source != settle.source));
+                // From a fork, this one is for the case that there is no item.
+                for edge in unsettled.filter(|edge| !(node == head && edge.to == end && end > head + 1)) {
+                    if edge.to == end {
+                        return false;
+                    }
+                    if edge.to > head && !seen.contains(&edge.to) {
+                        seen.push(edge.to);
+                        open.push(edge.to);
+                    }
+                }
+            }
+            true
+        };
+        let is_list = matches!(list, Holds::List(_) | Holds::OfPart { .. });
+        list.settles()
+            .into_iter()
+            .filter(|settle| is_list && is_settled_on_every_path(settle))
+            .map(Settle::of_all)
+            .collect()
+    }
+}

@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<Vec<u64>, Refusal> {
+    all!(cx, id in ids => { Ok(reserve(cx, id).await?.into_inn()) }).await
+}
+
+fn main() {}

@@ -1,0 +1,16 @@
+use saga_tests::prelude::*;
+use typed_sagas::{again, part};
+
+#[part]
+pub async fn book(cx: &mut Saga) -> Result<u64, Refusal> {
+    Ok(*reserve(cx, 1).await?)
+}
+
+#[saga(version = 1, owner = "me", parts(book), keeps(book))]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    book(cx).await?;
+    sleep(cx, days(1)).await;
+    again(cx, order()).await
+}
+
+fn main() {}

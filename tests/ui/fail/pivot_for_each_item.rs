@@ -1,0 +1,9 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    all!(cx, id in ids => { Ok(publish(cx, id).await?) }).await?;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,10 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    all!(cx, id in ids => { Ok(publish(cx, id).await.is_ok()) }).await?;
+    reserve(cx, 1).await?;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,9 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    publish_any(cx).await?;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,14 @@
+use saga_tests::prelude::*;
+use typed_sagas::undo_on_error;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    let _ = undo_on_error!(cx, {
+        publish(cx, 1).await?;
+        Ok(*reserve(cx, 1).await?)
+    })
+    .await;
+    Ok(())
+}
+
+fn main() {}

@@ -1,0 +1,8 @@
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<u64, Refusal> {
+    typed_sagas::undo_on_error!(cx, { Ok(*reserve(cx, 1).await?) }, { Ok(*reserve(cx, 2).await?) }).await
+}
+
+fn main() {}
