@@ -6,6 +6,7 @@
 mod beside;
 mod broken;
 mod children;
+mod compounds;
 mod events;
 mod starts;
 
