@@ -2,7 +2,7 @@
 //!
 //! Each family compiles by construction: [`Place`] tracks what the order rules allow. Each is also correct, so that any
 //! finding is a fault of the engine or of the simulator. In particular, the error of a part or of branches always ends
-//! the body, and all runs take their `alone` keys in one order.
+//! the body or an `undo_on_error!` block, and all runs take their `alone` keys in one order.
 
 use crate::random::Random;
 use crate::source::{Family, Function, Kind, Lines, Versions};
@@ -201,12 +201,13 @@ impl Writer<'_> {
         if !has_pivot {
             return place;
         }
-        match self.random.below(6) {
+        match self.random.below(7) {
             0 if place.generation < 2 => {
                 let start = self.start(body, Role::Child, place, true);
                 body.line(&format!("child(cx, {start}).await?;"));
             }
             1 if !place.in_part => self.part(body, place, true),
+            2 | 3 => self.parallel_pivots(body, place),
             _ => {
                 let (call, _) = self.call(body, place, |step| step.class == Class::Irreversible);
                 body.line(&format!("{call}?;"));
@@ -264,6 +265,7 @@ impl Writer<'_> {
                 self.block(body, place);
                 body.line("}");
             }
+            25 | 26 if may_nest => self.undo_on_error(body, place),
             _ => self.step(body, place),
         }
     }
@@ -461,6 +463,40 @@ impl Writer<'_> {
         }
         body.line("}).await?;");
         body.has_undo = true;
+    }
+
+    fn undo_on_error(&mut self, body: &mut Body, place: Place) {
+        let inside = Place { can_lose: true, may_differ: false, ..body.isolated(place) };
+        body.has_undo &= place.can_lose;
+        body.line("if undo_on_error!(cx, {");
+        self.block(body, inside);
+        body.line(if self.random.one_in(2) { "    Err::<(), _>(Refusal::No)" } else { "    Ok(())" });
+        body.line("}).await.is_err() {");
+        body.has_undo = true;
+        self.block(body, place);
+        body.line("}");
+    }
+
+    /// Writes branches with irreversible calls, of which any may come first. None of them can fail.
+    fn parallel_pivots(&mut self, body: &mut Body, place: Place) {
+        let inside = Place { past_pivot: true, may_differ: false, in_loop: true, ..body.isolated(place) };
+        let heads: &[&str] =
+            if self.random.one_in(2) { &["all!(cx, _parcel in [1, 2] => {"] } else { &["join!(cx, {", "}, {"] };
+        for head in heads {
+            body.line(head);
+            body.scope(|body| {
+                if self.random.one_in(3) {
+                    self.step(body, inside);
+                }
+                let call = match place.generation < 2 && self.random.one_in(3) {
+                    true => format!("child(cx, {}).await", self.start(body, Role::Child, place, true)),
+                    false => self.call(body, inside, |step| step.class == Class::Irreversible).0,
+                };
+                body.line(&format!("let _ = {call};"));
+                body.line("Ok(())");
+            });
+        }
+        body.line("}).await?;");
     }
 
     fn part(&mut self, caller: &mut Body, place: Place, has_pivot: bool) {

@@ -17,7 +17,7 @@ use std::fs;
 use std::path::PathBuf;
 
 /// The sample of an ordinary test run. A test checks that it contains every construct.
-const QUICK: (u64, u64) = (2, 16);
+const QUICK: (u64, u64) = (482, 14);
 
 /// This many consecutive families share their steps, which saves compile time.
 const GROUP: u64 = 64;

@@ -23,7 +23,7 @@ const CONSTRUCTS: &[&str] = &[
     "undo(cx, done", "sleep(cx", "sleep_until(cx", ".forever()", "signal::<Go>", "signal::<Verdict>",
     "signal::<Countersign>", ".matching(", "request::<", "show_state::<", "join!(", "all!(", "at most", "fail fast",
     "first!(cx, {", "first!(cx, _item", "for _ in", ".is_err() {", "#[part]", "child(cx", "start_detached(cx",
-    "again(cx", "if since(cx", "if !since(cx", "asked::Consent",
+    "again(cx", "if since(cx", "if !since(cx", "asked::Consent", "undo_on_error!(", "all!(cx, _parcel",
     // Sagas.
     "after_undo = ", "alone(account)", "alone(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
     ".old_child::<",
