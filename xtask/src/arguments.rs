@@ -3,6 +3,7 @@
 use crate::bench::{Kind, Options};
 use crate::bodies;
 use crate::fuzz;
+use crate::metamorphic;
 use crate::suite;
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
@@ -12,7 +13,7 @@ pub(crate) const USAGE: &str = "\
 usage: cargo xtask <chore>
 
   test [..]              format, lints, documentation, all tests, compat, the main job and the book, as CI does
-      --full             also default features, without tls, install, fuzz, mutants and bodies
+      --full             also default features, without tls, install, fuzz, mutants, bodies and metamorphic
       --quick            only format, lints and the fast tests
       -p CRATE           only the lints, tests and examples of this crate
       --from STAGE       begin with this stage, for example after another one was mended
@@ -27,6 +28,8 @@ usage: cargo xtask <chore>
       --walks N          the number of random schedules of each family (default 100)
       --seed N           the seed of the bodies, and the number of the first family (default 22)
       --library DIR      compile the small bodies with the library of another checkout; needs --families 0
+  metamorphic [..]       move code into parts and respell it, and check that the compiler's verdicts stay the same
+      --seed N           the seed of the generated bodies and of the regions that are moved (default 1)
   cluster [..]           break clusters of Patroni and etcd under load, and look for lost entries: about half an hour
       --only CASE        only this case; may be given more than once
       --rounds N         each case so often (default: 10 for the five fail-overs, 1 for the others)
@@ -61,6 +64,8 @@ pub(crate) enum Chore {
     Mutants,
     /// Look for bodies that compile and are wrong.
     Bodies(bodies::Options),
+    /// Compare the verdicts on sagas with those on their rewrites.
+    Metamorphic { seed: u64 },
     /// Break replicated clusters; these are the words for whoever does it.
     Cluster(Vec<OsString>),
     /// Play the conformance suite on a server; these are the words for whoever does it.
@@ -89,6 +94,7 @@ pub(crate) fn parse(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         Arg::Value(word) if word == "fuzz" => return fuzzing(parser),
         Arg::Value(word) if word == "mutants" => Chore::Mutants,
         Arg::Value(word) if word == "bodies" => return bodies(parser),
+        Arg::Value(word) if word == "metamorphic" => return metamorphic(parser),
         Arg::Value(word) if word == "cluster" => passed_on(&mut parser, Chore::Cluster)?,
         Arg::Value(word) if word == "conformance" => passed_on(&mut parser, Chore::Conformance)?,
         Arg::Value(word) if word == "compat" => Chore::Compat,
@@ -163,6 +169,17 @@ fn bodies(mut parser: Parser) -> Result<Chore, lexopt::Error> {
     Ok(Chore::Bodies(options))
 }
 
+fn metamorphic(mut parser: Parser) -> Result<Chore, lexopt::Error> {
+    let mut seed = metamorphic::DEFAULT_SEED;
+    while let Some(argument) = parser.next()? {
+        match argument {
+            Arg::Long("seed") => seed = parser.value()?.parse()?,
+            other => return Err(other.unexpected()),
+        }
+    }
+    Ok(Chore::Metamorphic { seed })
+}
+
 fn bench(mut parser: Parser) -> Result<Chore, lexopt::Error> {
     match parser.next()? {
         Some(Arg::Value(word)) if word == "compile" => {}
@@ -221,6 +238,7 @@ mod tests {
         assert_eq!(parsed(&["mutants"]), Ok(Chore::Mutants));
         let options = bodies::Options { count: 7, ..bodies::Options::default() };
         assert_eq!(parsed(&["bodies", "--count", "7"]), Ok(Chore::Bodies(options)));
+        assert_eq!(parsed(&["metamorphic", "--seed", "7"]), Ok(Chore::Metamorphic { seed: 7 }));
         assert_eq!(parsed(&["compat"]), Ok(Chore::Compat));
         assert_eq!(parsed(&["bless"]), Ok(Chore::Bless));
         for wrong in [&[][..], &["tests"], &["test", "--fast"], &["test", "--quick", "x"], &["bless", "x"], &["bench"]]

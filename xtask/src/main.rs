@@ -17,6 +17,7 @@ mod fuzz;
 mod house;
 mod install;
 mod junit;
+mod metamorphic;
 mod mutants;
 mod scratch;
 mod stage;
@@ -60,6 +61,7 @@ fn perform(chore: &Chore) -> Outcome<()> {
         Chore::Test(part) => suite::run(Workspace::find()?, part),
         Chore::Fuzz(options) => fuzz::run(&Workspace::find()?, options),
         Chore::Bodies(options) => bodies::check(&Workspace::find()?, options).map(drop),
+        Chore::Metamorphic { seed } => metamorphic::check(&Workspace::find()?, *seed),
         Chore::Mutants => mutants::check(&Workspace::find()?).map(drop),
         Chore::Cluster(words) => databases::cluster(&Workspace::find()?, words),
         Chore::Conformance(words) => databases::conformance(&Workspace::find()?, words),

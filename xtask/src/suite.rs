@@ -12,6 +12,7 @@ use crate::documentation;
 use crate::fuzz;
 use crate::install;
 use crate::junit::{self, counted};
+use crate::metamorphic;
 use crate::mutants;
 use crate::stage::{Count, Failed, Overlap, Stage, run_all, shown, succeed};
 use crate::tools;
@@ -163,6 +164,14 @@ const BODIES: Stage = Stage {
     },
 };
 
+const METAMORPHIC: Stage = Stage {
+    name: "metamorphic",
+    about: "moving code into a part, or respelling it, does not change the compiler's verdict",
+    remedy: "fix the check that treats the printed program differently from its original; alone: `cargo xtask metamorphic`",
+    overlap: Overlap::None,
+    run: |workspace| one(metamorphic::check(workspace, metamorphic::DEFAULT_SEED)),
+};
+
 const BOOK: Stage = Stage {
     name: "book",
     about: "the book builds, and every Rust snippet in it is a file that cargo compiles",
@@ -194,7 +203,7 @@ pub(crate) enum Part {
 const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
 
 /// Each of these compiles the library again, with other features or other flags.
-const FULL_ONLY: &[Stage] = &[DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES];
+const FULL_ONLY: &[Stage] = &[DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES, METAMORPHIC];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {

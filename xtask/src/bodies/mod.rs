@@ -41,6 +41,12 @@ struct Finding {
     schedule: String,
 }
 
+/// The sources of the small bodies for a seed, without end.
+pub(crate) fn generate(seed: u64) -> impl Iterator<Item = String> {
+    let mut chance = Chance(seed);
+    std::iter::repeat_with(move || body::write(&mut chance))
+}
+
 /// Writes the package without any body, and gives the command that builds it, and so the library.
 pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
     let folder = workspace.target.join("bodies");
@@ -117,10 +123,9 @@ fn written(workspace: &Workspace, folder: &Path, library: &Path, options: &Optio
     let lock = workspace.root.join("Cargo.lock");
     fs::copy(&lock, folder.join("Cargo.lock"))
         .map_err(|error| format!("{} cannot be copied: {error}", lock.display()))?;
-    let mut chance = Chance(options.seed);
     let names: Vec<String> = (0..options.count).map(|number| format!("b{number:05}")).collect();
-    for name in &names {
-        write(&source.join(name).with_extension("rs"), &body::write(&mut chance))?;
+    for (name, body) in names.iter().zip(generate(options.seed)) {
+        write(&source.join(name).with_extension("rs"), &body)?;
     }
     list(folder, &names)?;
     Ok(names)

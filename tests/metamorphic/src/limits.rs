@@ -1,0 +1,63 @@
+//! The changes of a verdict that are limits of the checks, each with its reason. `book/src/parts.md` lists them for users.
+
+use crate::verdict::Verdict;
+
+/// A change that extracting a part may cause.
+struct Limit {
+    /// The compile-fail cases in which it occurs. If there are none, it may occur in any program.
+    cases: &'static [&'static str],
+    /// A text in the verdict on the rewritten program.
+    after: &'static str,
+    reason: &'static str,
+}
+
+const LIMITS: &[Limit] = &[
+    Limit {
+        cases: &["signal_never_awaited"],
+        after: "accept",
+        reason: "the signals of a saga with parts are checked in a generic function, which only `cargo build` instantiates",
+    },
+    Limit {
+        cases: &["two_signals_of_one_name"],
+        after: "accept",
+        reason: "constant evaluation cannot compare the types of two signals",
+    },
+    Limit {
+        cases: &["since_a_later_version", "since_without_continues"],
+        after: "accept",
+        reason: "sagas of different versions may share a part, so any number may be right",
+    },
+    Limit {
+        cases: &[
+            "answer_only_logged",
+            "answers_only_counted",
+            "data_of_what_is_undone",
+            "effect_called_for_twice",
+            "effect_kept_by_a_choice",
+            "effect_left_out_of_a_pattern",
+            "effect_of_the_other_pattern",
+            "effect_without_a_name",
+            "sent_again_after_an_error",
+            "step_called_again",
+            "step_left_in_its_old_place",
+            "two_results_where_one_is_meant",
+            "undone_below_another_effect",
+            "undone_below_what_branches_made",
+        ],
+        after: "accept",
+        reason: "the warning compares two expressions, and the part separates them",
+    },
+    Limit {
+        cases: &[],
+        after: "and the saga also gets here if that is refused",
+        reason: "a step's `Result` that enters or leaves a part is not followed, so `requires(..)` counts as unmet",
+    },
+];
+
+/// Returns the reason if extracting a part from the program at this path may lead to this verdict.
+pub(crate) fn reason(path: &str, after: &Verdict) -> Option<&'static str> {
+    let is_listed =
+        |cases: &[&str]| cases.is_empty() || cases.iter().any(|case| path.ends_with(&format!("/{case}.rs")));
+    let after = after.to_string();
+    LIMITS.iter().find(|limit| is_listed(limit.cases) && after.contains(limit.after)).map(|limit| limit.reason)
+}

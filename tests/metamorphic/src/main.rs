@@ -1,0 +1,146 @@
+//! The metamorphic test: a rewrite that keeps a saga's behaviour must keep the compiler's verdict.
+//!
+//! `cargo xtask metamorphic` writes the generated bodies and runs this program.
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the report is the program's output")]
+
+mod extract;
+mod limits;
+mod outline;
+mod package;
+mod respell;
+mod syntax;
+mod types;
+mod verdict;
+
+use package::Package;
+use std::collections::BTreeMap;
+use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::path::Path;
+use std::process::ExitCode;
+use verdict::Verdict;
+
+type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// The number of regions that are extracted from each compile-fail case, and from each generated body.
+const REGIONS_PER_CASE: usize = 3;
+const REGIONS_PER_BODY: usize = 2;
+
+/// Fewer comparisons than these mean that a rewrite is broken, or that the programs no longer compile.
+const FEWEST_EXTRACTIONS: usize = 900;
+const FEWEST_RESPELLINGS: usize = 150;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rewrite {
+    Extract,
+    IfLetAsMatch,
+    IfLetAsMethod,
+    MethodAsIfLet,
+    SumAsAddAssign,
+    AddAssignAsSum,
+}
+
+struct Program {
+    name: String,
+    source: String,
+    is_generated: bool,
+    mutants: Vec<(Rewrite, String)>,
+}
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let outcome = match &arguments[..] {
+        [root, folder, target, seed] => run(root.as_ref(), folder.as_ref(), target.as_ref(), seed),
+        _ => Err("usage: saga-metamorphic <workspace> <folder with bodies/> <target folder> <seed>".into()),
+    };
+    outcome.inspect_err(|error| eprintln!("{error}")).map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+}
+
+fn run(root: &Path, folder: &Path, target: &Path, seed: &str) -> Outcome<()> {
+    let mut programs = read(&root.join("tests/ui/fail"), false, seed)?;
+    programs.extend(read(&folder.join("bodies"), true, seed)?);
+    let total = programs.len();
+    programs.retain(|program| !program.mutants.is_empty());
+
+    let package = Package::create(root, folder, target)?;
+    let sources: Vec<&str> = programs.iter().map(|program| program.source.as_str()).collect();
+    let mut originals: Vec<(&Program, Verdict)> =
+        programs.iter().zip(package.verdicts("original", &sources)?).collect();
+    // The generator also writes bodies with type errors. In a case, such an error may be the expected verdict.
+    originals.retain(|(program, verdict)| !program.is_generated || verdict.rustc_errors.is_empty());
+    println!(
+        "  seed {seed}: {} of {total} programs compared; {} have no rewrite, and {} generated bodies are invalid Rust",
+        originals.len(),
+        total - programs.len(),
+        programs.len() - originals.len(),
+    );
+    compare(&package, &originals)
+}
+
+/// Checks the mutants, and prints those whose verdict differs from that of their original.
+fn compare(package: &Package, originals: &[(&Program, Verdict)]) -> Outcome<()> {
+    let mutants =
+        || originals.iter().flat_map(|original| original.0.mutants.iter().map(move |mutant| (original, mutant)));
+    let sources: Vec<&str> = mutants().map(|(_, (_, source))| source.as_str()).collect();
+    let (mut compared, mut skipped) = (BTreeMap::<Rewrite, usize>::new(), BTreeMap::<String, usize>::new());
+    let (mut findings, mut excused) = (0, BTreeMap::<&str, usize>::new());
+    for (((program, before), (rewrite, source)), after) in mutants().zip(package.verdicts("mutant", &sources)?) {
+        if let Some(code) = after.rustc_errors.difference(&before.rustc_errors).next() {
+            *skipped.entry(code.clone()).or_default() += 1;
+            continue;
+        }
+        *compared.entry(*rewrite).or_default() += 1;
+        if before.agrees_with(&after, *rewrite) {
+            continue;
+        }
+        if let Some(reason) = limits::reason(&program.name, &after).filter(|_| *rewrite == Rewrite::Extract) {
+            *excused.entry(reason).or_default() += 1;
+        } else {
+            findings += 1;
+            println!("\n== {}: {rewrite:?}\noriginal:  {before}\nrewritten: {after}\n\n{source}", program.name);
+        }
+    }
+    let total: usize = compared.values().sum();
+    println!("  {total} mutants compared: {compared:?}");
+    println!("  {} mutants skipped for a new error of rustc: {skipped:?}", skipped.values().sum::<usize>());
+    for (reason, count) in excused {
+        println!("  {count} verdicts differ by a known limit: {reason}");
+    }
+    let extractions = compared.get(&Rewrite::Extract).copied().unwrap_or(0);
+    if findings > 0 {
+        Err(format!("{findings} rewrites changed the verdict; they are printed above").into())
+    } else if extractions < FEWEST_EXTRACTIONS || total - extractions < FEWEST_RESPELLINGS {
+        Err(format!("expected at least {FEWEST_EXTRACTIONS} extractions and {FEWEST_RESPELLINGS} respellings").into())
+    } else {
+        Ok(())
+    }
+}
+
+/// Reads the programs in a folder, and rewrites them.
+fn read(folder: &Path, is_generated: bool, seed: &str) -> Outcome<Vec<Program>> {
+    let mut programs = Vec::new();
+    for entry in fs::read_dir(folder).map_err(|error| format!("cannot read {}: {error}", folder.display()))? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|extension| extension == "rs") {
+            // The cases deny warnings so that trybuild records them.
+            let source = fs::read_to_string(&path)?.replace("#![deny(deprecated)]\n", "");
+            let mutants = mutants(&source, if is_generated { REGIONS_PER_BODY } else { REGIONS_PER_CASE }, seed);
+            programs.push(Program { name: path.display().to_string(), source, is_generated, mutants });
+        }
+    }
+    programs.sort_by(|left, right| left.name.cmp(&right.name));
+    Ok(programs)
+}
+
+/// All respellings, and a random sample of the extractions. The sample does not depend on the other programs.
+fn mutants(source: &str, regions: usize, seed: &str) -> Vec<(Rewrite, String)> {
+    let Ok(file) = syn::parse_file(source) else { return Vec::new() };
+    let mut extractions = extract::all(source, &file);
+    extractions.sort_by_cached_key(|program| {
+        let mut hasher = DefaultHasher::new();
+        (seed, program).hash(&mut hasher);
+        hasher.finish()
+    });
+    let extractions = extractions.into_iter().take(regions).map(|program| (Rewrite::Extract, program));
+    extractions.chain(respell::all(source, &file)).collect()
+}
