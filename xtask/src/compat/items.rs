@@ -137,6 +137,14 @@ to give or match Old: size";
     }
 
     #[test]
+    fn a_widened_implementation_stands_for_the_released_one_while_it_exists() {
+        let (old, new) = WIDENED[0];
+        let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);
+        assert_eq!(gone(&lists(old), &lists(new)), []);
+        assert_eq!(gone(&lists(old), &lists("")).len(), 1);
+    }
+
+    #[test]
     fn only_what_has_the_same_name_is_shown_beside_it() {
         assert_eq!(head("pub async fn Handle<S>::steps<T: Into<u8>>(&self) -> T"), "pub async fn Handle::steps");
         assert_eq!(head("pub Run::key: Option<String>"), "pub Run::key");
