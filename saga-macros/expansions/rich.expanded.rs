@@ -267,7 +267,7 @@ const _: () = {
             struct __If<const IS: bool>;
             trait Warning {
                 #[deprecated(
-                    note = "if a later call is refused, the loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` with that call [to allow it: `#[saga(allow(repeated_effect))]`]"
+                    note = "each retry of this loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` that returns an error when the loop has to retry [to allow it: `#[saga(allow(repeated_effect))]`]"
                 )]
                 const repeated_effect: () = ();
             }
@@ -275,7 +275,9 @@ const _: () = {
             impl __If<false> {
                 const repeated_effect: () = ();
             }
-            __If::<{ __ORDER.is_retried_after_completion(5usize) }>::repeated_effect
+            __If::<
+                { __ORDER.is_retried_after_completion(5usize, false) },
+            >::repeated_effect
         };
     }
 };

@@ -34,6 +34,7 @@ lints! {
     OutlastsDeadline "outlasts_deadline"
     SharedSignal "shared_signal"
     LostSignal "lost_signal"
+    EndlessBranch "endless_branch"
     OutlivesBranch "outlives_branch"
     UnansweredRequest "unanswered_request"
     DetachedPivot "detached_pivot"

@@ -41,13 +41,14 @@ pub(crate) struct Family {
     pub(crate) has_approval: bool,
     /// Whether a step is compensable.
     pub(crate) has_undo: bool,
-    /// Whether it starts a detached saga that has a pivot, or that starts one in turn.
-    pub(crate) starts_a_pivot: bool,
+    /// Whether it starts a detached saga with an irreversible or a compensable step, or one that starts such a saga. The
+    /// starter cannot undo either.
+    pub(crate) starts_a_final_effect: bool,
 }
 
 impl Family {
     const NOTHING: Family =
-        Family { has_pivot: false, lasting: None, has_approval: false, has_undo: false, starts_a_pivot: false };
+        Family { has_pivot: false, lasting: None, has_approval: false, has_undo: false, starts_a_final_effect: false };
 }
 
 impl NodeKind {
@@ -71,12 +72,12 @@ impl NodeKind {
                 let is_harmless = step.is_compensable() || step.is_read_only() || step.may_be_left_unknown();
                 let lasting = if is_harmless { None } else { Some(Lasting::Step(step.name)) };
                 let (has_pivot, has_undo) = (step.is_irreversible(), step.is_compensable());
-                Family { has_pivot, lasting, has_approval: step.two_people, has_undo, starts_a_pivot: false }
+                Family { has_pivot, lasting, has_approval: step.two_people, has_undo, starts_a_final_effect: false }
             }
             NodeKind::Child { contract, definition } if self.is_detached() => {
-                let Family { has_pivot, starts_a_pivot, .. } = definition.family();
-                let starts_a_pivot = has_pivot || starts_a_pivot;
-                Family { lasting: Some(Lasting::Start(contract.name)), starts_a_pivot, ..Family::NOTHING }
+                let Family { has_pivot, has_undo, starts_a_final_effect, .. } = definition.family();
+                let starts_a_final_effect = has_pivot || has_undo || starts_a_final_effect;
+                Family { lasting: Some(Lasting::Start(contract.name)), starts_a_final_effect, ..Family::NOTHING }
             }
             NodeKind::Child { definition, .. } => definition.family(),
             _ => Family::NOTHING,
@@ -92,7 +93,7 @@ impl Definition {
             all.has_pivot |= call.has_pivot;
             all.has_approval |= call.has_approval;
             all.has_undo |= call.has_undo;
-            all.starts_a_pivot |= call.starts_a_pivot;
+            all.starts_a_final_effect |= call.starts_a_final_effect;
             if all.lasting.is_none() {
                 all.lasting = call.lasting;
             }

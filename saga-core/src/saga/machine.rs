@@ -131,8 +131,10 @@ macro_rules! conditions {
 
 conditions! {
     is_half_done(repeats);
-    is_retried_after_completion();
-    retries_a_pivot();
+    never_undoes();
+    never_joins();
+    is_retried_after_completion(is_a_retry);
+    retries_a_pivot(has_same_input);
     detaches_too_early();
     spins(has_same_input);
     shares_a_signal();

@@ -4,7 +4,7 @@
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
-use crate::model::{Graph, GraphNode, Kind, Returned, SagaModel, Site, place_of};
+use crate::model::{Fork, Graph, GraphNode, Kind, On, Returned, SagaModel, Site, place_of};
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use std::ops::RangeInclusive;
@@ -38,8 +38,13 @@ fn questions(
         let (node, repeats) = (compound.node, compound.repeats);
         ask(&compound.at, quote!(is_half_done(#node, #repeats)), &messages::half_done(&compound.name, handle));
     }
+    for join in graph.compounds.iter().filter(|compound| may_never_join(graph, compound.node)) {
+        let node = join.node;
+        ask(&join.at, quote!(never_joins(#node)), &messages::NEVER_JOINS);
+    }
     // A part does not know what follows it.
-    let can_fail = !saga.is_part && graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
+    let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
+    let can_fail = !saga.is_part && (returns_an_error || saga.settings.get("deadline").is_some());
     let answers =
         graph.paths.iter().any(|path| path.segments.last().is_some_and(|last| last.ident == "answer_request"));
     let retries = loops_with_an_early_exit(graph);
@@ -48,19 +53,20 @@ fn questions(
             Kind::Site(site) => site,
             Kind::Again { has_same_input } => {
                 ask(&node.at, quote!(spins(#index, #has_same_input)), &messages::SPINS);
-                if *has_same_input {
-                    ask(&node.at, quote!(retries_a_pivot(#index)), &messages::PIVOT_RETRIED);
-                }
+                ask(&node.at, quote!(retries_a_pivot(#index, #has_same_input)), &messages::PIVOT_RETRIED);
+                continue;
+            }
+            Kind::Block => {
+                ask(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
                 continue;
             }
             _ => continue,
         };
         if retries.iter().any(|nodes| nodes.contains(&index)) && site.generics.is_none() && site.undone.is_none() {
-            ask(
-                &node.at,
-                quote!(is_retried_after_completion(#index)),
-                &messages::completed_and_retried(&node.at, handle),
-            );
+            let mut around = retries.iter().filter(|nodes| nodes.contains(&index));
+            let is_a_retry = site.repeats && around.any(|nodes| fails_when_exhausted(graph, *nodes.start()));
+            let warning = messages::completed_and_retried(&node.at, handle, graph.is_call_of(site, "start_detached"));
+            ask(&node.at, quote!(is_retried_after_completion(#index, #is_a_retry)), &warning);
         }
         if can_fail && (site.is_part || site.child.is_some() && !node.next.is_empty()) {
             ask(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT);
@@ -96,6 +102,27 @@ fn loops_with_an_early_exit(graph: &Graph) -> Vec<RangeInclusive<usize>> {
         edges.clone().any(|(from, to)| from != *nodes.start() && inside(from) && !inside(to) && !is_error(to))
     };
     back.map(|(last, head)| head..=last).filter(has_an_exit).collect()
+}
+
+/// Whether the body returns an error as soon as the `for` loop at `head` has run out of items.
+fn fails_when_exhausted(graph: &Graph, head: usize) -> bool {
+    graph.loop_ends.iter().filter(|(of, _)| *of == head).any(|(_, end)| {
+        let mut next = graph.nodes[end.from].next.iter().filter(|edge| edge.to != head && edge.label == end.label);
+        next.any(|edge| {
+            [end.on, On::Any].contains(&edge.on) && matches!(graph.nodes[edge.to].kind, Kind::Return(Returned::Err))
+        })
+    })
+}
+
+/// Whether the node is the fork of a `join!` with a branch that calls a part, or has an end to which nothing leads.
+fn may_never_join(graph: &Graph, node: usize) -> bool {
+    let is_join = |fork: &&Fork| fork.nodes.start == node + 1 && !fork.is_first && !fork.is_per_item;
+    let is_reached = |end: usize| graph.nodes[node..end].iter().flat_map(|from| &from.next).any(|edge| edge.to == end);
+    graph.forks.iter().filter(is_join).flat_map(|fork| fork.nodes.clone()).any(|inner| match &graph.nodes[inner].kind {
+        Kind::Site(site) => site.is_part,
+        Kind::BranchEnd => !is_reached(inner),
+        _ => false,
+    })
 }
 
 fn may_wait(site: &Site) -> bool {

@@ -295,7 +295,8 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
 /// One assertion per place that can be at fault, each at the user's own tokens, so that each is reported by itself.
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
-    let leaves = places.filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok)));
+    let leaves = places
+        .filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok) | Kind::Block));
     // One call may have several nodes. They share a constant, which ends at its first error.
     let mut constants: Vec<(String, Vec<TokenStream>)> = Vec::new();
     for (index, node) in leaves {

@@ -132,7 +132,9 @@ pub(crate) static EXIT: Replayed = Replayed {
     instead: "return an error",
 };
 pub(crate) static WORK: Replayed = happens("move it into a step");
-pub(crate) static LIMIT: Replayed = happens("declare `timeout = \"..\"` on the step, or add `.within(..)` to the wait");
+pub(crate) static LIMIT: Replayed = happens(
+    "declare `timeout = \"..\"` on a step, add `.within(..)` to a wait, or put a child and a `sleep` into `first!`",
+);
 
 // ---- branches
 

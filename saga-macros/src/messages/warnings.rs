@@ -19,18 +19,28 @@ pub(crate) fn half_done(compound: &str, handle: &Ident) -> Warning {
     ))
 }
 
+pub(crate) const NEVER_UNDOES: Warning = HalfDone.says(
+    "this block returns `Ok` also if a step is refused after another one has completed, so nothing is undone: return that \
+     error from the block with `?`",
+);
+
+pub(crate) const NEVER_JOINS: Warning = EndlessBranch.says(
+    "one of these branches never returns `Ok`, and `join!` waits for all of them, so the calls after it never run: use \
+     `first!`, which stops the other branches when one ends",
+);
+
 pub(crate) fn shared_signal(signal: &impl ToTokens) -> Warning {
     let signal = written(signal);
     SharedSignal.with(format!(
         "another branch also waits for `{signal}`, and either may take the other's signal: add \
-         `#[signal(matching = field)]` to `{signal}` and `.matching(&value)` to each wait, or `.any()` if any will do"
+         `#[signal(matching = field)]` to `{signal}` and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
     ))
 }
 
 pub(crate) fn shared_signal_in_a_part(part: &str) -> Warning {
     SharedSignal.with(format!(
         "`{part}` waits for a signal that another branch also waits for, and either may take the other's signal: add \
-         `#[signal(matching = field)]` to the signal and `.matching(&value)` to each wait, or `.any()` if any will do"
+         `#[signal(matching = field)]` to the signal and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
     ))
 }
 
@@ -48,8 +58,8 @@ pub(crate) fn updated_in_a_branch(name: &Ident, is_race: bool) -> Warning {
 }
 
 pub(crate) const DETACHED_PIVOT: Warning = DetachedPivot.says(
-    "this call starts a detached saga with an irreversible step, and this saga can still be refused afterwards, which does \
-     not stop that run: start it after the last step that can fail",
+    "this saga can still be refused or time out after it has started this detached saga, whose effects then stay: start it \
+     after the last call that can fail, or run it as a `child`",
 );
 
 pub(crate) const SPINS: Warning = BusyLoop.says(
@@ -169,16 +179,20 @@ pub(crate) const ASKS_AT_ONCE: Warning = BusyLoop
     .says("this loop asks again at once, until the run's journal is full: add `sleep(cx, seconds(30)).await` to it");
 
 pub(crate) const PIVOT_RETRIED: Warning = RepeatedEffect.says(
-    "a call was refused after an irreversible step, and the next turn has the same input, so it repeats that step: \
+    "a call was refused after an irreversible step, and the next turn repeats that step: \
      retry only the refused call, or declare it `retriable`",
 );
 
-pub(crate) fn completed_and_retried(callee: &impl ToTokens, handle: &Ident) -> Warning {
+pub(crate) fn completed_and_retried(callee: &impl ToTokens, handle: &Ident, is_detached: bool) -> Warning {
     let callee = written(callee);
-    RepeatedEffect.with(format!(
-        "if a later call is refused, the loop calls `{callee}` again although it has completed: call it before the loop, \
-         or put it into one `undo_on_error!({handle}, {{ .. }})` with that call"
-    ))
+    RepeatedEffect.with(if is_detached {
+        format!("each retry of this loop starts `{callee}` again: start it before or after the loop")
+    } else {
+        format!(
+            "each retry of this loop calls `{callee}` again although it has completed: call it before the loop, or put it \
+             into one `undo_on_error!({handle}, {{ .. }})` that returns an error when the loop has to retry"
+        )
+    })
 }
 
 pub(crate) fn called_again(callee: &Ident) -> Warning {
@@ -223,6 +237,11 @@ pub(crate) const ATTEMPT_OUTLASTS_THE_DEADLINE: Warning = OutlastsDeadline.says(
 
 pub(crate) const FILTERED: Warning = EffectLeftBehind.says(
     "`.filter(..)` drops the evidence, but the effect stays: use `match`, and `undo(cx, ..).await?` what is not wanted",
+);
+
+pub(crate) const COLLECTED: Warning = EffectLeftBehind.says(
+    "if one result is an error, this drops the evidence of the others, and their effects stay: write `?` in the branch \
+     and add `fail fast`, or loop over the results and `undo` each",
 );
 
 pub(crate) fn left_behind(name: &str, handle: &Ident) -> Warning {

@@ -15,6 +15,8 @@ pub(crate) struct Graph {
     /// The parts and branches that it calls, the inner ones first.
     pub(crate) compounds: Vec<Compound>,
     pub(crate) forks: Vec<Fork>,
+    /// The head of each `for` loop, and where the flow stands when its items have run out.
+    pub(crate) loop_ends: Vec<(usize, Exit)>,
     /// The calls whose evidence a part returns.
     pub(crate) returned: Vec<usize>,
     /// Each `undo` of a parameter of the part, and the step in that parameter's type.
@@ -123,6 +125,8 @@ pub(crate) struct Site {
     pub(crate) chooses: bool,
     /// The call of a part.
     pub(crate) is_part: bool,
+    /// Whether its arguments use no variable of the loops around it.
+    pub(crate) repeats: bool,
 }
 
 impl Site {
@@ -264,7 +268,11 @@ impl Graph {
 
     /// Whether it is a wait for a request.
     pub(crate) fn is_request(&self, site: &Site) -> bool {
-        site.generics.is_some() && self.paths[site.path].segments.last().is_some_and(|last| last.ident == "request")
+        site.generics.is_some() && self.is_call_of(site, "request")
+    }
+
+    pub(crate) fn is_call_of(&self, site: &Site, name: &str) -> bool {
+        self.paths[site.path].segments.last().is_some_and(|last| last.ident == name)
     }
 
     /// The types of the requests that the body waits for, each once.
@@ -296,7 +304,16 @@ impl Graph {
     /// Adds the start of the saga that follows an undo. It hangs on the first state, because an undo can begin anywhere.
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
         let (path, child) = (self.path(start_detached), Some(self.path(saga)));
-        let site = Site { path, child, generics: None, undone: None, bounded: true, chooses: false, is_part: false };
+        let site = Site {
+            path,
+            child,
+            generics: None,
+            undone: None,
+            bounded: true,
+            chooses: false,
+            is_part: false,
+            repeats: false,
+        };
         let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
     }

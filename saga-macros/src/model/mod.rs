@@ -24,7 +24,7 @@ pub(crate) use branches::{Branches, is_first};
 pub(crate) use calls::{answers_with_a_result, called, child_called, is_request, starts_a_run, step_called};
 #[cfg(test)]
 pub(crate) use graph::GraphEdge;
-pub(crate) use graph::{Extent, Graph, GraphNode, Kind, On, Returned, Site, Source, alias};
+pub(crate) use graph::{Extent, Fork, Graph, GraphNode, Kind, On, Returned, Site, Source, alias};
 pub(crate) use krate::krate_span;
 pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};
 pub(crate) use patterns::{cover, fit};

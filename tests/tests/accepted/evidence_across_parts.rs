@@ -67,3 +67,25 @@ pub async fn a_child_without_an_undo_needs_no_keeps(cx: &mut Saga, page: u64) ->
     child(cx, batch()).await?;
     again(cx, a_child_without_an_undo_needs_no_keeps(page + 1)).await
 }
+
+#[part]
+async fn first_free(cx: &mut Saga, ids: &[u64]) -> Result<Option<Done<reserve>>, Refusal> {
+    for id in ids {
+        if let Ok(slot) = reserve(cx, *id).await {
+            return Ok(Some(slot));
+        }
+    }
+    Ok(None)
+}
+
+/// `None` from a part means that the effect was never made, as it does from a step.
+#[saga(version = 1, owner = "me", parts(first_free))]
+pub async fn waits_for_a_free_slot(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Refusal> {
+    match first_free(cx, &ids).await? {
+        Some(slot) => Ok(slot.into_inner()),
+        None => {
+            sleep(cx, days(1)).await;
+            again(cx, waits_for_a_free_slot(ids)).await
+        }
+    }
+}

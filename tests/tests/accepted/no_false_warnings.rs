@@ -120,3 +120,54 @@ pub async fn race_without_a_value(cx: &mut Saga) -> Result<(), Refusal> {
     .await?;
     Ok(())
 }
+
+/// The loop ends well when its items have run out, so its calls are instalments and no retries.
+#[saga(version = 1, owner = "me")]
+pub async fn instalments(cx: &mut Saga) -> Result<(), Refusal> {
+    for _ in 0..3 {
+        reserve(cx, 1).await?;
+        if signal::<Feedback>(cx).within(days(30)).await.is_some() {
+            return Ok(());
+        }
+    }
+    Ok(())
+}
+
+/// The condition shows that the assignment overwrites no evidence.
+#[saga(version = 1, owner = "me")]
+pub async fn keeps_the_first_match(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+    let mut winner = None;
+    for id in ids {
+        let slot = reserve(cx, id).await?;
+        if winner.is_none() && *slot > 1 {
+            winner = Some(slot);
+        } else {
+            undo(cx, slot).await?;
+        }
+    }
+    publish_reserved(cx, winner.ok_or(Refusal::No)?).await?;
+    Ok(())
+}
+
+/// The error undoes the branches whose evidence `collect` has dropped.
+#[saga(version = 1, owner = "me")]
+pub async fn collects_and_fails(cx: &mut Saga) -> Result<usize, Refusal> {
+    let results = all!(cx, id in [1, 2] => { Ok::<_, Refusal>(reserve(cx, id).await) }).await?;
+    match results.into_iter().collect::<Result<Vec<_>, _>>() {
+        Ok(slots) => Ok(slots.len()),
+        Err(_) => Err(Refusal::No),
+    }
+}
+
+/// A turn that has published skips the step, so the retry does not repeat it.
+#[saga(version = 1, owner = "me")]
+pub async fn retries_only_the_rest(cx: &mut Saga, is_published: bool) -> Result<(), Refusal> {
+    if !is_published {
+        publish(cx, 1).await?;
+    }
+    if look(cx).await.is_err() {
+        sleep(cx, days(1)).await;
+        return again(cx, retries_only_the_rest(true)).await;
+    }
+    Ok(())
+}

@@ -90,7 +90,7 @@ pub async fn agency(cx: &mut Saga) -> Result<(), PlainFailure> {
     child(cx, with_commission()).await.map_err(plain)
 }
 
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", allow(detached_pivot))]
 pub async fn tour(cx: &mut Saga, deposits: Vec<u64>, through_an_agency: bool) -> Result<(), PlainFailure> {
     reserve(cx, "a seat").await.map_err(plain)?;
     for cents in deposits {

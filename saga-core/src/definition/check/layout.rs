@@ -299,7 +299,7 @@ impl Layout {
         found
     }
 
-    const fn can_fail_after(&self, definition: &Definition, block: usize, index: usize) -> bool {
+    pub(super) const fn can_fail_after(&self, definition: &Definition, block: usize, index: usize) -> bool {
         let (inside, failed) = (self.inside(block), self.last_of(block));
         let others = self.concurrent_with(index, self.forks.and(inside));
         let next = definition.successors(index, Follow::Done).or(others.without(self.branch_ends));

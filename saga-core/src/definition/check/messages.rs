@@ -256,8 +256,12 @@ impl Checked {
                 "` has completed: wrap that part or those branches in `undo_on_error!(cx, { .. }).await`",
             ]);
         }
-        let text = if is_child { text.and(&[": "]) } else { text.and(&[": pass its result to `undo` first, or, "]) };
-        text.and(&["if it is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"])
+        let remedy = if is_child {
+            ": put the child and the calls that can be refused after it into one `undo_on_error!`, or, "
+        } else {
+            ": pass its result to `undo` first, or, "
+        };
+        text.and(&[remedy, "if it is meant to stay, add `keeps(", name, ")` to `#[saga(..)]`"])
     }
 }
 

@@ -70,20 +70,57 @@ impl Checked {
         })
     }
 
+    /// Whether a step of the `undo_on_error!` block at `index` can be refused after another one has completed, and the
+    /// block never fails then.
+    pub(crate) const fn never_undoes(&self, index: usize) -> bool {
+        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);
+        let inside = layout.inside(block);
+        let refusable = nodes_where!(definition, kind if kind.can_be_refused() && kind.has_an_undo()).and(inside);
+        let (mut calls, mut has_a_later_one) =
+            (nodes_where!(definition, kind if kind.has_an_undo()).and(inside), false);
+        while let Some(call) = calls.pop() {
+            if layout.can_fail_after(definition, block, call) {
+                return false;
+            }
+            let beside = layout.concurrent_with(call, layout.forks.and(inside));
+            let next = definition.successors(call, Follow::Done).or(beside);
+            has_a_later_one |= definition.reach(next, States::ALL.without(inside), Follow::Possible).meets(refusable);
+        }
+        // The block may undo by itself.
+        has_a_later_one && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
+    }
+
+    /// Whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
+    pub(crate) const fn never_joins(&self, index: usize) -> bool {
+        let (definition, layout, fork) = (self.definition, &self.analysis.layout, self.span(index).0);
+        let ends = layout.ends_of(fork);
+        let joins = self.successors_of(ends);
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
+        let unreached = ends.without(definition.reach(States::one(fork), ends, Follow::Possible));
+        self.successors_of(unreached).covers(joins)
+            && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
+    }
+
+    const fn successors_of(&self, mut nodes: States) -> States {
+        let mut next = States::NONE;
+        while let Some(node) = nodes.pop() {
+            next = next.or(self.definition.successors(node, Follow::Done));
+        }
+        next
+    }
+
     /// The nodes that a run reaches if no call is refused.
     const fn without_refusals(&self) -> States {
         let (definition, start) = (self.definition, States::one(0));
         // There is a `Joined` for each way in which the branches may end together.
-        let mut ends = self.analysis.layout.branch_ends.without(definition.reach(start, States::NONE, Follow::Done));
-        let mut joined = States::NONE;
-        while let Some(end) = ends.pop() {
-            joined = joined.or(definition.successors(end, Follow::Done));
-        }
+        let ends = self.analysis.layout.branch_ends.without(definition.reach(start, States::NONE, Follow::Done));
+        let joined = self.successors_of(ends);
         definition.reach(start, joined, Follow::Done).without(joined)
     }
 
-    /// Whether a call here has completed in a loop that goes round only if a later call is refused, and then repeats it.
-    pub(crate) const fn is_retried_after_completion(&self, index: usize) -> bool {
+    /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round only
+    /// after a refusal, or if the macro says that it `is_a_retry`.
+    pub(crate) const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
         let effects =
             nodes_where!(definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
@@ -95,7 +132,7 @@ impl Checked {
             let (mut heads, next) = (heads.and(States::range(0, call)), definition.successors(call, Follow::Done));
             while let Some(head) = heads.pop() {
                 let stop = States::range(0, head).or(States::ALL.without(happy));
-                if !definition.reach(next, stop, Follow::Done).has(head)
+                if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
                     && Search::lasts_until(definition, &self.analysis.layout, self.notes, call, head)
                 {
                     return true;
@@ -105,9 +142,9 @@ impl Checked {
         false
     }
 
-    /// Whether the turn ends here only because of a refusal after an irreversible step. With the same input, the next
-    /// turn repeats that step.
-    pub(crate) const fn retries_a_pivot(&self, index: usize) -> bool {
+    /// Whether the turn ends here only because of a refusal after an irreversible step, and the next turn repeats that
+    /// step: it has the same input, or no input avoids the step.
+    pub(crate) const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
         let (mut pivots, ends) =
             (self.analysis.layout.pivots.and(happy), nodes_where!(definition, kind if kind.is_mark(AGAIN)));
@@ -115,6 +152,8 @@ impl Checked {
             let next = definition.successors(pivot, Follow::Done);
             if definition.reach(next, States::NONE, Follow::Possible).meets(self.nodes(index))
                 && !definition.reach(next, States::ALL.without(happy), Follow::Done).meets(ends)
+                && (has_same_input
+                    || !definition.reach(States::one(0), States::one(pivot), Follow::Possible).meets(self.nodes(index)))
             {
                 return true;
             }
@@ -122,7 +161,7 @@ impl Checked {
         false
     }
 
-    /// Whether a detached saga with a pivot is started here, and this saga may still be refused.
+    /// Whether a detached saga with a final effect is started here, and this saga may still be refused or time out.
     pub(crate) const fn detaches_too_early(&self, index: usize) -> bool {
         let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
         let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
@@ -131,9 +170,13 @@ impl Checked {
         let waits = nodes_where!(definition, NodeKind::Signal { .. });
         let mut nodes = self.nodes(index);
         while let Some(node) = nodes.pop() {
-            if definition.nodes[node].kind.family().starts_a_pivot {
+            if definition.nodes[node].kind.family().starts_a_final_effect {
                 let later = definition.after(States::one(node), Follow::Done);
-                if later.meets(errors) && (!stakes.is_empty() || later.meets(waits.or(pivots))) {
+                let may_time_out = definition.deadline.is_some()
+                    && later.meets(waits)
+                    && !stakes.is_empty()
+                    && self.analysis.pivots.at(node).is_none();
+                if may_time_out || later.meets(errors) && (!stakes.is_empty() || later.meets(waits.or(pivots))) {
                     return true;
                 }
             }

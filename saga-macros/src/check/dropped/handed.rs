@@ -4,7 +4,7 @@ use super::held::{Call, CallId, Value};
 use super::syntax::{ends_in, gives_a_result};
 use super::{Inside, Reading, Walk};
 use crate::messages;
-use crate::model::{Branches, called, cover, is_first, mentions, step_called};
+use crate::model::{Branches, arguments, called, cover, is_first, mentions, step_called};
 use quote::ToTokens;
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -254,6 +254,10 @@ impl Walk<'_> {
         {
             self.errors.warn_if(name.span(), &is_answer, messages::answer_unread(&name, &call.method));
         }
+        // Without a type, `collect` may also give a `Vec` of the results.
+        if on.is_mixed() && of(&["collect"]) && is_a_result(&call.turbofish) {
+            return Value { collected: Some(call.method.span()), ..on };
+        }
         if of(&[
             "map_err",
             "ok",
@@ -368,6 +372,11 @@ impl Walk<'_> {
             self.warn(name.span(), lost, messages::bound_over(name, self.handle));
         }
     }
+}
+
+fn is_a_result(turbofish: &Option<syn::AngleBracketedGenericArguments>) -> bool {
+    let ty = turbofish.as_ref().and_then(|turbofish| turbofish.args.first());
+    matches!(ty, Some(syn::GenericArgument::Type(ty)) if arguments(ty, "Result").is_some())
 }
 
 fn is(argument: Option<&Expr>, name: &Ident) -> bool {

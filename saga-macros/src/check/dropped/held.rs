@@ -3,9 +3,11 @@
 //! Decides what is there and who holds it. Knows no syntax but patterns.
 
 use super::sides::Sides;
+use crate::lint::Warning;
+use crate::messages;
 use proc_macro2::Span;
 use std::collections::{BTreeMap, BTreeSet};
-use syn::{Ident, Pat, PatTuple, Path};
+use syn::{Expr, Ident, Pat, PatTuple, Path};
 
 /// A call in the body, by its number.
 pub(super) type CallId = usize;
@@ -46,6 +48,8 @@ pub(super) struct Value {
     pub(super) out_of_date: bool,
     /// It is the value of this `first!`.
     pub(super) decided: Option<Span>,
+    /// It is a list of results that this `collect` has turned into one `Result`.
+    pub(super) collected: Option<Span>,
     /// Those of a tuple.
     pub(super) parts: Vec<Value>,
     /// Any number of them, from one call.
@@ -68,6 +72,7 @@ impl Value {
         self.partly |= other.partly;
         self.picked |= other.picked;
         self.decided = self.decided.or(other.decided);
+        self.collected = self.collected.or(other.collected);
         if self.parts.len() == other.parts.len() {
             self.parts = self.parts.into_iter().zip(other.parts).map(|(left, right)| left.and(right)).collect();
         } else if self.parts.is_empty() {
@@ -103,6 +108,8 @@ pub(super) struct State {
     pub(super) standing: BTreeSet<CallId>,
     /// Those that were not chosen: `let best = if .. { ritz } else { savoy };`. No variable leads to them any more.
     pub(super) passed_over: BTreeSet<CallId>,
+    /// Those whose evidence was dropped because another branch was refused, each with its warning for a path that returns `Ok`.
+    pub(super) abandoned: BTreeMap<CallId, (Span, Warning)>,
     pub(super) names: BTreeMap<String, Value>,
     /// Variables that still hold an effect on one way, where another way has handed it to another variable.
     pub(super) left_in: BTreeMap<String, CallId>,
@@ -121,6 +128,7 @@ impl State {
             both.there.extend(other.there);
             both.standing.extend(other.standing);
             both.passed_over.extend(other.passed_over);
+            both.abandoned.extend(other.abandoned);
             both.left_in.extend(other.left_in);
             both.ended_in.extend(other.ended_in);
             for (name, value) in other.names {
@@ -193,6 +201,15 @@ impl State {
     pub(super) fn refused(&mut self, calls: &[Call], answers: &BTreeSet<CallId>) {
         for call in answers {
             self.there.extend(calls[*call].left.iter().map(|left| (*left, Some(*call))));
+        }
+    }
+
+    /// This variable is `None`, so an assignment to it overwrites nothing.
+    pub(super) fn holds_nothing(&mut self, option: &Expr) {
+        if let Expr::Path(path) = option
+            && let Some(value) = path.path.get_ident().and_then(|name| self.names.get_mut(&name.to_string()))
+        {
+            value.evidence.clear();
         }
     }
 
@@ -282,6 +299,9 @@ impl State {
     /// There is nothing in it: what it would have held was refused, or never made. Of a list only one was.
     fn is_none(&mut self, calls: &[Call], value: &Value) {
         self.refused(calls, &value.answers);
+        if let Some(at) = value.collected {
+            self.abandoned.extend(value.answers.iter().map(|call| (*call, (at, messages::COLLECTED))));
+        }
         if !value.is_mixed() {
             self.settle(value);
         }

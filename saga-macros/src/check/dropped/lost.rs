@@ -1,6 +1,7 @@
 //! What a statement drops or a name hides: evidence, refusals, and the answers of people and of questions.
 
 use super::held::{CallId, Value};
+use super::sides::Sides;
 use super::syntax::{ends_in, gives_a_result};
 use super::{Reading, Walk};
 use crate::messages;
@@ -63,6 +64,20 @@ impl Walk<'_> {
         } else {
             for (is_answer, name) in given.iter().filter_map(|call| self.asks(*call)).collect::<Vec<_>>() {
                 self.errors.warn_if(name.span(), &is_answer, messages::answer_dropped(&name));
+            }
+        }
+    }
+
+    /// Notes the results of branches that this arm has `_` for, and that may be `Ok` while another one is `Err`. Asked where
+    /// the `match` undoes something, and so wants all or none.
+    pub(super) fn left_by_a_wildcard(&mut self, pat: &Pat, results: &Value, sides: &Sides) {
+        for (number, result) in results.parts.iter().enumerate().filter(|(number, _)| sides.may_be_ok_alone(*number)) {
+            let part = if let Pat::Tuple(parts) = pat { parts.elems.get(number) } else { Some(pat) };
+            if let (Some(Pat::Wild(wild)), Some(call)) = (part, result.answers.first())
+                && let Some(step) = self.calls[*call].step.as_ref().and_then(|step| step.segments.last())
+            {
+                let warning = messages::left_without_a_name(&step.ident, self.handle);
+                self.state.abandoned.insert(*call, (wild.span(), warning));
             }
         }
     }

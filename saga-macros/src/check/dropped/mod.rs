@@ -231,6 +231,9 @@ impl Walk<'_> {
                         Pat::Wild(_) => self.state.refused(&self.calls, &looked_at.answers),
                         _ => self.state.bind(&mut self.calls, pat, looked_at.clone()),
                     }
+                    if mentions(choice.to_token_stream(), "undo") {
+                        self.left_by_a_wildcard(pat, &looked_at, &here);
+                    }
                     guarded |= guard.is_some() && cover(pat).ok;
                     if let Pat::Tuple(parts) = pat {
                         self.state.left_out(&self.calls, parts, &looked_at, &here);
@@ -297,6 +300,9 @@ impl Walk<'_> {
                 let good = call.method == "is_ok" || call.method == "is_some";
                 let refused = if good { &mut otherwise } else { &mut self.state };
                 refused.refused(&self.calls, &hides);
+                if call.method == "is_none" || call.method == "is_some" {
+                    refused.holds_nothing(&call.receiver);
+                }
                 otherwise
             }
             _ => {
@@ -314,6 +320,11 @@ impl Walk<'_> {
         }
         if self.returns_evidence && !says_no(expr, self.early) {
             self.handed_on.extend(value.all().into_iter().filter(|call| self.calls[*call].hears.is_none()));
+        }
+        if self.reading == Reading::First && !self.state.over && !says_no(expr, self.early) {
+            for (call, (at, warning)) in std::mem::take(&mut self.state.abandoned) {
+                self.warn(at, call, warning);
+            }
         }
         if self.reading == Reading::Second && !says_no(expr, self.early) {
             self.state.refused(&self.calls, &value.hides);

@@ -25,6 +25,11 @@ impl Sides {
         matched
     }
 
+    /// Whether this part may be `Ok` while another one is `Err`.
+    pub(super) fn may_be_ok_alone(&self, part: usize) -> bool {
+        self.0.iter().any(|way| way.get(part) == Some(&Some(true)) && way.contains(&Some(false)))
+    }
+
     pub(super) fn may_be_ok(&self, part: usize) -> bool {
         self.0.iter().any(|way| way.get(part) == Some(&Some(true)))
     }

@@ -24,7 +24,7 @@ impl Walk<'_> {
             self.refuse_what_outlives_a_branch(branches, !is_block(mac));
         }
         if let (Branches::Join(blocks), true) = (branches, is_block(mac)) {
-            return self.undone_on_error(&blocks[0], from);
+            return self.undone_on_error(&blocks[0], mac, from);
         }
         if branches.race(mac) {
             from = vec![exit(self.graph.place(Kind::Race, quote!(), from))];
@@ -46,8 +46,8 @@ impl Walk<'_> {
     }
 
     /// The errors of the block pass one node, at which its calls are undone.
-    fn undone_on_error(&mut self, block: &Block, from: Frontier) -> (Outcome, Holds) {
-        let start = self.graph.place(Kind::Block, quote!(), from);
+    fn undone_on_error(&mut self, block: &Block, mac: &Macro, from: Frontier) -> (Outcome, Holds) {
+        let start = self.graph.place(Kind::Block, mac.path.to_token_stream(), from);
         let (mut ended, early, holds) = self.inside(block, start);
         ended.join(early);
         let Outcome { ok, err, other } = ended;

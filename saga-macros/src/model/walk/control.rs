@@ -231,6 +231,7 @@ impl Walk<'_> {
         let mut ends = if sure && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
         self.graph.connect(end, head);
         settle(&mut ends, &self.drained(&list, head, head));
+        self.graph.loop_ends.extend(ends.iter().map(|end| (head, end.clone())));
         let mut outcome = self.exit_scope();
         outcome.other.extend(ends);
         outcome

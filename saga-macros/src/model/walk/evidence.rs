@@ -172,12 +172,10 @@ impl Holds {
 
     /// What was never made if the value matches none of `earlier`, and matches `pat`.
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
+        let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
-            Holds::Attempt(inner)
-                if pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok) =>
-            {
-                inner.settles()
-            }
+            // A part that drops evidence, and returns `None` in its place, gets a warning of its own.
+            Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
                     let unguarded = earlier.iter().filter(|pat| !matches!(pat, Pat::Guard(_)));

@@ -10,6 +10,9 @@ use syn::{Expr, ExprAwait, Ident, Macro};
 /// Methods that put a value into their receiver.
 const WRITERS: &[&str] = &["push", "push_back", "push_front", "insert", "extend", "replace", "get_or_insert"];
 
+/// Methods that change their receiver through a shared reference.
+const INTERIOR_WRITERS: &[&str] = &["lock", "borrow_mut", "fetch_add", "fetch_sub"];
+
 impl Walk<'_> {
     pub(super) fn refuse_what_outlives_a_branch(&mut self, branches: &Branches, is_race: bool) {
         for block in branches.blocks() {
@@ -54,7 +57,7 @@ struct Found {
     /// Passed to a step by value.
     given: Vec<Ident>,
     written: Vec<Ident>,
-    /// Changed with an operator such as `+=`.
+    /// Changed with an operator such as `+=`, or through a lock or a cell.
     updated: Vec<Ident>,
     calls_steps: bool,
 }
@@ -87,6 +90,11 @@ impl Visit<'_> for Found {
             && is_update(update.op)
         {
             self.updated.extend(variable(&update.left));
+        }
+        if let Expr::MethodCall(call) = expr
+            && INTERIOR_WRITERS.iter().any(|name| call.method == name)
+        {
+            self.updated.extend(variable(&call.receiver));
         }
         self.written.extend(written.filter(|name| *name != self.handle));
         visit::visit_expr(self, expr);

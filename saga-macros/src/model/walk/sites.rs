@@ -79,9 +79,13 @@ impl Walk<'_> {
 
     /// `call` is all of its tokens.
     pub(super) fn add_compound(&mut self, node: usize, name: String, at: TokenStream, call: &TokenStream) {
-        let repeats = !self.loop_names.iter().any(|name| mentions(call.clone(), name));
-        self.graph.compounds.push(Compound { node, at, name, is_propagated: false, repeats });
+        self.graph.compounds.push(Compound { node, at, name, is_propagated: false, repeats: self.repeats(call) });
         self.leaves_out = true;
+    }
+
+    /// Whether a call uses no variable of the loops around it.
+    fn repeats(&self, call: &impl ToTokens) -> bool {
+        !self.loop_names.iter().any(|name| mentions(call.to_token_stream(), name))
     }
 
     /// Sets `placed` to the node of a call whose value is a `Result`.
@@ -185,8 +189,9 @@ impl Walk<'_> {
         let path = self.graph.path(&path);
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();
+        let repeats = self.repeats(call);
         let site =
-            |undone: Option<usize>| Site { path, bounded, chooses, generics: generics.clone(), child, undone, is_part };
+            |undone| Site { path, bounded, chooses, generics: generics.clone(), child, undone, is_part, repeats };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         *placed = (!value_is_plain).then_some(node);
         self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));

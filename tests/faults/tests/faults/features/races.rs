@@ -174,7 +174,7 @@ fn a_person_settles_the_unknown_outcome_of_a_loser_and_cannot_send_it_again() {
 
 #[test]
 fn a_detached_run_outlives_the_undo_of_its_starter_and_another_follows_that() {
-    #[saga(version = 1, owner = "me", after_undo = booking())]
+    #[saga(version = 1, owner = "me", after_undo = booking(), allow(detached_pivot))]
     pub async fn starter(cx: &mut Saga) -> Result<u64, Failed> {
         start_detached(cx, booking()).await;
         Ok(*pay(cx, "refused").await?)
