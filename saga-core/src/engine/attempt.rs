@@ -11,22 +11,20 @@ use crate::saga::AttemptCx;
 use crate::saga::table::{AnyStep, AttemptFuture, Attempted, Material};
 use std::fmt::Write as _;
 use std::future::Future;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 use tracing::Instrument;
 
 /// Runs an attempt to its end, its time limit, or its panic. Dropping the future gives the attempt up.
-pub(crate) fn perform<P: Send + Sync + 'static>(
-    step: &dyn AnyStep<P>,
-    environment: Arc<P>,
+pub(crate) fn perform(
+    step: &dyn AnyStep,
     phase: Phase,
     cx: AttemptCx,
     material: Material,
-) -> impl Future<Output = Result<Attempted, DecodeError>> + Send + use<P> {
+) -> impl Future<Output = Result<Attempted, DecodeError>> + Send + use<> {
     let (contract, span) = (step.contract(), cx.span.clone());
     // What it needs is moved there at once, and not kept here too.
-    let attempt = step.attempt(environment, phase, cx, material);
+    let attempt = step.attempt(phase, cx, material);
     timed(contract, phase, attempt).instrument(span)
 }
 

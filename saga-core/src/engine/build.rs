@@ -23,6 +23,7 @@ use crate::saga::table::AnyStep;
 use crate::store::{Store, StoreError, WorkerId, limits, rules};
 use std::fmt;
 use std::ops::Deref;
+use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -101,7 +102,7 @@ pub enum BuildError {
 pub struct EngineBuilder<P> {
     store: Arc<dyn Store>,
     environment: Arc<P>,
-    registry: Registry<P>,
+    registry: Registry,
     twice: Option<(&'static str, u32)>,
     settings: Settings,
     notifier: Option<Arc<dyn AnyNotifier>>,
@@ -120,7 +121,7 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Registers a saga, so that this worker can run it. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
-        if !self.registry.add::<S>() {
+        if !self.registry.add::<S, P>(&self.environment) {
             self.twice = Some((S::DEFINITION.name, S::DEFINITION.version));
         }
         self
@@ -151,28 +152,30 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// For the simulator: chance that can be had again, and another hand on every step. The steps keep their environment, so that the engine has none.
-    /// `worker`: no two draw the same identities.
+    /// For the simulator: repeatable randomness, and a wrapper around every step. No two values of `worker` draw the same identities.
     #[cfg(feature = "simulate")]
     pub(crate) fn simulated(
         self,
         worker: u32,
-        wrap: impl Fn(Arc<dyn AnyStep<()>>) -> Arc<dyn AnyStep<()>>,
+        wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
-        let environment = self.environment;
-        let settled = |step| wrap(Arc::new(crate::saga::table::Settled { step, environment: environment.clone() }));
+        let builder = self.without_environment();
+        EngineBuilder { registry: builder.registry.wrapped(wrap), ..builder }.counted(worker)
+    }
+
+    /// The registered steps keep their environment.
+    fn without_environment(self) -> EngineBuilder<()> {
         EngineBuilder {
             store: self.store,
             environment: Arc::new(()),
-            registry: self.registry.wrapped(settled),
+            registry: self.registry,
             twice: self.twice,
             settings: self.settings,
             notifier: self.notifier,
             seal: self.seal,
             random: self.random,
-            simulates_events: false,
+            simulates_events: self.simulates_events,
         }
-        .counted(worker)
     }
 
     /// For the simulator: virtual time, and identities that are the same in each replay.
@@ -192,6 +195,22 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// When a setting is out of range, the store does not answer, the body of a saga changed and its version did not, or a saga starts a
     /// child whose saga is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
+        let environment = self.environment.clone();
+        let (worker, client, loops) = self.without_environment().start_worker().await?;
+        Ok(Engine { worker, client, loops: Mutex::new(loops), _environment: environment })
+    }
+}
+
+/// A worker, a client in its process, and its background tasks.
+type Started = (Worker, Client, Vec<JoinHandle<()>>);
+
+impl EngineBuilder<()> {
+    /// Boxed, so that the worker is compiled in this crate, and not in each one that awaits it.
+    fn start_worker(self) -> Pin<Box<dyn Future<Output = Result<Started, BuildError>> + Send>> {
+        Box::pin(self.check_and_spawn())
+    }
+
+    async fn check_and_spawn(self) -> Result<Started, BuildError> {
         check(&self.settings)?;
         if let Some((saga, version)) = self.twice {
             return Err(BuildError::RegisteredTwice { saga, version });
@@ -228,7 +247,6 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             store: self.store,
-            environment: self.environment,
             registry: self.registry,
             worker,
             clock: StoreClock::new(now),
@@ -276,7 +294,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         let to_wake = shared.registry.to_wake().into_iter();
         loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
         loops.extend(self.notifier.map(|notifier| tokio::spawn(notify_loop(shared.clone(), notifier))));
-        Ok(Engine { worker, client, loops: Mutex::new(loops) })
+        Ok((worker, client, loops))
     }
 }
 
@@ -313,9 +331,11 @@ fn check(settings: &Settings) -> Result<(), BuildError> {
 ///
 /// Call [`Engine::stop`] before you drop it. Otherwise other workers take over its runs only when the leases end.
 pub struct Engine<P = ()> {
-    pub(super) worker: Worker<P>,
+    pub(super) worker: Worker,
     client: Client,
     loops: Mutex<Vec<JoinHandle<()>>>,
+    /// Lives as long as the engine, also if no step has it.
+    _environment: Arc<P>,
 }
 
 impl<P> fmt::Debug for Engine<P> {
@@ -354,11 +374,11 @@ impl<P: Send + Sync + 'static> Engine<P> {
     pub(crate) fn elsewhere(
         &self,
         store: Arc<dyn Store>,
-        wrap: impl Fn(Arc<dyn AnyStep<P>>) -> Arc<dyn AnyStep<P>>,
-    ) -> EngineBuilder<P> {
+        wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
+    ) -> EngineBuilder<()> {
         EngineBuilder {
             store,
-            environment: self.worker.shared.environment.clone(),
+            environment: Arc::new(()),
             registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
             twice: None,
             settings: Settings::default(),

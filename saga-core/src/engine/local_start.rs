@@ -143,12 +143,12 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
 }
 
 /// Has a run created by whoever drives it, together with its first step.
-fn created<P: Send + Sync + 'static>(
-    worker: &Worker<P>,
+fn created(
+    worker: &Worker,
     beginning: Beginning,
-    registered: Arc<Registered<P>>,
+    registered: Arc<Registered>,
     slot: OwnedSemaphorePermit,
-) -> impl Future<Output = Result<CreateResult, StoreError>> + use<P> {
+) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
     let Beginning { new, first, run } = beginning;
     let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
     let lease = leases.add(run.id, 1, 0, Instant::now(), length);

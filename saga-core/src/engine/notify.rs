@@ -65,7 +65,7 @@ const AT_ONCE: usize = 16;
 const LONGEST_PAUSE: Duration = Duration::from_secs(5);
 
 /// Tells owners until a stop was asked for.
-pub(super) async fn notify_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, notifier: Arc<dyn AnyNotifier>) {
+pub(super) async fn notify_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>) {
     let within = shared.settings.notify_within;
     let room = Arc::new(Semaphore::new(AT_ONCE));
     loop {
@@ -113,7 +113,7 @@ async fn reminders(store: &dyn Store, notice: &Notice) -> Result<Option<Duration
     Ok(values.and_then(|values| values.signal_notes.get(signal)?.remind))
 }
 
-async fn tell<P: Send + Sync + 'static>(shared: &Shared<P>, notifier: &dyn AnyNotifier, mut notice: Notice) {
+async fn tell(shared: &Shared, notifier: &dyn AnyNotifier, mut notice: Notice) {
     let Ok(period) = reminders(&*shared.store, &notice).await else {
         return tracing::warn!(run = %notice.run, "could not read when to remind; the engine tries again");
     };

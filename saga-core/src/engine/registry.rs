@@ -8,7 +8,7 @@ use crate::journal::Run;
 use crate::journaled::Journaled;
 use crate::payload::{Payload, PayloadError};
 use crate::run::RunId;
-use crate::saga::table::{AnyStep, StepTable};
+use crate::saga::table::{AnyStep, BoundSteps, StepTable};
 use crate::saga::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use crate::shape::JsonShape;
 use crate::store::{DefinitionRow, Store, StoreError};
@@ -17,10 +17,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// One registered saga.
-pub(crate) struct Registered<P> {
+pub(crate) struct Registered {
     pub(crate) definition: &'static Definition,
     pub(crate) row: DefinitionRow,
-    pub(crate) steps: StepTable<P>,
+    pub(crate) steps: BoundSteps,
     pub(crate) after_undo: Option<AfterUndo>,
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
@@ -43,10 +43,11 @@ pub(crate) struct Registered<P> {
     saga: TypeId,
 }
 
-impl<P> Registered<P> {
-    pub(crate) fn of<S: RunsOn<P>>() -> Registered<P> {
+impl Registered {
+    pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> Registered {
         let mut steps = StepTable::new();
         S::register(&mut steps);
+        let steps = steps.bind(environment);
         let signals: Vec<SignalShape> = S::SIGNALS.iter().copied().chain(S::signals_of_parts()).collect();
         Registered {
             definition: definition_of::<S>(),
@@ -116,29 +117,34 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
 }
 
 /// All registered sagas.
-pub(crate) struct Registry<P> {
-    sagas: HashMap<DefinitionRow, Arc<Registered<P>>>,
+pub(crate) struct Registry {
+    sagas: HashMap<DefinitionRow, Arc<Registered>>,
 }
 
-impl<P> Registry<P> {
+impl Registry {
     pub(crate) fn new() -> Self {
         Registry { sagas: HashMap::new() }
     }
 
     /// Adds a saga; `false` if its name and version are taken by another saga.
-    pub(crate) fn add<S: RunsOn<P>>(&mut self) -> bool {
-        for old in S::continued() {
+    pub(crate) fn add<S: RunsOn<P>, P>(&mut self, environment: &Arc<P>) -> bool {
+        self.insert(&S::continued(), &|| Registered::of::<S, P>(environment))
+    }
+
+    fn insert(&mut self, continued: &[&'static Definition], saga: &dyn Fn() -> Registered) -> bool {
+        let registered = saga();
+        let definition = registered.definition;
+        for old in continued {
             let row = super::children::row_of(old);
             // An earlier version that is registered itself keeps its runs; otherwise the newest one has them.
             if self
                 .sagas
                 .get(&row)
-                .is_none_or(|known| known.is_continued() && known.definition.version < S::DEFINITION.version)
+                .is_none_or(|known| known.is_continued() && known.definition.version < definition.version)
             {
-                self.sagas.insert(row.clone(), Arc::new(Registered { row, ..Registered::of::<S>() }));
+                self.sagas.insert(row.clone(), Arc::new(Registered { row, ..saga() }));
             }
         }
-        let registered = Registered::of::<S>();
         let clashes = self.sagas.keys().any(|known| {
             (&known.saga, known.version) == (&registered.row.saga, registered.row.version) && *known != registered.row
         }) || self
@@ -146,7 +152,7 @@ impl<P> Registry<P> {
             .get(&registered.row)
             .is_some_and(|known| known.saga != registered.saga && !known.is_continued());
         self.sagas.insert(registered.row.clone(), Arc::new(registered));
-        self.inherit_alone(S::DEFINITION.name);
+        self.inherit_alone(definition.name);
         !clashes
     }
 
@@ -190,8 +196,8 @@ impl<P> Registry<P> {
     }
 
     /// The same sagas with another hand on each step.
-    pub(crate) fn wrapped<Q>(&self, wrap: impl Fn(Arc<dyn AnyStep<P>>) -> Arc<dyn AnyStep<Q>>) -> Registry<Q> {
-        let wrapped = |saga: &Registered<P>| {
+    pub(crate) fn wrapped(&self, wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
+        let wrapped = |saga: &Registered| {
             Arc::new(Registered {
                 definition: saga.definition,
                 row: saga.row.clone(),
@@ -215,12 +221,12 @@ impl<P> Registry<P> {
         Registry { sagas: self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect() }
     }
 
-    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<Registered<P>>> {
+    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<Registered>> {
         self.sagas.get(row)
     }
 
     /// The highest version of a saga, from `least` on, that can read these inputs.
-    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered<P>, String> {
+    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered, String> {
         let mut versions: Vec<_> = self
             .sagas
             .values()
@@ -258,7 +264,7 @@ impl<P> Registry<P> {
 
     /// The earlier versions whose waiting runs need to be loaded after a deploy, each with the version that continues it.
     pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
-        let is_affected = |saga: &&Arc<Registered<P>>| {
+        let is_affected = |saga: &&Arc<Registered>| {
             saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
         };
         let rows = self.rows();
@@ -268,7 +274,7 @@ impl<P> Registry<P> {
 
     /// The machines, for people and programs that do not have this code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
-        let text = |saga: &Registered<P>| {
+        let text = |saga: &Registered| {
             let blueprint = Blueprint { version: saga.row.version, ..Blueprint::of(saga.definition) };
             Values { is_coded, ..self.values(saga) }.beside(&blueprint)
         };
@@ -276,7 +282,7 @@ impl<P> Registry<P> {
     }
 
     /// The shapes of what a saga reads from outside.
-    fn values(&self, saga: &Registered<P>) -> Values {
+    fn values(&self, saga: &Registered) -> Values {
         let input: Vec<(String, JsonShape)> =
             (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
         let child = |child: &'static Definition| {
@@ -331,7 +337,7 @@ impl<P> Registry<P> {
 
     /// The names of the sagas with a step that says what it is worth.
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
-        let has_amounts = |saga: &&Arc<Registered<P>>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
+        let has_amounts = |saga: &&Arc<Registered>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
     }
 

@@ -33,11 +33,10 @@ const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
 
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
-pub(crate) struct Shared<P> {
+pub(crate) struct Shared {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) writer: Writer,
-    pub(crate) environment: Arc<P>,
-    pub(crate) registry: Registry<P>,
+    pub(crate) registry: Registry,
     pub(crate) worker: WorkerId,
     pub(crate) settings: Settings,
     pub(crate) clock: StoreClock,
@@ -83,7 +82,7 @@ impl Paused {
     }
 }
 
-impl<P: Send + Sync + 'static> Shared<P> {
+impl Shared {
     pub(crate) fn is_stopping(&self) -> bool {
         self.grace().is_some()
     }

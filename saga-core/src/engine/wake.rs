@@ -19,7 +19,7 @@ pub(super) struct RunWaker {
 }
 
 impl RunWaker {
-    pub(super) fn of<P>(shared: &Shared<P>) -> RunWaker {
+    pub(super) fn of(shared: &Shared) -> RunWaker {
         let (writer, seal, due) = (shared.writer.clone(), shared.seal.clone(), shared.due.clone());
         RunWaker { writer, seal, due, worker: shared.worker.0.clone() }
     }

@@ -301,12 +301,12 @@ struct Told {
 }
 
 /// Stands in a step's place and says what is known.
-struct Witness<P> {
-    step: Arc<dyn AnyStep<P>>,
+struct Witness {
+    step: Arc<dyn AnyStep>,
     told: Arc<Told>,
 }
 
-impl<P: Send + Sync + 'static> AnyStep<P> for Witness<P> {
+impl AnyStep for Witness {
     fn contract(&self) -> &'static crate::contract::StepContract {
         self.step.contract()
     }
@@ -319,7 +319,7 @@ impl<P: Send + Sync + 'static> AnyStep<P> for Witness<P> {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, _environment: Arc<P>, phase: Phase, _cx: AttemptCx, _material: Material) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, _cx: AttemptCx, _material: Material) -> AttemptFuture {
         let mut left = self.told.left.lock().unwrap_or_else(PoisonError::into_inner);
         let is_next = phase == Phase::Forward && left.front().is_some_and(|known| known.step == self.contract().name);
         let output = if is_next { left.pop_front().and_then(|known| known.output) } else { None };

@@ -22,8 +22,18 @@ use std::sync::Arc;
 
 /// The steps of one saga, for an engine with environment `P`. Filled by generated code.
 pub struct StepTable<P> {
-    steps: BTreeMap<&'static str, Arc<dyn AnyStep<P>>>,
+    steps: BTreeMap<&'static str, Bind<P>>,
     /// Of those that have any.
+    pub(crate) extras: BTreeMap<&'static str, super::Extras>,
+}
+
+/// Gives a step its environment.
+type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;
+
+/// The steps of one saga, each with its environment. No type of the user appears from here on, so the engine is compiled once, and
+/// not again in each program.
+pub(crate) struct BoundSteps {
+    steps: BTreeMap<&'static str, Arc<dyn AnyStep>>,
     pub(crate) extras: BTreeMap<&'static str, super::Extras>,
 }
 
@@ -52,13 +62,13 @@ impl From<Outcome> for Attempted {
 }
 
 /// A step whose types are hidden.
-pub(crate) trait AnyStep<P>: Send + Sync {
+pub(crate) trait AnyStep: Send + Sync {
     fn contract(&self) -> &'static StepContract;
     /// Whether the inputs can be read back: asked before they are journaled.
     fn can_read(&self, run: crate::run::RunId, material: &Material) -> Result<(), DecodeError>;
     /// Whether a person's text is an output of this step.
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
-    fn attempt(&self, environment: Arc<P>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture;
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture;
     /// The shape of its output, for people who type one.
     fn shape(&self) -> JsonShape {
         JsonShape::Any
@@ -80,13 +90,20 @@ impl<P> StepTable<P> {
     where
         P: Send + Sync + 'static,
     {
-        self.steps.insert(S::CONTRACT.name, Arc::new(Typed::<S>(PhantomData)));
+        self.steps.insert(S::CONTRACT.name, |environment| Arc::new(Typed::<S, P>(environment, PhantomData)));
         self.extras.extend(S::EXTRAS.map(|extras| (S::CONTRACT.name, extras)));
     }
 
-    /// The same steps with another hand on each.
-    pub(crate) fn wrapped<Q>(&self, wrap: impl Fn(Arc<dyn AnyStep<P>>) -> Arc<dyn AnyStep<Q>>) -> StepTable<Q> {
-        StepTable {
+    pub(crate) fn bind(self, environment: &Arc<P>) -> BoundSteps {
+        let steps = self.steps.into_iter().map(|(name, bind)| (name, bind(environment.clone()))).collect();
+        BoundSteps { steps, extras: self.extras }
+    }
+}
+
+impl BoundSteps {
+    /// The same steps, each inside a wrapper.
+    pub(crate) fn wrapped(&self, wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> BoundSteps {
+        BoundSteps {
             steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect(),
             extras: self.extras.clone(),
         }
@@ -97,7 +114,7 @@ impl<P> StepTable<P> {
         self.steps.iter().map(|(name, step)| ((*name).to_owned(), step.shape()))
     }
 
-    pub(crate) fn get(&self, name: &str) -> Option<&Arc<dyn AnyStep<P>>> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Arc<dyn AnyStep>> {
         self.steps.get(name)
     }
 }
@@ -108,37 +125,7 @@ impl<P> fmt::Debug for StepTable<P> {
     }
 }
 
-struct Typed<S>(PhantomData<fn() -> S>);
-
-/// A step with the environment that it works in, whatever its engine has.
-#[cfg(feature = "simulate")]
-pub(crate) struct Settled<P> {
-    pub(crate) step: Arc<dyn AnyStep<P>>,
-    pub(crate) environment: Arc<P>,
-}
-
-#[cfg(feature = "simulate")]
-impl<P: Send + Sync + 'static> AnyStep<()> for Settled<P> {
-    fn contract(&self) -> &'static StepContract {
-        self.step.contract()
-    }
-
-    fn can_read(&self, run: crate::run::RunId, material: &Material) -> Result<(), DecodeError> {
-        self.step.can_read(run, material)
-    }
-
-    fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
-        self.step.can_be_output(output)
-    }
-
-    fn attempt(&self, _: Arc<()>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
-        self.step.attempt(self.environment.clone(), phase, cx, material)
-    }
-
-    fn place(&self) -> Option<&'static Location<'static>> {
-        self.step.place()
-    }
-}
+struct Typed<S, P>(Arc<P>, PhantomData<fn() -> S>);
 
 /// The engine's whole environment, seen as the part that a step needs.
 struct Whole<P, E>(Arc<P>, fn(&P) -> &E);
@@ -149,7 +136,7 @@ impl<E, P: Send + Sync + 'static> EnvironmentOf<E> for Whole<P, E> {
     }
 }
 
-impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> AnyStep<P> for Typed<S> {
+impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> AnyStep for Typed<S, P> {
     fn contract(&self) -> &'static StepContract {
         const { &S::CONTRACT }
     }
@@ -172,8 +159,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         inputs.ok().and_then(|inputs| Attempt::<S>::place(&inputs))
     }
 
-    fn attempt(&self, environment: Arc<P>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
-        let cx = StepCx::new(Arc::new(Whole(environment, S::Lookup::find)), cx);
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
+        let cx = StepCx::new(Arc::new(Whole(self.0.clone(), S::Lookup::find)), cx);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &material.inputs, &material.evidence)?;
             let made = match &material.made {

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Wraps a step, for example in a fault injector.
-pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep<()>>) -> Arc<dyn AnyStep<()>>;
+pub(crate) type Wrap<'a> = &'a dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>;
 
 /// A step that another system has sent: its name, its key, and its output if that is known.
 pub(crate) type Evidence = (&'static str, String, Option<Payload>);

@@ -37,14 +37,14 @@ const CONGESTED: Duration = Duration::from_secs(10);
 pub(crate) type Declared = Arc<dyn Fn() -> Result<Payload, PayloadError> + Send + Sync>;
 
 pub(crate) struct FaultInjector {
-    pub(crate) step: Arc<dyn AnyStep<()>>,
+    pub(crate) step: Arc<dyn AnyStep>,
     pub(crate) stage: Arc<Stage>,
     pub(crate) worker: u32,
     pub(crate) generation: Generation,
     pub(crate) declared: Option<Declared>,
 }
 
-impl AnyStep<()> for FaultInjector {
+impl AnyStep for FaultInjector {
     fn contract(&self) -> &'static StepContract {
         self.step.contract()
     }
@@ -57,7 +57,7 @@ impl AnyStep<()> for FaultInjector {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, environment: Arc<()>, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
         let injector = FaultInjector {
             step: self.step.clone(),
             stage: self.stage.clone(),
@@ -68,7 +68,7 @@ impl AnyStep<()> for FaultInjector {
         Box::pin(async move {
             let (director, worker, run, call) = (injector.stage.director.clone(), injector.worker, cx.run, cx.call);
             director.begins(injector.contract().name, run, call);
-            let attempted = injector.perform(environment, phase, cx, material).await?;
+            let attempted = injector.perform(phase, cx, material).await?;
             director.ends(worker, run, call, &attempted.outcome);
             Ok(attempted)
         })
@@ -76,13 +76,7 @@ impl AnyStep<()> for FaultInjector {
 }
 
 impl FaultInjector {
-    async fn perform(
-        self,
-        environment: Arc<()>,
-        phase: Phase,
-        cx: AttemptCx,
-        material: Material,
-    ) -> Result<Attempted, DecodeError> {
+    async fn perform(self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
         let (stage, worker, contract) = (self.stage.clone(), self.worker, self.contract());
         stage.director.gate(worker).await;
         let what = match phase {
@@ -98,7 +92,7 @@ impl FaultInjector {
         }
         let _at_its_limit = if stage.has_events { self.travel(phase, &cx).await } else { None };
         if !events::is_explored(&stage, cx.run) {
-            return self.act(environment, phase, cx, material).await;
+            return self.act(phase, cx, material).await;
         }
         let state = match stage.director.asks_for_the_state() {
             true => stage.state(cx.run, &format!("{what} {}", cx.call), &[]).await,
@@ -125,7 +119,7 @@ impl FaultInjector {
         match choice {
             Choice::Slow => {
                 tokio::time::sleep(SLOW).await;
-                self.act(environment, phase, cx, material).await
+                self.act(phase, cx, material).await
             }
             Choice::Transient => lost(Class::Transient, "try again"),
             Choice::Refused => lost(Class::Refused, "refused"),
@@ -135,11 +129,11 @@ impl FaultInjector {
             Choice::CannotTell => Ok(Outcome::Found(Found::CannotTell).into()),
             Choice::DieBefore => stage.director.die(worker).await,
             Choice::DieAfter => {
-                let _ = self.act(environment, phase, cx, material).await;
+                let _ = self.act(phase, cx, material).await;
                 stage.director.die(worker).await
             }
             Choice::ReplyLost => {
-                self.act(environment, phase, cx, material).await?;
+                self.act(phase, cx, material).await?;
                 lost(Class::Unknown, "the reply was lost")
             }
             Choice::Late => {
@@ -149,7 +143,7 @@ impl FaultInjector {
                 tokio::spawn(async move {
                     tokio::time::sleep(late).await;
                     self.stage.world.arrives(&key);
-                    let _ = self.act(environment, phase, cx, material).await;
+                    let _ = self.act(phase, cx, material).await;
                     if self.stage.has_events {
                         self.stage.change();
                         self.stage.director.happened.notify_one();
@@ -157,7 +151,7 @@ impl FaultInjector {
                 });
                 lost(Class::Unknown, "it takes its time")
             }
-            _ => self.act(environment, phase, cx, material).await,
+            _ => self.act(phase, cx, material).await,
         }
     }
 
@@ -199,27 +193,15 @@ impl FaultInjector {
     }
 
     /// Lets the request arrive, and has the provider remember it.
-    async fn act(
-        &self,
-        environment: Arc<()>,
-        phase: Phase,
-        cx: AttemptCx,
-        material: Material,
-    ) -> Result<Attempted, DecodeError> {
+    async fn act(&self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
-        let attempted = self.take_effect(environment, phase, cx, material).await?;
+        let attempted = self.take_effect(phase, cx, material).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
         Ok(attempted)
     }
 
     /// What really happens out there.
-    async fn take_effect(
-        &self,
-        environment: Arc<()>,
-        phase: Phase,
-        cx: AttemptCx,
-        material: Material,
-    ) -> Result<Attempted, DecodeError> {
+    async fn take_effect(&self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
         let contract = self.contract();
         if contract.is_transactional() {
             return self.act_in_a_transaction(phase, self.stage.world.sent_as(&cx.effect_key).into());
@@ -247,7 +229,7 @@ impl FaultInjector {
         let may_lag = self.may_lag(phase, &cx).await;
         world.begins(&key);
         let place = format!("{} ({})", contract.name, cx.call);
-        let mut own = std::pin::pin!(caught(self.step.attempt(environment, phase, cx, material)));
+        let mut own = std::pin::pin!(caught(self.step.attempt(phase, cx, material)));
         // Counted only while its own code runs: others use the world whenever it waits.
         let mut has_spoken = false;
         let own = std::future::poll_fn(|context| {

@@ -97,7 +97,7 @@ impl<'a> Fleet<'a> {
             missing_after: Duration::from_secs(86_400),
             ..Settings::default()
         };
-        let injector = |step: Arc<dyn AnyStep<()>>| -> Arc<dyn AnyStep<()>> {
+        let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
             let declared = self.setup.declared.get(step.contract().name).cloned();
             Arc::new(FaultInjector { step, stage: stage.clone(), worker, generation, declared })
         };

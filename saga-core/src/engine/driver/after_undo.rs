@@ -7,9 +7,9 @@ use crate::journal::{End, Entry, Reason};
 use crate::run::RunId;
 use crate::saga::{InputReader, UndoReason};
 
-impl<P> RunDriver<P> {
+impl RunDriver {
     /// Puts its start before the entry that ends the run as undone.
-    pub(super) fn add_run_after_undo(&self, shared: &Shared<P>, entries: &mut Vec<Entry>) -> Result<(), Stop> {
+    pub(super) fn add_run_after_undo(&self, shared: &Shared, entries: &mut Vec<Entry>) -> Result<(), Stop> {
         let (Some(start), Some(cause), [Entry::Ended { end: End::Refused { .. } | End::Cancelled }]) =
             (self.registered.after_undo, &self.run.cause, &entries[..])
         else {

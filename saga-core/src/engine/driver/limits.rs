@@ -55,19 +55,19 @@ enum Waited {
     Park,
 }
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     /// The attempts that have permits, in ascending order. A paused saga gets none.
-    pub(super) fn granted(&self, shared: &Shared<P>) -> Vec<LimitedCall> {
+    pub(super) fn granted(&self, shared: &Shared) -> Vec<LimitedCall> {
         let Some(tickets) = self.tickets.as_ref().filter(|_| !self.is_saga_paused(shared)) else { return Vec::new() };
         tickets.unsent.iter().filter(|(_, ticket)| ticket.is_granted()).map(|(attempt, _)| *attempt).collect()
     }
 
-    fn is_saga_paused(&self, shared: &Shared<P>) -> bool {
+    fn is_saga_paused(&self, shared: &Shared) -> bool {
         shared.paused.has(&self.registered.row)
     }
 
     /// Takes back the tickets that the run left in this worker when it released its lease.
-    pub(super) fn resume_tickets(&mut self, shared: &Shared<P>) {
+    pub(super) fn resume_tickets(&mut self, shared: &Shared) {
         if !self.registered.limited.is_empty()
             && let Some(unsent) = shared.parked_tickets.resume(self.id(), &self.lease)
         {
@@ -80,7 +80,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Queues these attempts at their limits, and drops all other tickets whose attempts are not about to begin.
-    pub(super) fn request_permits(&mut self, shared: &Shared<P>, blocked: &[LimitedCall]) {
+    pub(super) fn request_permits(&mut self, shared: &Shared, blocked: &[LimitedCall]) {
         if blocked.is_empty() && self.tickets.is_none() {
             return;
         }
@@ -104,7 +104,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Makes an attempt count against its limit from when it is sent.
-    pub(super) fn with_ticket(&mut self, shared: &Shared<P>, start: Perform, performing: Performing) -> Performing {
+    pub(super) fn with_ticket(&mut self, shared: &Shared, start: Perform, performing: Performing) -> Performing {
         let Some(tickets) = &mut self.tickets else { return performing };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
             attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
@@ -133,7 +133,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Waits until an attempt has a permit, `until` comes, or something else is to be decided.
-    pub(super) async fn wait_at_limit(&mut self, shared: &Shared<P>, until: Option<Timestamp>) -> Result<(), Stop> {
+    pub(super) async fn wait_at_limit(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let Some(limit) = self.waiting().next().map(Ticket::limit) else {
             // The saga is paused. No worker claims the run before it is resumed.
             self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
@@ -153,12 +153,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         self.wait_in_store(shared, until).await
     }
 
-    async fn wait_in_memory(
-        &mut self,
-        shared: &Shared<P>,
-        until: Option<Timestamp>,
-        why: &str,
-    ) -> Result<Waited, Stop> {
+    async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, why: &str) -> Result<Waited, Stop> {
         shared.leases.give_slot_back(&self.lease);
         let (began, now) = (Instant::now(), shared.clock.now());
         let parks_at = self.keeps_lease_for(shared).map(|duration| began + duration);
@@ -200,7 +195,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// How long a run that only waits may keep its lease; `None` if there is no bound.
-    fn keeps_lease_for(&self, shared: &Shared<P>) -> Option<Duration> {
+    fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
         shared.settings.tenants.of(&self.run.tenant)?;
         let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
         // A busy tenant can delay the claim beyond the reservation every time. The first run in the queue must not
@@ -211,7 +206,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Releases the lease. The tickets keep their places, and a grant wakes the run.
-    async fn wait_in_store(&mut self, shared: &Shared<P>, until: Option<Timestamp>) -> Result<(), Stop> {
+    async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.jitter() / 2.0));
         let due = until.map_or(recheck, |until| until.min(recheck));
         shared.skipping.rests(due);

@@ -15,8 +15,8 @@ use crate::journal::{Broken, Entry, Run};
 use crate::store::{LeaseAction, RunRow, StoredEntry, limits};
 use std::sync::Arc;
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
-    fn new(run: Run, registered: Arc<Registered<P>>, lease: Arc<HeldLease>) -> Self {
+impl RunDriver {
+    fn new(run: Run, registered: Arc<Registered>, lease: Arc<HeldLease>) -> Self {
         RunDriver {
             journal: JournalBuffer::behind(run.length),
             run,
@@ -37,7 +37,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         mut create: Box<PendingCreate>,
         run: Run,
         first: Entry,
-        registered: Arc<Registered<P>>,
+        registered: Arc<Registered>,
         lease: Arc<HeldLease>,
     ) -> Box<Self> {
         let journal = JournalBuffer::of_new_run(first, std::mem::take(&mut create.run.entries));
@@ -46,8 +46,8 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// A run that was claimed. `beginning` is what has been read of its journal.
     pub(crate) async fn load(
-        shared: &Shared<P>,
-        registered: Arc<Registered<P>>,
+        shared: &Shared,
+        registered: Arc<Registered>,
         row: &RunRow,
         lease: Arc<HeldLease>,
         mut beginning: Vec<StoredEntry>,
@@ -76,7 +76,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     /// The same memory under a new claim. What another worker wrote meanwhile is read, and nothing else.
     pub(crate) async fn held_again(
         mut self: Box<Self>,
-        shared: &Shared<P>,
+        shared: &Shared,
         row: &RunRow,
         lease: Arc<HeldLease>,
     ) -> Result<Box<Self>, LoadError> {
@@ -106,7 +106,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Ok(driver)
     }
 
-    pub(super) async fn read_inbox(&mut self, shared: &Shared<P>) -> Result<(), LoadError> {
+    pub(super) async fn read_inbox(&mut self, shared: &Shared) -> Result<(), LoadError> {
         let last = self.lease.inbox_last();
         while self.inbox.seen < last {
             let mut page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
@@ -130,7 +130,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Takes the store's word for it, then writes the facts that only this worker knows: those of a write that did not take place. Where
     /// the journal is longer than it was, it did.
-    pub(super) async fn reload(&mut self, shared: &Shared<P>, mut facts: Vec<Entry>) -> Result<(), Stop> {
+    pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
         self.run = codec::load(&*shared.store, &shared.seal, self.id()).await?;
         if self.run.length != self.journal.stored() {
             facts.clear();

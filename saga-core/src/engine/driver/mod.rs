@@ -47,9 +47,9 @@ use tokio::sync::oneshot;
 const SHORT_REST: Duration = Duration::from_secs(1);
 
 /// Drives one run for as long as this worker has its lease.
-pub(crate) struct RunDriver<P> {
+pub(crate) struct RunDriver {
     run: Run,
-    registered: Arc<Registered<P>>,
+    registered: Arc<Registered>,
     lease: Arc<HeldLease>,
     body: BodyDriver,
     inbox: Inbox,
@@ -79,9 +79,9 @@ pub(crate) enum CreateResult {
 }
 
 /// How a stay in memory ended.
-pub(crate) enum Exit<P> {
+pub(crate) enum Exit {
     /// It rests in the store; the memory may be kept.
-    Parked(Box<RunDriver<P>>),
+    Parked(Box<RunDriver>),
     /// It is over, somebody else has it, it was handed over, or it never came to be.
     Gone,
 }
@@ -126,7 +126,7 @@ impl From<LoadError> for Stop {
     }
 }
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     /// About how many bytes this memory has: a body and a journal of small entries have some of their own.
     pub(crate) fn size(&self) -> usize {
         const SMALL: usize = 4_096;
@@ -138,7 +138,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Drives the run until it rests, ends, or is no longer this worker's.
-    pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared<P>) -> Exit<P> {
+    pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Exit {
         self.resume_tickets(shared);
         let mut begun = self.record_notes(shared).and_then(|()| self.record_unsent(shared));
         loop {
@@ -163,7 +163,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Writes what describes the run, where its start could not.
-    fn record_notes(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    fn record_notes(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
             for entry in super::notes::missing(&self.run, self.registered.labels) {
                 self.write(shared, entry)?;
@@ -173,7 +173,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Whether the run goes on here after something went wrong.
-    async fn goes_on_after(&mut self, shared: &Shared<P>, mut stop: Stop) -> bool {
+    async fn goes_on_after(&mut self, shared: &Shared, mut stop: Stop) -> bool {
         loop {
             stop = match stop {
                 Stop::Reload(facts) if self.create.is_none() => match self.reload(shared, facts).await {
@@ -198,7 +198,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// One decision and what follows from it.
-    async fn turn(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    async fn turn(&mut self, shared: &Shared) -> Result<(), Stop> {
         if shared.is_stopping() && self.create.is_none() && self.run.ended().is_none() {
             if !self.attempts.are_there() {
                 self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
@@ -236,7 +236,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Decides, and does what needs no waiting.
-    fn go_on(&mut self, shared: &Shared<P>) -> Result<Option<Pause>, Stop> {
+    fn go_on(&mut self, shared: &Shared) -> Result<Option<Pause>, Stop> {
         match self.decided(shared) {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
                 self.request_permits(shared, &[]);
@@ -299,7 +299,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Whether the attempts that would begin may do so now.
-    fn may_begin(&self, shared: &Shared<P>, entries: &[Entry]) -> bool {
+    fn may_begin(&self, shared: &Shared, entries: &[Entry]) -> bool {
         entries.iter().all(|entry| match entry {
             Entry::AttemptStarted { call, phase, .. } => {
                 let lost = self.run.step(*call).map_or(0, |step| step.attempts(*phase).lost);
@@ -310,7 +310,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// What follows now.
-    fn decided(&mut self, shared: &Shared<P>) -> Next {
+    fn decided(&mut self, shared: &Shared) -> Next {
         self.inbox.skip_unreadable(self.run.id, self.body.state());
         let granted = self.granted(shared);
         // A simulation that plays no limits has no queues.
@@ -331,13 +331,13 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         next(&situation)
     }
 
-    fn poll(&mut self, shared: &Shared<P>) {
+    fn poll(&mut self, shared: &Shared) {
         let (registered, run) = (&self.registered, &self.run);
         self.body.poll(|| registered.body(run), &shared.seal);
     }
 
     /// Folds an entry and keeps it for the next commit; `false` if it cannot be journaled and the body is stuck instead.
-    fn write(&mut self, shared: &Shared<P>, mut entry: Entry) -> Result<bool, Stop> {
+    fn write(&mut self, shared: &Shared, mut entry: Entry) -> Result<bool, Stop> {
         let broken = |why: String| Stop::Broken(Reason::JournalBroken, why);
         if let Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } = &mut entry {
             *run = shared.random.run_id(*run);
@@ -390,7 +390,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
     }
 
-    async fn rest(&mut self, shared: &Shared<P>, until: Option<Timestamp>) -> Result<(), Stop> {
+    async fn rest(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let length = until.map(|until| until.since(shared.clock.now()));
         // Who rests again and again must not keep others out.
         let gives_up = shared.random.is_counted() || shared.slots.is_full();

@@ -27,9 +27,9 @@ use tokio::time::Instant;
 /// What an attempt brought, and its transaction.
 type Uncommitted = (Began, Outcome, Commit);
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     /// Makes the starts that were written durable, and begins these attempts.
-    pub(super) async fn begin(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = self.attempts.take_due();
         // An undo need not wait for what arrives meanwhile, unless it is the first of an unwind: a cancel that was accepted before is its cause.
         let unwinds = self.journal.entries().iter().any(|entry| matches!(entry, Entry::UnwindStarted { .. }));
@@ -53,7 +53,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Records the attempts that this worker did not make although the journal says that they began: its lease had ended. Nobody has to find out
     /// what became of them.
-    pub(super) fn record_unsent(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    pub(super) fn record_unsent(&mut self, shared: &Shared) -> Result<(), Stop> {
         self.record_not_sent(
             shared,
             shared.unsent.take(self.id()),
@@ -63,7 +63,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Ok(())
     }
 
-    pub(super) fn record_not_sent(&mut self, shared: &Shared<P>, starts: Vec<Perform>, why: &str) -> Result<(), Stop> {
+    pub(super) fn record_not_sent(&mut self, shared: &Shared, starts: Vec<Perform>, why: &str) -> Result<(), Stop> {
         for Perform { call, phase, attempt } in starts {
             let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
                 continue;
@@ -81,7 +81,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         Ok(())
     }
 
-    fn begin_one(&mut self, shared: &Shared<P>, start: Perform, failures: StoreFailures) -> Result<(), Stop> {
+    fn begin_one(&mut self, shared: &Shared, start: Perform, failures: StoreFailures) -> Result<(), Stop> {
         let Perform { call, phase, attempt } = start;
         let Some(state) = self.run.step(call) else { return Ok(()) };
         let Some(step) = self.registered.steps.get(&state.step).cloned() else {
@@ -118,7 +118,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
             span,
         };
         let asked = shared.clock.now();
-        let performing = perform(&*step, shared.environment.clone(), phase, cx, material);
+        let performing = perform(&*step, phase, cx, material);
         let performing: Pin<Box<dyn Future<Output = Brought> + Send>> = match failures.pause() {
             Duration::ZERO => Box::pin(performing),
             pause => Box::pin(async move {
@@ -133,7 +133,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Waits until an attempt ends, `until` comes, or something else happens meanwhile: a lost lease, a cancel, a stop.
-    pub(super) async fn accompany(&mut self, shared: &Shared<P>, until: Option<Timestamp>) -> Result<(), Stop> {
+    pub(super) async fn accompany(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         // What is known already must not wait for what is still under way.
         self.persist(shared, LeaseAction::Keep, true).await?;
         let lease = self.lease.clone();
@@ -171,7 +171,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Records what attempts brought; those that are still to be committed are left.
-    fn record_all(&mut self, shared: &Shared<P>, ended: Vec<(Began, Brought)>) -> Result<Vec<Uncommitted>, Stop> {
+    fn record_all(&mut self, shared: &Shared, ended: Vec<(Began, Brought)>) -> Result<Vec<Uncommitted>, Stop> {
         shared.suspects.ended(self.id());
         let mut in_transactions = Vec::new();
         for (ended, brought) in ended {
@@ -191,13 +191,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// The store failed under a step that works in its transaction. Nothing of it is there, and the step is not to blame: the same attempt is made
     /// again when the store may be back, without a word in the journal. Unless the run has something else to do by now.
-    fn store_failed(
-        &mut self,
-        shared: &Shared<P>,
-        ended: Began,
-        when: StoreFailure,
-        failed: Outcome,
-    ) -> Result<(), Stop> {
+    fn store_failed(&mut self, shared: &Shared, ended: Began, when: StoreFailure, failed: Outcome) -> Result<(), Stop> {
         let Began { call, phase, mut failures, .. } = ended;
         let is_wanted =
             !shared.is_stopping() && (phase == Phase::Undo || !self.is_to_stop(shared) && !self.run.has_lost(call));
@@ -215,20 +209,20 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Whether the run will not go forward after what is under way: a cancel has come, or its deadline, and no pivot stands in the way.
-    pub(super) fn is_to_stop(&self, shared: &Shared<P>) -> bool {
+    pub(super) fn is_to_stop(&self, shared: &Shared) -> bool {
         let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_a_cancel();
         let is_late = || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now());
         !self.run.past_pivot() && (is_cancelled() || is_late())
     }
 
-    async fn commit_all(&mut self, shared: &Shared<P>, in_transactions: Vec<Uncommitted>) -> Result<(), Stop> {
+    async fn commit_all(&mut self, shared: &Shared, in_transactions: Vec<Uncommitted>) -> Result<(), Stop> {
         for (ended, outcome, commit) in in_transactions {
             self.commit(shared, ended, outcome, commit).await?;
         }
         Ok(())
     }
 
-    fn record(&mut self, shared: &Shared<P>, ended: Began, brought: Outcome) -> Result<(), Stop> {
+    fn record(&mut self, shared: &Shared, ended: Began, brought: Outcome) -> Result<(), Stop> {
         let Began { call, phase, contract, asked, .. } = ended;
         for entry in outcome(&self.run, contract, call, phase, brought, asked, shared.jitter()) {
             self.write(shared, entry)?;
@@ -239,7 +233,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     /// Commits what a step wrote in its transaction, with the entry that says so, and with the facts that came beside it: nothing can be
     /// written before, where the store has one writer and the transaction is open. What is not committed is not there: then the journal
     /// shows an attempt that was lost, and it is made once more.
-    async fn commit(&mut self, shared: &Shared<P>, ended: Began, brought: Outcome, commit: Commit) -> Result<(), Stop> {
+    async fn commit(&mut self, shared: &Shared, ended: Began, brought: Outcome, commit: Commit) -> Result<(), Stop> {
         let mut beside = self.journal.entries().to_vec();
         self.record(shared, ended, brought)?;
         let append = self.journal.append(&self.run, self.lease.fence, None, LeaseAction::Keep);

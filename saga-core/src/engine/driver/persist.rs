@@ -10,9 +10,9 @@ use crate::journal::{Entry, Reason};
 use crate::store::{Append, LeaseAction, Refused, StoreError, Write, Written};
 use std::time::Duration;
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     /// Makes everything written so far durable. `guarded`: refused if something arrived that was not seen.
-    pub(super) async fn persist(&mut self, shared: &Shared<P>, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
+    pub(super) async fn persist(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
         if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.held_up.is_none() {
             return Ok(());
         }
@@ -23,7 +23,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
     }
 
-    async fn commit_journal(&mut self, shared: &Shared<P>, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
+    async fn commit_journal(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
         let mut delay = Duration::from_millis(20);
         loop {
             let seen = guarded.then_some(self.inbox.seen);
@@ -53,7 +53,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Whether what arrived meanwhile changes nothing about what was decided: signals for which the run does not wait. To decide once more would
     /// take time, and a run that was done in time could be found too late.
-    async fn passes_by(&mut self, shared: &Shared<P>, last: u64) -> Result<bool, Stop> {
+    async fn passes_by(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
         shared.leases.arrived(self.id(), last);
         let known = self.inbox.items.len();
         self.read_inbox(shared).await?;
@@ -66,7 +66,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// What the answer to an append means for the memory.
-    pub(super) fn answered(&mut self, shared: &Shared<P>, answer: Result<Written, Refused>) -> Result<(), Stop> {
+    pub(super) fn answered(&mut self, shared: &Shared, answer: Result<Written, Refused>) -> Result<(), Stop> {
         match answer {
             Ok(Written::Appended { at, told }) => {
                 shared.clock.saw(at);
@@ -99,12 +99,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
         }
     }
 
-    async fn create(
-        &mut self,
-        shared: &Shared<P>,
-        mut create: Box<PendingCreate>,
-        then: LeaseAction,
-    ) -> Result<(), Stop> {
+    async fn create(&mut self, shared: &Shared, mut create: Box<PendingCreate>, then: LeaseAction) -> Result<(), Stop> {
         let run = &mut create.run;
         (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
         run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
@@ -137,7 +132,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 }
 
-async fn append_with_blobs<P>(shared: &Shared<P>, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
+async fn append_with_blobs(shared: &Shared, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
     shared.seal.slim_append(&mut append).await?;
     shared.writer.write(Write::Append(append)).await
 }

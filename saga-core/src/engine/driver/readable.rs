@@ -14,9 +14,9 @@ use std::sync::Arc;
 /// A longer name of a currency is cut.
 const LONGEST_CURRENCY: usize = 32;
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
-    pub(super) fn cannot_be_journaled(&self, shared: &Shared<P>, entry: &mut Entry) -> Option<String> {
+    pub(super) fn cannot_be_journaled(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
         if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
             let error = shared.seal.seal("all inputs together", inputs).err()?;
             return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
@@ -43,7 +43,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// A person's text that is no output of the step is refused: the review stays open, and nothing follows from the decision.
-    pub(super) fn checked(&self, shared: &Shared<P>, mut entries: Vec<Entry>) -> Vec<Entry> {
+    pub(super) fn checked(&self, shared: &Shared, mut entries: Vec<Entry>) -> Vec<Entry> {
         let Some(Entry::ReviewSettled { review, request, decision: Decision::MarkApplied { output }, by, .. }) =
             entries.first_mut()
         else {
@@ -87,7 +87,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// The saga that a call of this name begins, if it begins one.
-    fn child<'a>(&self, shared: &'a Shared<P>, name: &str) -> Option<&'a Arc<Registered<P>>> {
+    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<Registered>> {
         let machine = self.registered.definition.child(name)?;
         shared.registry.get(&crate::engine::children::row_of(machine))
     }

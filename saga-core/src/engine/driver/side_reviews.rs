@@ -15,7 +15,7 @@ use crate::run::CallNumber;
 use crate::saga::SignalShape;
 use crate::store::ReviewChange;
 
-impl<P> RunDriver<P> {
+impl RunDriver {
     /// The signal for which a wait asks a person.
     fn asked_signal(&self, wait: &str) -> Option<&SignalShape> {
         self.registered.asked.iter().find(|signal| is_for(wait, signal.name))

@@ -7,11 +7,11 @@ use crate::journal::Entry;
 use crate::payload::Payload;
 use crate::store::{Append, NewRun, Refused, StoreFuture, Written};
 
-impl<P: Send + Sync> RunDriver<P> {
+impl RunDriver {
     /// Commits the append that ends this turn, together with the next turn.
     pub(super) fn begin_again<'a>(
         &self,
-        shared: &'a Shared<P>,
+        shared: &'a Shared,
         mut append: Append,
     ) -> StoreFuture<'a, Result<Written, Refused>> {
         match self.next_turn(shared) {
@@ -24,7 +24,7 @@ impl<P: Send + Sync> RunDriver<P> {
         }
     }
 
-    fn next_turn(&self, shared: &Shared<P>) -> Result<NewRun, String> {
+    fn next_turn(&self, shared: &Shared) -> Result<NewRun, String> {
         let (run, Some(Entry::BeganAgain { next, inputs })) = (&self.run, self.journal.entries().last()) else {
             return Err("the turn has not ended".to_owned());
         };

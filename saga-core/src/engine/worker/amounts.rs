@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_secs(30);
 /// The pause is at least so many times as long as the count.
 const PAUSE_FACTOR: u32 = 100;
 
-pub(in crate::engine) async fn amounts_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, saga: &'static str) {
+pub(in crate::engine) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
     let filter = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
     let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
     loop {

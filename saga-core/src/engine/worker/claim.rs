@@ -27,7 +27,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_DELAY: Duration = Duration::from_secs(10);
 
 /// Claims due runs until a stop is asked for.
-pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Worker<P>) {
+pub(in crate::engine) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
     let definitions = shared.registry.rows();
     // The tenant that was served last.
@@ -74,7 +74,7 @@ pub(in crate::engine) async fn claim_loop<P: Send + Sync + 'static>(worker: Work
         let full = claimed.len() == limit;
         is_behind = claimed.iter().any(|claimed| claimed.due.plus(LONGEST_DELAY) < claimed.at);
         after = last_served(&claimed).unwrap_or(after);
-        let taken: Vec<Taken<P>> = claimed.into_iter().map(|claimed| Taken::of(&worker, claimed, asked)).collect();
+        let taken: Vec<Taken> = claimed.into_iter().map(|claimed| Taken::of(&worker, claimed, asked)).collect();
         if !taken.is_empty() {
             tokio::spawn(take_up(worker.clone(), taken));
         }
@@ -107,19 +107,19 @@ fn last_served(claimed: &[Claimed]) -> Option<String> {
 }
 
 /// A run that was claimed, and what is there to go on with it.
-struct Taken<P> {
+struct Taken {
     row: RunRow,
     lease: Arc<HeldLease>,
     guard: LeaseGuard,
     slot: Option<OwnedSemaphorePermit>,
     /// Its memory, where that was kept.
-    kept: Option<Box<RunDriver<P>>>,
+    kept: Option<Box<RunDriver>>,
     /// What was read of its journal.
     beginning: Vec<StoredEntry>,
 }
 
-impl<P: Send + Sync + 'static> Taken<P> {
-    fn of(Worker { shared, parked }: &Worker<P>, claimed: Claimed, asked: Instant) -> Taken<P> {
+impl Taken {
+    fn of(Worker { shared, parked }: &Worker, claimed: Claimed, asked: Instant) -> Taken {
         shared.claims.saw(&claimed);
         shared.clock.saw(claimed.at);
         let row = claimed.row;
@@ -144,13 +144,13 @@ fn is_stuck(row: &RunRow) -> bool {
 }
 
 /// Goes on with the runs of a claim. Where there are several, their journals are read together: after a restart there are many.
-async fn take_up<P: Send + Sync + 'static>(worker: Worker<P>, mut taken: Vec<Taken<P>>) {
+async fn take_up(worker: Worker, mut taken: Vec<Taken>) {
     let shared = &worker.shared;
     let begin = |taken| drop(tokio::spawn(work(worker.clone(), taken)));
-    let mut stuck: Vec<Taken<P>> = taken.extract_if(.., |taken| is_stuck(&taken.row)).collect();
+    let mut stuck: Vec<Taken> = taken.extract_if(.., |taken| is_stuck(&taken.row)).collect();
     taken.extract_if(.., |taken| taken.kept.is_some()).for_each(begin);
     while !taken.is_empty() {
-        let mut next: Vec<Taken<P>> = taken.drain(..taken.len().min(TOGETHER)).collect();
+        let mut next: Vec<Taken> = taken.drain(..taken.len().min(TOGETHER)).collect();
         if next.len() > 1 {
             let journals = shared.store.journals(next.iter().map(|taken| taken.row.run).collect(), BEGINNING);
             // Where that takes long, or fails, each is asked for by itself.
@@ -174,7 +174,7 @@ async fn take_up<P: Send + Sync + 'static>(worker: Worker<P>, mut taken: Vec<Tak
     }
 }
 
-async fn work<P: Send + Sync + 'static>(worker: Worker<P>, taken: Taken<P>) {
+async fn work(worker: Worker, taken: Taken) {
     let shared = &worker.shared;
     let is_limited = shared.settings.tenants.of(&taken.row.tenant).is_some();
     let key = taken.row.key.clone();
@@ -190,10 +190,7 @@ async fn work<P: Send + Sync + 'static>(worker: Worker<P>, taken: Taken<P>) {
 }
 
 /// The run in memory, with its slot; nothing if it had to be quarantined or left.
-async fn ready<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
-    taken: Taken<P>,
-) -> Option<(Box<RunDriver<P>>, LeaseGuard)> {
+async fn ready(shared: &Shared, taken: Taken) -> Option<(Box<RunDriver>, LeaseGuard)> {
     let Taken { row, lease, guard, slot, kept, beginning } = taken;
     let slot = match slot {
         Some(slot) => Some(slot),

@@ -29,26 +29,26 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 /// What the tasks of one worker share.
-pub(super) struct Worker<P> {
-    pub(super) shared: Arc<Shared<P>>,
-    parked: Arc<ParkedRuns<P>>,
+pub(super) struct Worker {
+    pub(super) shared: Arc<Shared>,
+    parked: Arc<ParkedRuns>,
 }
 
-impl<P> Clone for Worker<P> {
+impl Clone for Worker {
     fn clone(&self) -> Self {
         Worker { shared: self.shared.clone(), parked: self.parked.clone() }
     }
 }
 
-impl<P> Worker<P> {
-    pub(super) fn new(shared: Arc<Shared<P>>) -> Worker<P> {
+impl Worker {
+    pub(super) fn new(shared: Arc<Shared>) -> Worker {
         let parked = Arc::new(ParkedRuns::up_to(shared.settings.keep_in_memory));
         Worker { shared, parked }
     }
 }
 
 /// Drives a run for as long as it stays in memory.
-pub(super) async fn stay<P: Send + Sync + 'static>(worker: &Worker<P>, driver: Box<RunDriver<P>>, key: String) {
+pub(super) async fn stay(worker: &Worker, driver: Box<RunDriver>, key: String) {
     let span = driver.span(&key);
     drop(key);
     if let Exit::Parked(driver) = driver.drive(&worker.shared).instrument(span).await {
@@ -58,14 +58,14 @@ pub(super) async fn stay<P: Send + Sync + 'static>(worker: &Worker<P>, driver: B
 
 /// What a store says about leases is worth nothing when they are over. One that does not answer for so long is asked again: whatever it was
 /// waiting for may never come.
-async fn within_a_lease<P, T>(shared: &Shared<P>, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
+async fn within_a_lease<T>(shared: &Shared, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
     let lease = shared.settings.lease;
     let silent = |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
     tokio::time::timeout(lease, asked).await.unwrap_or_else(silent)
 }
 
 /// Waits until nothing is held any more, at most until `until`.
-pub(super) async fn drained<P: Send + Sync + 'static>(shared: &Shared<P>, until: Instant) -> bool {
+pub(super) async fn drained(shared: &Shared, until: Instant) -> bool {
     while shared.leases.count() > 0 {
         if Instant::now() >= until {
             return false;

@@ -8,37 +8,37 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
 /// Up to so many bytes of them.
-pub(super) struct ParkedRuns<P> {
+pub(super) struct ParkedRuns {
     most: usize,
-    kept: Mutex<Kept<P>>,
+    kept: Mutex<Kept>,
 }
 
 /// Each with its size.
-struct Kept<P> {
-    runs: HashMap<RunId, (Box<RunDriver<P>>, usize)>,
+struct Kept {
+    runs: HashMap<RunId, (Box<RunDriver>, usize)>,
     bytes: usize,
 }
 
-impl<P> Kept<P> {
-    fn take(&mut self, run: RunId) -> Option<Box<RunDriver<P>>> {
+impl Kept {
+    fn take(&mut self, run: RunId) -> Option<Box<RunDriver>> {
         let (driver, size) = self.runs.remove(&run)?;
         self.bytes -= size;
         Some(driver)
     }
 }
 
-impl<P> ParkedRuns<P> {
-    pub(super) fn up_to(most: usize) -> ParkedRuns<P> {
+impl ParkedRuns {
+    pub(super) fn up_to(most: usize) -> ParkedRuns {
         ParkedRuns { most, kept: Mutex::new(Kept { runs: HashMap::new(), bytes: 0 }) }
     }
 
-    pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver<P>>> {
+    pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner).take(run)
     }
 }
 
-impl<P: Send + Sync + 'static> ParkedRuns<P> {
-    pub(super) fn keep(&self, driver: Box<RunDriver<P>>) {
+impl ParkedRuns {
+    pub(super) fn keep(&self, driver: Box<RunDriver>) {
         let (run, size) = (driver.id(), driver.size());
         if size > self.most {
             return;

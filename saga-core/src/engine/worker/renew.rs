@@ -17,7 +17,7 @@ use tokio::time::Instant;
 const RETRY: Duration = Duration::from_millis(500);
 
 /// Renews the leases. Half a lease without an answer is a bad sign already.
-async fn renewed<P: Send + Sync + 'static>(shared: &Shared<P>) -> Result<Vec<Lease>, StoreError> {
+async fn renewed(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
     let mut asked = std::pin::pin!(within_a_lease(shared, shared.store.renew(&shared.worker, shared.settings.lease)));
     match tokio::time::timeout(shared.settings.lease / 2, &mut asked).await {
         Ok(answer) => answer,
@@ -29,7 +29,7 @@ async fn renewed<P: Send + Sync + 'static>(shared: &Shared<P>) -> Result<Vec<Lea
 }
 
 /// Renews all leases, one renewal at a time, until nothing is held and a stop was asked for.
-pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
+pub(in crate::engine) async fn renew_loop(shared: Arc<Shared>) {
     let (mut unheld_before, mut warned) = (BTreeSet::new(), None::<Instant>);
     loop {
         let asked = Instant::now();
@@ -83,7 +83,7 @@ pub(in crate::engine) async fn renew_loop<P: Send + Sync + 'static>(shared: Arc<
 }
 
 /// Reads which sagas are paused.
-pub(in crate::engine) async fn read_paused<P: Send + Sync + 'static>(shared: &Shared<P>) {
+pub(in crate::engine) async fn read_paused(shared: &Shared) {
     // The next renewal must not wait for it for too long.
     match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
         Ok(Ok(paused)) => {
@@ -96,7 +96,7 @@ pub(in crate::engine) async fn read_paused<P: Send + Sync + 'static>(shared: &Sh
     }
 }
 
-async fn tell<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, claims: ClaimFigures) {
+async fn tell(shared: Arc<Shared>, claims: ClaimFigures) {
     if let Err(error) = shared.store.report(&shared.worker, claims).await {
         tracing::debug!(%error, "could not store the worker's figures; the worker tries again");
         shared.claims.not_told();
@@ -105,7 +105,7 @@ async fn tell<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, claims: ClaimFig
 
 /// Gives up a lease of a run on which this worker no longer works: it lost it here while the store did not answer. Renewed
 /// with all the others, that lease would never end.
-async fn give_back<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, id: RunId, fence: u64) {
+async fn give_back(shared: Arc<Shared>, id: RunId, fence: u64) {
     let run = match codec::load(&*shared.store, &shared.seal, id).await {
         Ok(run) => run,
         Err(LoadError::Store(error)) => {

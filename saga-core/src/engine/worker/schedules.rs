@@ -20,7 +20,7 @@ const POLLS: u32 = 5;
 /// A schedule whose run cannot start is tried again after this time.
 const RETRY: Duration = Duration::from_secs(30);
 
-pub(in crate::engine) async fn schedule_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
+pub(in crate::engine) async fn schedule_loop(shared: Arc<Shared>) {
     let (mut pause, mut is_failing, mut is_new) = (shared.settings.poll, false, true);
     while shared.store.schedules().is_some() {
         tokio::select! {
@@ -44,7 +44,7 @@ pub(in crate::engine) async fn schedule_loop<P: Send + Sync + 'static>(shared: A
 
 /// Starts the runs that other workers could not start, without waiting for their next try: this worker is new, and may
 /// have the version that they lacked.
-async fn resume_stuck<P>(shared: &Shared<P>) -> Result<(), ClientError> {
+async fn resume_stuck(shared: &Shared) -> Result<(), ClientError> {
     let Some(table) = shared.store.schedules() else { return Ok(()) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
@@ -57,10 +57,7 @@ async fn resume_stuck<P>(shared: &Shared<P>) -> Result<(), ClientError> {
 }
 
 /// Works on the schedules that are due. Returns when to look again, if that is within `ahead`.
-pub(in crate::engine) async fn start_due<P>(
-    shared: &Shared<P>,
-    ahead: Duration,
-) -> Result<Option<Duration>, ClientError> {
+pub(in crate::engine) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option<Duration>, ClientError> {
     let Some(table) = shared.store.schedules() else { return Ok(None) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
@@ -92,8 +89,8 @@ enum Advanced {
     LeftToOthers,
 }
 
-async fn advance<P>(
-    shared: &Shared<P>,
+async fn advance(
+    shared: &Shared,
     table: &dyn ScheduleStore,
     before: ScheduleRow,
     now: Timestamp,
@@ -128,7 +125,7 @@ async fn advance<P>(
 }
 
 /// Whether a live worker has a version that the declaration allows, and that this worker lacks.
-async fn others_may_start<P>(shared: &Shared<P>, declared: &Declaration) -> Result<bool, ClientError> {
+async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<bool, ClientError> {
     let own = shared.registry.rows();
     let is_here = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
     let running = running_versions(&*shared.store, &declared.saga).await?;
@@ -136,7 +133,7 @@ async fn others_may_start<P>(shared: &Shared<P>, declared: &Declaration) -> Resu
 }
 
 /// The runs that start now. A time whose run cannot be made stays in the backlog.
-fn take_runs<P>(shared: &Shared<P>, name: &str, loaded: &mut Loaded, now: Timestamp) -> Vec<NewRun> {
+fn take_runs(shared: &Shared, name: &str, loaded: &mut Loaded, now: Timestamp) -> Vec<NewRun> {
     let mut starts = Vec::new();
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
@@ -157,8 +154,8 @@ fn take_runs<P>(shared: &Shared<P>, name: &str, loaded: &mut Loaded, now: Timest
     starts
 }
 
-fn new_run<P>(
-    shared: &Shared<P>,
+fn new_run(
+    shared: &Shared,
     name: &str,
     declared: &Declaration,
     time: ScheduledTime,

@@ -12,7 +12,7 @@ use std::time::Duration;
 const LONGEST_SWEEP: Duration = Duration::from_secs(30);
 
 /// Has the owners of runs asked whose saga no worker has. The store opens each review once, whoever looks.
-pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>) {
+pub(in crate::engine) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
     let mut next_key = None;
     loop {
@@ -38,7 +38,7 @@ pub(in crate::engine) async fn sweep_loop<P: Send + Sync + 'static>(shared: Arc<
 /// The time between two cleanings of the blob store, and the age below which a piece may still get its run.
 const CLEAN: Duration = Duration::from_secs(3_600);
 
-pub(in crate::engine) async fn clean_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, blobs: Blobs) {
+pub(in crate::engine) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {
     let clean = async {
         loop {
             if let Err(error) = blobs.clean(&*shared.store, CLEAN).await {

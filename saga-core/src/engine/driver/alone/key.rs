@@ -66,8 +66,8 @@ pub(super) enum Acquired {
     },
 }
 
-pub(super) struct Key<'a, P> {
-    pub(super) shared: &'a Shared<P>,
+pub(super) struct Key<'a> {
+    pub(super) shared: &'a Shared,
     pub(super) registers: &'a dyn RegisterStore,
     pub(super) name: &'a str,
 }
@@ -81,7 +81,7 @@ pub(super) fn waiting_member(value: &str) -> Option<Member> {
     value.parse().map(Member::root).ok().or_else(|| serde_json::from_str(value).ok())
 }
 
-impl<P: Send + Sync + 'static> Key<'_, P> {
+impl Key<'_> {
     /// Takes the key, or a place in its queue. `has_begun` tells whether the run has made calls.
     pub(super) async fn acquire(&self, me: &Applicant, has_begun: bool) -> Result<Acquired, StoreError> {
         let (member, mut is_queued) = (&me.member, false);

@@ -36,13 +36,13 @@ pub(super) struct KeyState {
     pub(super) endless_holder: Option<RunId>,
 }
 
-impl<P: Send + Sync + 'static> RunDriver<P> {
+impl RunDriver {
     pub(super) fn lacks_key(&self) -> bool {
         self.registered.alone.is_some() && self.key.hold != Some(Hold::Active)
     }
 
     /// The run as an applicant for its key; `None` if its inputs give no key.
-    async fn applicant(&mut self, shared: &Shared<P>) -> Result<Option<Applicant>, StoreError> {
+    async fn applicant(&mut self, shared: &Shared) -> Result<Option<Applicant>, StoreError> {
         if self.key.applicant.is_none()
             && let Some(alone) = self.registered.alone
             && let Some(name) = scan::key_name(alone, &self.run.tenant, self.id(), &self.run.inputs)
@@ -53,7 +53,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Takes the key, or waits for it in the store, at most until `until`.
-    pub(super) async fn wait_for_key(&mut self, shared: &Shared<P>, until: Option<Timestamp>) -> Result<(), Stop> {
+    pub(super) async fn wait_for_key(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         // Others treat a run that the store does not have as one that has ended.
         self.persist(shared, LeaseAction::Keep, true).await?;
         let (me, (name, _)) = match self.applicant(shared).await?.zip(self.registered.alone) {
@@ -101,7 +101,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Prevents a deadlock in an unwind. A run recalls its children one at a time, so the undo of one child can wait
     /// for a key that is held below another child, whose recall would only come later. That recall is sent early.
-    async fn recall_rival(&mut self, shared: &Shared<P>, me: &Member, rival: &Member) -> Result<(), Stop> {
+    async fn recall_rival(&mut self, shared: &Shared, me: &Member, rival: &Member) -> Result<(), Stop> {
         let common = me.lineage().zip(rival.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
         let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
             return Ok(());
@@ -135,7 +135,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
     }
 
     /// Lets the family of a completed child use its key. Other families still wait, because it may be undone.
-    pub(super) async fn retain_key(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    pub(super) async fn retain_key(&mut self, shared: &Shared) -> Result<(), Stop> {
         // Until its last outcome is durable, a step of the run could be sent again.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.key.hold = Some(Hold::Retained);
@@ -153,7 +153,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
     /// Commits the end of the run, and passes its key on: to its next turn if that has the same key, or else to the
     /// queue.
-    pub(super) async fn end_with_key(&mut self, shared: &Shared<P>) -> Result<(), Stop> {
+    pub(super) async fn end_with_key(&mut self, shared: &Shared) -> Result<(), Stop> {
         if let Some(Entry::BeganAgain { next, inputs }) = self.journal.entries().last()
             && let Some(me) = &self.key.applicant
             && let Ok(saga) = shared.registry.newest(&self.run.saga, self.run.version, inputs)
@@ -179,7 +179,7 @@ impl<P: Send + Sync + 'static> RunDriver<P> {
 
 /// Whether the holder of a key is a turn of an endless saga that is not about to end. Of a saga that this worker does
 /// not have, only later turns are recognized.
-async fn is_endless<P: Send + Sync + 'static>(shared: &Shared<P>, holder: &Member) -> Result<bool, StoreError> {
+async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
     let goes_on = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
     let Some(row) = shared.store.run(holder.run).await?.filter(goes_on) else { return Ok(false) };
     Ok(match shared.registry.get(&row.definition) {
@@ -189,6 +189,6 @@ async fn is_endless<P: Send + Sync + 'static>(shared: &Shared<P>, holder: &Membe
 }
 
 /// `None` only in a simulation whose store has no registers: any other engine refuses to start then.
-fn key_of<'a, P>(shared: &'a Shared<P>, applicant: &'a Applicant) -> Option<Key<'a, P>> {
+fn key_of<'a>(shared: &'a Shared, applicant: &'a Applicant) -> Option<Key<'a>> {
     Some(Key { shared, registers: shared.store.registers()?, name: &applicant.key })
 }

@@ -36,7 +36,7 @@ pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &
 }
 
 /// Reads the ancestors of a run, and returns it as an applicant for the key.
-pub(super) async fn applicant<P>(shared: &Shared<P>, key: String, run: &Run) -> Result<Applicant, StoreError> {
+pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
     let (mut ancestors, mut parent, seal) = (Vec::new(), run.parent, shared.seal.clone().lenient());
     while let Some(known) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
         ancestors.insert(0, known.run);
@@ -49,8 +49,8 @@ pub(super) async fn applicant<P>(shared: &Shared<P>, key: String, run: &Run) -> 
 }
 
 /// Queues all open runs with a key called `name` that were created before `since`.
-pub(super) async fn queue_older_runs<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
+pub(super) async fn queue_older_runs(
+    shared: &Shared,
     registers: &dyn RegisterStore,
     name: &'static str,
     since: Timestamp,
@@ -95,17 +95,13 @@ pub(super) async fn queue_older_runs<P: Send + Sync + 'static>(
     Ok(())
 }
 
-async fn queue_runs<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
-    registers: &dyn RegisterStore,
-    rows: &[RunRow],
-) -> Result<(), StoreError> {
+async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
     let found = try_join_all(rows.iter().map(|row| unlisted(shared, registers, row)).collect()).await?;
     let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
     if found.is_empty() {
         return Ok(());
     }
-    let keys: Vec<Key<'_, P>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
+    let keys: Vec<Key<'_>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
     for (key, (Applicant { member, .. }, hold)) in keys.iter().zip(&found) {
         if let Some(hold) = *hold {
             // One at a time, so that the oldest of them becomes the active holder.
@@ -128,8 +124,8 @@ async fn queue_runs<P: Send + Sync + 'static>(
 }
 
 /// Reads a run that is not among the holders of its key. If it has made calls, also returns how it has to be listed.
-async fn unlisted<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
+async fn unlisted(
+    shared: &Shared,
     registers: &dyn RegisterStore,
     row: &RunRow,
 ) -> Result<Option<(Applicant, Option<Hold>)>, StoreError> {
@@ -177,10 +173,7 @@ where
 /// Removes the runs that have ended from one page of registers, and returns the name at which the next page begins.
 ///
 /// A run removes its own registers, unless its worker is lost right after its end or it is abandoned in quarantine.
-pub(in crate::engine) async fn sweep_keys<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
-    from: Option<&str>,
-) -> Result<Option<String>, StoreError> {
+pub(in crate::engine) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
     let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
     page.retain(|(name, _)| name.starts_with(PREFIX));

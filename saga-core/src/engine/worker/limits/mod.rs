@@ -22,7 +22,7 @@ const POLL: Duration = Duration::from_millis(20);
 const LIVENESS_POLL: Duration = Duration::from_secs(1);
 
 /// Serves one limit for as long as the engine runs.
-pub(in crate::engine) async fn limit_loop<P: Send + Sync + 'static>(shared: Arc<Shared<P>>, queue: Arc<Queue>) {
+pub(in crate::engine) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
     let (name, mut checked) = (queue.limit.name, None::<Instant>);
     queue.changed.notified().await;
@@ -57,7 +57,7 @@ pub(in crate::engine) async fn limit_loop<P: Send + Sync + 'static>(shared: Arc<
 }
 
 /// The time until the next exchange, if nothing changes in this worker.
-fn next_exchange<P: Send + Sync + 'static>(shared: &Shared<P>, usage: &Usage, reply: &Reply) -> Option<Duration> {
+fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
         // Other workers rely on a recent report to bound the time at which an attempt can have been sent.
         return usage.has_unsent().then_some(REPEAT);
@@ -69,7 +69,7 @@ fn next_exchange<P: Send + Sync + 'static>(shared: &Shared<P>, usage: &Usage, re
 }
 
 /// Reports the final usage of a worker that stops, so that other workers need not wait until they find it gone.
-pub(in crate::engine) async fn release_shares<P: Send + Sync + 'static>(shared: &Shared<P>) {
+pub(in crate::engine) async fn release_shares(shared: &Shared) {
     let Some(registers) = shared.store.registers() else { return };
     shared.parked_tickets.clear();
     for queue in shared.limits.values() {
@@ -91,8 +91,8 @@ struct Reply {
 }
 
 /// Writes the worker's usage to the register. Returns `None` if the register has changed meanwhile.
-async fn exchange<P: Send + Sync + 'static>(
-    shared: &Shared<P>,
+async fn exchange(
+    shared: &Shared,
     registers: &dyn RegisterStore,
     queue: &Queue,
     usage: &Usage,
