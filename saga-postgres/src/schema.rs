@@ -185,7 +185,8 @@ async fn applied(connection: &mut PgConnection, schema: &str) -> Result<Option<u
 pub(crate) async fn is_durable(dedicated: &mut DedicatedConnection) -> Result<(), Fault> {
     let (fsync, commit) = dedicated.perform(work!(connection, [] settings(connection))).await?;
     if fsync != "on" || commit == "off" {
-        let words = format!("the server runs with fsync = {fsync} and synchronous_commit = {commit}: turn both on");
+        let words =
+            format!("the server runs with fsync = {fsync} and synchronous_commit = {commit}, and neither may be off");
         return Err(Fault::Store(StoreError::Unsafe(words)));
     }
     Ok(())
