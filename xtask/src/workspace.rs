@@ -56,6 +56,10 @@ impl Workspace {
     pub(crate) fn cargo(&self, arguments: &[&str]) -> Command {
         let mut command = cargo(&self.root);
         command.args(arguments).env("PATH", self.path_with_tools());
+        // rustc allocates with jemalloc, and large crates compile faster with huge pages. Many kernels give them only on request.
+        if Path::new("/sys/kernel/mm/transparent_hugepage").exists() && std::env::var_os("MALLOC_CONF").is_none() {
+            command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+        }
         if !self.incremental {
             command.env("CARGO_INCREMENTAL", "0");
             // Other crates keep the processors busy, and splitting a crate into several units only adds work.
