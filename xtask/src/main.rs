@@ -8,9 +8,9 @@ mod bless;
 mod bodies;
 mod book;
 mod compat;
+mod compiler;
 mod databases;
 mod dependencies;
-mod documentation;
 mod files;
 mod fuzz;
 #[cfg(test)]
@@ -33,8 +33,8 @@ use workspace::Workspace;
 type Outcome<T> = Result<T, String>;
 
 fn main() -> ExitCode {
-    if documentation::is_rustdoc() {
-        return documentation::rustdoc();
+    if let Some(code) = compiler::run_if_started_by_cargo() {
+        return code;
     }
     let chore = match arguments::parse(lexopt::Parser::from_env()) {
         Ok(chore) => chore,

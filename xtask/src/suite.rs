@@ -7,8 +7,8 @@ use crate::Outcome;
 use crate::bodies;
 use crate::book;
 use crate::compat;
+use crate::compiler;
 use crate::dependencies;
-use crate::documentation;
 use crate::fuzz;
 use crate::install;
 use crate::junit::{self, counted};
@@ -72,18 +72,10 @@ const DEFAULT_FEATURES: Stage = Stage {
     },
 };
 
-const DOCUMENTATION: Stage = Stage {
-    name: "documentation",
-    about: "every public item is documented and every link leads somewhere",
-    remedy: "mend the doc comment that rustdoc names",
-    overlap: Overlap::None,
-    run: |workspace| one(documentation::json(workspace).map(drop)),
-};
-
 const BUILD: Stage = Stage {
     name: "build",
-    about: "the tests compile, and the programs that they start are installed",
-    remedy: "fix what the compiler names, or install the missing program",
+    about: "every target compiles with no warning from clippy or rustdoc, and the programs that the tests start are installed",
+    remedy: "fix what the compiler, clippy or rustdoc names, or install the missing program; an `#[allow]` needs its reason",
     overlap: Overlap::None,
     run: |workspace| one(build(workspace)),
 };
@@ -200,7 +192,7 @@ pub(crate) enum Part {
 }
 
 /// The stages of CI, which must finish in 20 minutes from a clean clone on two cores.
-const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, LINTS, DOCUMENTATION, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
+const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
 
 /// Each of these compiles the library again, with other features or other flags.
 const FULL_ONLY: &[Stage] = &[DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES, METAMORPHIC];
@@ -260,18 +252,20 @@ fn at_least(workspace: &Workspace, fewest: u64, count: Count) -> Result<Count, F
 
 fn nextest(workspace: &Workspace) -> Outcome<Command> {
     tools::nextest(workspace)?;
-    Ok(workspace.cargo(&["nextest", "run", "--test-threads", &tools::test_threads()]))
+    reusing_the_build(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])
 }
 
-fn build_tests(workspace: &Workspace) -> Outcome<()> {
-    succeed(workspace.cargo(&["test", "--no-run", "--workspace", "--all-features"]))
+/// Cargo keeps the results of each compiler apart, so a later stage has to name the same one as the stage `build`. The incremental checks
+/// have no such stage.
+fn reusing_the_build(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
+    if workspace.incremental { Ok(workspace.cargo(arguments)) } else { compiler::cargo(workspace, arguments) }
 }
 
 /// Installing mostly waits for the network and the disk, so it runs beside the compiler.
 fn build(workspace: &Workspace) -> Outcome<()> {
     std::thread::scope(|scope| {
         let installing = scope.spawn(|| tools::programs(workspace));
-        let built = build_tests(workspace);
+        let built = compiler::build(workspace);
         built.and(installing.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })
 }
@@ -308,7 +302,7 @@ fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
 }
 
 fn doctests(workspace: &Workspace) -> Result<Count, Failed> {
-    let mut command = workspace.cargo(&["test", "--doc", "--all-features", "--no-fail-fast"]);
+    let mut command = reusing_the_build(workspace, &["test", "--doc", "--all-features", "--no-fail-fast"])?;
     command.args(workspace.selected());
     let shown = shown(&command);
     println!("  $ {shown}");
@@ -332,8 +326,8 @@ fn main_job(workspace: &Workspace) -> Outcome<()> {
     if !workspace.has(MAIN_JOB) {
         return Err(format!("the workspace has no member `{MAIN_JOB}`, but the README's main job is to run it"));
     }
-    // The tests have built the program. `cargo run` would choose other features, and compile the library again.
-    build_tests(workspace)?;
+    // The stage `build` has built the program. `cargo run` would choose other features, and compile the library again.
+    compiler::build(workspace)?;
     let mut job = Command::new(workspace.target.join("debug").join(MAIN_JOB));
     // It must work unattended.
     job.current_dir(&workspace.root).stdin(Stdio::null());

@@ -5,7 +5,7 @@
 mod items;
 
 use crate::Outcome;
-use crate::documentation;
+use crate::compiler;
 use crate::junit::counted;
 use crate::stage::{Count, Failed, succeed};
 use crate::tools;
@@ -80,7 +80,7 @@ fn items_tool(workspace: &Workspace, verb: &str) -> Command {
 
 /// The lists of the current code. They stay in the target folder, from where those of a new release are copied.
 fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>) -> Outcome<Lists> {
-    let (json, folder) = (documentation::json(workspace)?, workspace.target.join("compat"));
+    let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat"));
     std::fs::create_dir_all(&folder).map_err(|error| format!("{} cannot be made: {error}", folder.display()))?;
     for name in crates {
         let mut items = items_tool(workspace, "run");

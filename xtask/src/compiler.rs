@@ -1,0 +1,130 @@
+//! Compiles, lints and documents each crate of the workspace in one build.
+//!
+//! `cargo clippy` and `cargo doc` cannot use the results of `cargo build`, so each would process every dependency again. Instead, cargo
+//! starts this program in place of rustc for the members of the workspace. It passes the arguments to clippy, which is a complete compiler,
+//! and then to rustdoc. Every warning is an error.
+
+use crate::Outcome;
+use crate::stage::succeed;
+use crate::workspace::Workspace;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+use std::sync::OnceLock;
+
+/// The folder for rustdoc's JSON, beside the one for the compiler's output.
+const DOCUMENTATION: &str = "doc";
+
+/// A cargo command that uses this program as the compiler.
+pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
+    static WRAPPER: OnceLock<Outcome<PathBuf>> = OnceLock::new();
+    let wrapper = WRAPPER.get_or_init(|| copy_of_this_program(workspace)).clone()?;
+    let mut command = workspace.cargo(arguments);
+    // An environment variable would also reach the tests that start cargo themselves.
+    command.arg("--config").arg(format!("build.rustc-workspace-wrapper={wrapper:?}"));
+    Ok(command)
+}
+
+/// Builds every target with every feature.
+pub(crate) fn build(workspace: &Workspace) -> Outcome<()> {
+    let mut build = cargo(workspace, &["build", "--profile", "test", "--workspace", "--all-features"])?;
+    // `--all-targets` would also build each target with `test = false` a second time, as a benchmark.
+    build.args(["--lib", "--bins", "--tests", "--examples", "--keep-going"]);
+    succeed(build)
+}
+
+/// Documents the libraries, unless [`build`] has done so. Returns the folder with one JSON file for each.
+pub(crate) fn documentation(workspace: &Workspace) -> Outcome<PathBuf> {
+    if workspace.incremental {
+        succeed(cargo(workspace, &["check", "--workspace", "--all-features", "--lib", "--examples"])?)?;
+    } else {
+        build(workspace)?;
+    }
+    Ok(workspace.target.join("debug").join(DOCUMENTATION))
+}
+
+/// The build replaces the original while it runs.
+fn copy_of_this_program(workspace: &Workspace) -> Outcome<PathBuf> {
+    let copy = workspace.tools().join("compiler").with_extension(std::env::consts::EXE_EXTENSION);
+    let copied =
+        std::fs::create_dir_all(workspace.tools()).and_then(|()| std::fs::copy(std::env::current_exe()?, &copy));
+    copied.map_err(|error| format!("cannot copy xtask to {}: {error}", copy.display()))?;
+    Ok(copy)
+}
+
+/// Acts as the compiler, if cargo has started this program as one.
+pub(crate) fn run_if_started_by_cargo() -> Option<ExitCode> {
+    let mut arguments = std::env::args().skip(1);
+    let rustc =
+        arguments.next().map(PathBuf::from).filter(|path| path.file_stem().is_some_and(|name| name == "rustc"))?;
+    let arguments: Vec<String> = arguments.collect();
+    let mut clippy = Command::new(rustc.with_file_name("clippy-driver"));
+    clippy.arg(&rustc).args(&arguments).arg("-Dwarnings");
+    let rustdoc = rustdoc_arguments(&arguments).map(|arguments| {
+        let mut rustdoc = Command::new(rustc.with_file_name("rustdoc"));
+        // The JSON output is unstable.
+        rustdoc.args(arguments).env("RUSTC_BOOTSTRAP", "1");
+        rustdoc
+    });
+    let has_passed = std::iter::once(clippy).chain(rustdoc).all(|mut tool| {
+        let status = tool.status().inspect_err(|error| eprintln!("cannot start {:?}: {error}", tool.get_program()));
+        status.is_ok_and(|status| status.success())
+    });
+    Some(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Turns the arguments of rustc into those of rustdoc. `None` for tests, build scripts and cargo's questions about the compiler.
+fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
+    let position = |option: &str| arguments.iter().position(|argument| argument == option);
+    let value = |option: &str| arguments.get(position(option)? + 1);
+    if position("--test").is_some() || value("--crate-name")?.starts_with("build_script_") {
+        return None;
+    }
+    let mut folder = Path::new(value("--out-dir")?).with_file_name(DOCUMENTATION);
+    let mut options = vec!["-Zunstable-options", "--output-format=json", "-Dwarnings"];
+    if value("--crate-type")? == "bin" {
+        // A program may have the name of its library.
+        folder.push("programs");
+        options.extend(["--document-private-items", "-Arustdoc::private-intra-doc-links"]);
+    }
+    let mut kept = arguments.to_vec();
+    kept[position("--out-dir")? + 1] = folder.display().to_string();
+    kept.retain(|argument| !argument.starts_with("--emit=") && !argument.starts_with("--json="));
+    kept.extend(options.into_iter().map(str::to_owned));
+    Some(kept)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn for_rustdoc(line: &str) -> Option<String> {
+        let arguments: Vec<String> = line.split(' ').map(str::to_owned).collect();
+        rustdoc_arguments(&arguments).map(|arguments| arguments.join(" "))
+    }
+
+    #[test]
+    fn a_library_is_documented_with_its_features_and_dependencies() {
+        let line = "--crate-name a lib.rs --json=artifacts --crate-type lib --emit=link --cfg x --out-dir t/deps --extern b=b.rmeta";
+        let expected = "--crate-name a lib.rs --crate-type lib --cfg x --out-dir t/doc --extern b=b.rmeta \
+                        -Zunstable-options --output-format=json -Dwarnings";
+        assert_eq!(for_rustdoc(line).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_program_does_not_overwrite_the_file_of_its_library() {
+        let line = for_rustdoc("--crate-name a main.rs --crate-type bin --out-dir t/deps").unwrap();
+        assert!(line.contains("--out-dir t/doc/programs") && line.contains("--document-private-items"), "{line}");
+    }
+
+    #[test]
+    fn tests_build_scripts_and_questions_are_not_documented() {
+        for line in [
+            "--crate-name a lib.rs --crate-type lib --test --out-dir t/deps",
+            "--crate-name build_script_build build.rs --crate-type bin --out-dir t/build",
+            "- --crate-name ___ --print=file-names --crate-type bin",
+            "-vV",
+        ] {
+            assert_eq!(for_rustdoc(line), None, "{line}");
+        }
+    }
+}
