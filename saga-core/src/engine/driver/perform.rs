@@ -54,11 +54,12 @@ impl RunDriver {
     /// Records the attempts that this worker did not make although the journal says that they began: its lease had ended. Nobody has to find out
     /// what became of them.
     pub(super) fn record_unsent(&mut self, shared: &Shared) -> Result<(), Stop> {
-        self.record_not_sent(
-            shared,
-            shared.unsent.take(self.id()),
-            "the worker lost its lease before it sent this attempt",
-        )?;
+        let mut unsent = shared.unsent.take(self.id());
+        // If this worker's write never arrived, another one may have begun an attempt with the same number, and sent it.
+        if self.run.worker.as_deref() != Some(&shared.worker.0) {
+            unsent.clear();
+        }
+        self.record_not_sent(shared, unsent, "the worker lost its lease before it sent this attempt")?;
         self.journal.are_facts();
         Ok(())
     }

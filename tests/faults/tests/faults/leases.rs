@@ -149,7 +149,10 @@ pub(crate) const FAULTS: &[Fault] = &[
         source: "A trial on this engine",
         seen: "A worker writes that it sends a step, the store holds that up until its lease has ended, and a person is asked what became of a request that was never sent.",
         right: "The worker knows what it did not send, and says so when it has the run again.",
-        tests: &[here![a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked]],
+        tests: &[here![
+            a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked,
+            an_attempt_of_another_worker_is_not_recorded_as_unsent,
+        ]],
         waits: None,
     },
 ];
@@ -527,5 +530,50 @@ pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
             saga_core::OutcomeOrReview::Outcome(RunOutcome::Completed(7))
         );
         assert_eq!((slow.0.load(Ordering::SeqCst), remote.count("announce")), (2, 1));
+    });
+}
+
+/// Loses the first commit, and fails every request until the test sets it to 2.
+#[derive(Default)]
+struct Partition(AtomicU32);
+
+impl Interceptor for Partition {
+    fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
+        Box::pin(std::future::ready(if self.0.load(Ordering::SeqCst) == 1 { cut_off() } else { Ok(()) }))
+    }
+
+    fn commit<'a>(
+        &'a self,
+        store: &'a dyn saga_core::store::Store,
+        writes: Vec<Write>,
+    ) -> StoreFuture<'a, Vec<Result<saga_core::store::Written, Refused>>> {
+        let is_first = self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
+        if is_first || self.0.load(Ordering::SeqCst) == 1 {
+            Box::pin(async { cut_off() })
+        } else {
+            store.commit(writes)
+        }
+    }
+}
+
+/// A trial on this engine.
+#[test]
+pub(crate) fn an_attempt_of_another_worker_is_not_recorded_as_unsent() {
+    with_one_worker(|at, remote| async move {
+        let (at, partition) = (at.short_leases(), Arc::new(Partition::default()));
+        remote.script("announce", &[Act::Hang]);
+        let run = at.client().start(announcing()).await.unwrap();
+        let first = at.clone().intercepted_by(&partition);
+        let _first = first.worker(&remote, |builder| builder.saga::<announcing>()).await;
+        saga_faults::wait_until!(partition.0.load(Ordering::SeqCst) == 1);
+        let second = at.worker(&remote, |builder| builder.saga::<announcing>()).await;
+        saga_faults::wait_until!(remote.count("announce") == 1);
+        second.kill();
+        // The first worker gives its write up when its own lease has ended.
+        tokio::time::sleep(at.settings.lease).await;
+        partition.0.store(2, Ordering::SeqCst);
+        let ended = run.outcome_or_review().await.unwrap();
+        assert_eq!(remote.count("announce"), 1, "{ended:?}");
+        assert!(!matches!(ended, saga_core::OutcomeOrReview::Outcome(_)), "{ended:?}");
     });
 }
