@@ -1,13 +1,12 @@
 //! Connections that are encrypted, where the address asks for it: all of them, to a server that is the right one.
 
-use crate::common;
 use saga_cluster::Cluster;
 use saga_postgres::PgStore;
 
 #[cfg(feature = "tls")]
 #[tokio::test(flavor = "multi_thread")]
 async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
-    use crate::common::{claim, leased, number, worker};
+    use crate::common::{LEASE, claim, leased, number, worker};
     use saga_core::store::Store;
 
     let mut cluster = Cluster::start().unwrap();
@@ -20,7 +19,7 @@ async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
         let store = PgStore::open(&format!("{}?{mode}", cluster.url())).await.unwrap();
         let run = leased(&store, mode).await;
         claim(&store, "w1", 9).await.unwrap();
-        store.renew(&worker(), common::LEASE).await.unwrap();
+        store.renew(&worker(), LEASE).await.unwrap();
         store.run(run).await.unwrap();
         let open = "SELECT count(*) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)
                     WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()";
