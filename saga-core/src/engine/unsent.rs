@@ -1,29 +1,34 @@
-//! Attempts whose start this worker wrote, and which it did not make: its lease had ended by then.
+//! Attempts that this worker did not send because its lease ended, although their start may be in the journal.
 //!
-//! Decides nothing. A journal cannot tell them from those that were lost with their worker; only this process can.
+//! The journal cannot tell them from attempts that were lost with their worker; only this process can.
 
 use crate::decide::Perform;
 use crate::run::RunId;
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-/// So many runs are remembered. The store was out of reach for long if there are more.
+/// The most runs that are remembered. There are more only after a long outage of the store.
 const MOST: usize = 100_000;
 
+/// The attempts of each run, with the fence of the lease that ended.
 #[derive(Debug, Default)]
-pub(crate) struct Unsent(Mutex<HashMap<RunId, Vec<Perform>>>);
+pub(crate) struct Unsent(Mutex<HashMap<RunId, (u64, Vec<Perform>)>>);
 
 impl Unsent {
-    pub(crate) fn remember(&self, run: RunId, attempts: Vec<Perform>) {
+    /// Nothing may be sent under this `fence` afterwards.
+    pub(crate) fn remember(&self, run: RunId, fence: u64, attempts: Vec<Perform>) {
         let mut unsent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if unsent.len() < MOST && !attempts.is_empty() {
-            unsent.entry(run).or_default().extend(attempts);
+            unsent.insert(run, (fence, attempts));
         }
     }
 
-    /// Those of a run that this worker has again.
-    pub(crate) fn take(&self, run: RunId) -> Vec<Perform> {
+    /// Returns the attempts of the lease directly before the one with this `fence`, and forgets the run.
+    ///
+    /// If their start never reached the store, a lease in between may have begun attempts with the same numbers, and sent them.
+    pub(crate) fn take(&self, run: RunId, fence: u64) -> Vec<Perform> {
         let mut unsent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if unsent.is_empty() { Vec::new() } else { unsent.remove(&run).unwrap_or_default() }
+        let remembered = if unsent.is_empty() { None } else { unsent.remove(&run) };
+        remembered.filter(|(ended, _)| ended + 1 == fence).map(|(_, attempts)| attempts).unwrap_or_default()
     }
 }

@@ -36,14 +36,16 @@ impl RunDriver {
         let guarded = unwinds || due.iter().any(|start| start.phase == Phase::Forward);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;
         if let Err(stop) = persisted {
-            // Their starts may be in the store all the same.
-            shared.unsent.remember(self.id(), due);
+            // Their starts may be in the store all the same. After a reload, this lease may still send them.
+            if !matches!(stop, Stop::Reload(_)) {
+                shared.unsent.remember(self.id(), self.lease.fence, due);
+            }
             return Err(stop);
         }
         for (begun, start) in due.iter().enumerate() {
             // Each anew: a lease may end between two of them.
             if !self.lease.may_act() {
-                shared.unsent.remember(self.id(), due[begun..].to_vec());
+                shared.unsent.remember(self.id(), self.lease.fence, due[begun..].to_vec());
                 return Err(Stop::Gone);
             }
             self.begin_one(shared, *start, StoreFailures::default())?;
@@ -54,11 +56,7 @@ impl RunDriver {
     /// Records the attempts that this worker did not make although the journal says that they began: its lease had ended. Nobody has to find out
     /// what became of them.
     pub(super) fn record_unsent(&mut self, shared: &Shared) -> Result<(), Stop> {
-        let mut unsent = shared.unsent.take(self.id());
-        // If this worker's write never arrived, another one may have begun an attempt with the same number, and sent it.
-        if self.run.worker.as_deref() != Some(&shared.worker.0) {
-            unsent.clear();
-        }
+        let unsent = shared.unsent.take(self.id(), self.lease.fence);
         self.record_not_sent(shared, unsent, "the worker lost its lease before it sent this attempt")?;
         self.journal.are_facts();
         Ok(())

@@ -144,17 +144,6 @@ pub(crate) const FAULTS: &[Fault] = &[
         ]],
         waits: None,
     },
-    Fault {
-        number: 96,
-        source: "A trial on this engine",
-        seen: "A worker writes that it sends a step, the store holds that up until its lease has ended, and a person is asked what became of a request that was never sent.",
-        right: "The worker knows what it did not send, and says so when it has the run again.",
-        tests: &[here![
-            a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked,
-            an_attempt_of_another_worker_is_not_recorded_as_unsent,
-        ]],
-        waits: None,
-    },
 ];
 
 /// Blocks its thread at the first attempt: nothing of its worker moves, not even the renewal of its lease.
@@ -474,106 +463,5 @@ pub(crate) fn a_step_that_blocks_its_thread_is_named() {
         });
         assert!(told.await.starts_with("`freeze` has blocked its thread for 1 s"));
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-    });
-}
-
-/// It is sent once: if its answer were lost, a person would be asked.
-#[step(irreversible, not_idempotent, unknown = review, timeout = "20s")]
-pub async fn announce(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
-    cx.env().act("announce", cx.key(), 1).await
-}
-
-#[saga(version = 1, owner = "desk")]
-pub async fn announcing(cx: &mut Saga) -> Result<u64, Failed> {
-    Ok(announce(cx).await?.into_inner())
-}
-
-/// Answers the first append that begins a step only when the lease is over, and no renewal meanwhile.
-#[derive(Default)]
-struct Slow(AtomicU32);
-
-impl Interceptor for Slow {
-    fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
-        let is_held = name == "renew" && self.0.load(Ordering::SeqCst) == 1;
-        Box::pin(std::future::ready(if is_held { cut_off() } else { Ok(()) }))
-    }
-
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn saga_core::store::Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<saga_core::store::Written, Refused>>> {
-        let begins = |write: &Write| matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == "step_intended"));
-        let is_first =
-            writes.iter().any(begins) && self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
-        Box::pin(async move {
-            let written = store.commit(writes).await;
-            if is_first {
-                tokio::time::sleep(Duration::from_millis(1_500)).await;
-                self.0.store(2, Ordering::SeqCst);
-            }
-            written
-        })
-    }
-}
-
-/// A trial on this engine.
-#[test]
-pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
-    with_one_worker(|at, _| async move {
-        let (remote, slow) = (FakeRemote::default(), Arc::new(Slow::default()));
-        let at = at.short_leases();
-        let run = at.client().start(announcing()).await.unwrap();
-        let _worker = at.clone().intercepted_by(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
-        assert_eq!(
-            run.outcome_or_review().await.unwrap(),
-            saga_core::OutcomeOrReview::Outcome(RunOutcome::Completed(7))
-        );
-        assert_eq!((slow.0.load(Ordering::SeqCst), remote.count("announce")), (2, 1));
-    });
-}
-
-/// Loses the first commit, and fails every request until the test sets it to 2.
-#[derive(Default)]
-struct Partition(AtomicU32);
-
-impl Interceptor for Partition {
-    fn request<'a>(&'a self, _: &'static str) -> StoreFuture<'a, ()> {
-        Box::pin(std::future::ready(if self.0.load(Ordering::SeqCst) == 1 { cut_off() } else { Ok(()) }))
-    }
-
-    fn commit<'a>(
-        &'a self,
-        store: &'a dyn saga_core::store::Store,
-        writes: Vec<Write>,
-    ) -> StoreFuture<'a, Vec<Result<saga_core::store::Written, Refused>>> {
-        let is_first = self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
-        if is_first || self.0.load(Ordering::SeqCst) == 1 {
-            Box::pin(async { cut_off() })
-        } else {
-            store.commit(writes)
-        }
-    }
-}
-
-/// A trial on this engine.
-#[test]
-pub(crate) fn an_attempt_of_another_worker_is_not_recorded_as_unsent() {
-    with_one_worker(|at, remote| async move {
-        let (at, partition) = (at.short_leases(), Arc::new(Partition::default()));
-        remote.script("announce", &[Act::Hang]);
-        let run = at.client().start(announcing()).await.unwrap();
-        let first = at.clone().intercepted_by(&partition);
-        let _first = first.worker(&remote, |builder| builder.saga::<announcing>()).await;
-        saga_faults::wait_until!(partition.0.load(Ordering::SeqCst) == 1);
-        let second = at.worker(&remote, |builder| builder.saga::<announcing>()).await;
-        saga_faults::wait_until!(remote.count("announce") == 1);
-        second.kill();
-        // The first worker gives its write up when its own lease has ended.
-        tokio::time::sleep(at.settings.lease).await;
-        partition.0.store(2, Ordering::SeqCst);
-        let ended = run.outcome_or_review().await.unwrap();
-        assert_eq!(remote.count("announce"), 1, "{ended:?}");
-        assert!(!matches!(ended, saga_core::OutcomeOrReview::Outcome(_)), "{ended:?}");
     });
 }

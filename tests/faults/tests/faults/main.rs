@@ -23,4 +23,5 @@ mod table;
 mod time;
 mod undo;
 mod unseen;
+mod unsent;
 mod versions;

@@ -16,6 +16,7 @@ fn faults() -> Vec<&'static Fault> {
         crate::order::FAULTS,
         crate::recovery::FAULTS,
         crate::leases::FAULTS,
+        crate::unsent::FAULTS,
         crate::again::FAULTS,
         crate::time::FAULTS,
         crate::signals::FAULTS,
