@@ -99,14 +99,14 @@ mod beyond {
     use saga_core::{Saga, StepError, join, saga, start_detached};
 
     #[saga(version = 1, owner = "me")]
-    pub async fn aside(_cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
+    pub async fn detached_job(_cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
         Ok(())
     }
 
     #[saga(version = 1, owner = "me")]
     pub async fn around_a_start(cx: &mut Saga) -> Result<(), StepError<RemoteError>> {
         reserve(cx, "a").await?;
-        start_detached(cx, aside()).await;
+        start_detached(cx, detached_job()).await;
         reserve(cx, "b").await?;
         Ok(())
     }
@@ -120,7 +120,13 @@ mod beyond {
 
 async fn engine_beyond() -> Engine<FakeRemote> {
     let engine = Engine::builder(Arc::new(MemoryStore::new()), FakeRemote::default());
-    engine.saga::<beyond::aside>().saga::<beyond::around_a_start>().saga::<beyond::in_branches>().start().await.unwrap()
+    engine
+        .saga::<beyond::detached_job>()
+        .saga::<beyond::around_a_start>()
+        .saga::<beyond::in_branches>()
+        .start()
+        .await
+        .unwrap()
 }
 
 #[tokio::test]
