@@ -11,4 +11,5 @@ mod writes;
 
 pub use people::person;
 pub use remote::{Act, FakeRemote, Look, RemoteError, Sent};
+pub use wait::poll_interval;
 pub use writes::append_entry;

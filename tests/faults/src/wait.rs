@@ -1,5 +1,12 @@
 //! Waits for a condition, for a limited time. These are macros so that a failure shows the condition and the line of the test.
 
+use std::time::Duration;
+
+/// The pause before the next check. It grows with the wait, because each check takes processor time from what the test waits for.
+pub fn poll_interval(waited: Duration) -> Duration {
+    (waited / 10).clamp(Duration::from_millis(10), Duration::from_millis(100))
+}
+
 /// Evaluates an `Option` until it is `Some`, and gives its value. Panics after 30 seconds, or after `seconds = N`, which a message may follow.
 #[macro_export]
 macro_rules! wait_for {
@@ -12,7 +19,7 @@ macro_rules! wait_for {
                 break found;
             }
             assert!(began.elapsed().as_secs() < $limit, "timed out after {} s: {}", $limit, format!($($message)+));
-            ::tokio::time::sleep(::std::time::Duration::from_millis(10)).await;
+            ::tokio::time::sleep($crate::poll_interval(began.elapsed())).await;
         }
     }};
 }

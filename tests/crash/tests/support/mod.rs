@@ -38,9 +38,9 @@ impl Files {
         Files { address: Some(server.url()), server: Some(server), ..Files::new() }
     }
 
-    /// With the store in a new schema of this server.
-    pub(crate) fn in_schema_of(server: &Cluster) -> Files {
-        Files { address: Some(server.url()), schema: format!("case_{}", Uuid::new_v4().simple()), ..Files::new() }
+    /// With the store in a new schema of the server at this address.
+    pub(crate) fn in_schema_at(url: &str) -> Files {
+        Files { address: Some(url.to_owned()), schema: format!("case_{}", Uuid::new_v4().simple()), ..Files::new() }
     }
 
     pub(crate) fn store(&self) -> PathBuf {
@@ -208,12 +208,12 @@ pub(crate) async fn review(client: &Client, run: RunId) -> Option<ReviewRow> {
 
 /// Waits until a run ends or asks a person.
 pub(crate) async fn settled(client: &Client, run: RunId, limit: Duration) -> Option<String> {
-    let until = Instant::now() + limit;
-    while Instant::now() < until {
+    let began = Instant::now();
+    while began.elapsed() < limit {
         if let Some(end) = end(client, run).await {
             return Some(end);
         }
-        tokio::time::sleep(Duration::from_millis(15)).await;
+        tokio::time::sleep(saga_faults::poll_interval(began.elapsed())).await;
     }
     None
 }
