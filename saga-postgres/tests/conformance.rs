@@ -1,6 +1,6 @@
 //! PostgreSQL gives the answers of the memory store, case by case, whatever the server's defaults are.
 
-use saga_cluster::Cluster;
+use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::conformance::{Fresh, answers, run, run_part};
 use saga_core::store::{ManualClock, MemoryStore};
 use saga_postgres::PgOptions;
@@ -47,7 +47,8 @@ async fn it_gives_the_answers_of_the_memory_store() {
 #[tokio::test(flavor = "multi_thread")]
 async fn by_the_clock_of_the_server_it_keeps_the_contract() {
     let cluster = Cluster::start().unwrap();
-    let url = cluster.url();
+    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
+    let url = bouncer.url();
     // Time really passes, and most cases wait for a lease to end: some wait at the same time.
     let part = async |part: usize| {
         let schema = format!("part_{part}");
@@ -59,11 +60,13 @@ async fn by_the_clock_of_the_server_it_keeps_the_contract() {
 #[tokio::test(flavor = "multi_thread")]
 async fn where_transactions_are_repeatable_by_default_it_keeps_the_contract() {
     let cluster = Cluster::with(&["default_transaction_isolation=repeatable read"]).unwrap();
-    run(async || fresh(&cluster.url()).await).await;
+    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
+    run(async || fresh(&bouncer.url()).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn where_transactions_are_serializable_by_default_it_keeps_the_contract() {
     let cluster = Cluster::with(&["default_transaction_isolation=serializable"]).unwrap();
-    run(async || fresh(&cluster.url()).await).await;
+    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
+    run(async || fresh(&bouncer.url()).await).await;
 }

@@ -37,6 +37,22 @@ impl Bouncer {
         started.map(|()| bouncer)
     }
 
+    /// Starts one that gives each client a server session of its own, and resets it for the next client.
+    ///
+    /// A new session costs the server a process, which is most of the work in a test that opens hundreds of stores.
+    ///
+    /// # Errors
+    /// As [`Bouncer::before`].
+    pub fn reusing_sessions(cluster: &Cluster) -> Result<Bouncer, String> {
+        let settings = [
+            "pool_mode = session",
+            "default_pool_size = 1000",
+            "max_client_conn = 1000",
+            "ignore_startup_parameters = extra_float_digits",
+        ];
+        Bouncer::before(cluster, &settings)
+    }
+
     /// The address of the database `postgres` behind it.
     pub fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres", self.port.number())

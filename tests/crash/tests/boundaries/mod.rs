@@ -4,7 +4,7 @@
 mod tables;
 
 use crate::support::{Files, journal, settled, waits_kept, was_killed};
-use saga_cluster::Cluster;
+use saga_cluster::{Bouncer, Cluster};
 use saga_core::{CancelAnswer, Client, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{CLASSES, Go, Plan, begin, cancel, child_of, waiting};
@@ -63,8 +63,8 @@ async fn between(case: &Case, client: &Client, run: RunId) -> Result<(), String>
 }
 
 /// What is wrong, if anything, with the run's journal.
-async fn play(case: &Case, server: Option<&Cluster>) -> Result<(), String> {
-    let files = server.map_or_else(Files::new, Files::in_schema_of);
+async fn play(case: &Case, server: Option<&str>) -> Result<(), String> {
+    let files = server.map_or_else(Files::new, Files::in_schema_at);
     let client = files.any_client().await;
     let plan = Plan { item: "item".to_owned(), refuse: case.then == Then::Refuse };
     let run = begin(&client, case.class, plan).await.unwrap();
@@ -128,8 +128,7 @@ async fn child_agrees(files: &Files, client: &Client, parent: RunId, end: &str) 
     Err(format!("the child is {said}, its charge {made}/{standing}, sent {sent} times\n{journal}"))
 }
 
-async fn play_all(table: &Table, server: Option<Cluster>) {
-    let server = Arc::new(server);
+async fn play_all(table: &Table, server: Option<String>) {
     let cases = cases(table);
     assert!(!cases.is_empty());
     // Most of a case is waiting for a lease to end; more at once would only make the leases of the living end too.
@@ -140,7 +139,7 @@ async fn play_all(table: &Table, server: Option<Cluster>) {
             let (room, server) = (room.clone(), server.clone());
             tokio::spawn(async move {
                 let _permit = room.acquire().await.unwrap();
-                let result = play(&case, server.as_ref().as_ref()).await;
+                let result = play(&case, server.as_deref()).await;
                 (case, result)
             })
         })
@@ -168,7 +167,9 @@ macro_rules! tables {
             $(
                 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
                 async fn $name() {
-                    play_all(&$table, Some(Cluster::with(&["max_connections=300"]).unwrap())).await;
+                    let cluster = Cluster::with(&["max_connections=300"]).unwrap();
+                    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
+                    play_all(&$table, Some(bouncer.url())).await;
                 }
             )*
         }
