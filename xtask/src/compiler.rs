@@ -11,8 +11,21 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::OnceLock;
 
+/// The programs of earlier releases, from the root of the workspace.
+pub(crate) const FROZEN_PROGRAMS: &str = "tests/compat";
+
 /// The folder for rustdoc's JSON, beside the one for the compiler's output.
 const DOCUMENTATION: &str = "doc";
+
+/// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the model of ownership.
+const HOT_CRATES: &[&str] = &["saga_core", "saga_postgres", "saga_sqlite", "ownership"];
+
+/// Inlines small functions and keeps variables in registers, with the fast code generator of a debug build. That halves the time of a
+/// simulation, for a ninth of the compile time that `opt-level = 1` adds. The names are LLVM's, and may change with the toolchain.
+const LIGHT_OPTIMIZATION: &[&str] = &[
+    "-Cpasses=function(sroa,instsimplify,simplifycfg) cgscc(inline,function(sroa,early-cse,simplifycfg)) globaldce",
+    "-Cllvm-args=-inline-threshold=40",
+];
 
 /// A cargo command that uses this program as the compiler.
 pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
@@ -57,19 +70,41 @@ pub(crate) fn run_if_started_by_cargo() -> Option<ExitCode> {
     let rustc =
         arguments.next().map(PathBuf::from).filter(|path| path.file_stem().is_some_and(|name| name == "rustc"))?;
     let arguments: Vec<String> = arguments.collect();
+    Some(if tools(&rustc, &arguments).into_iter().all(succeeds) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// The commands that take the place of rustc with these arguments.
+fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
+    // A frozen program may use deprecated names, and a newer compiler may warn of more. Neither is a break.
+    if arguments.iter().any(|argument| Path::new(argument).starts_with(FROZEN_PROGRAMS)) {
+        let mut plain = Command::new(rustc);
+        plain.args(arguments).arg("--cap-lints=allow");
+        return vec![plain];
+    }
     let mut clippy = Command::new(rustc.with_file_name("clippy-driver"));
-    clippy.arg(&rustc).args(&arguments).arg("-Dwarnings");
-    let rustdoc = rustdoc_arguments(&arguments).map(|arguments| {
+    clippy.arg(rustc).args(arguments).arg("-Dwarnings");
+    if is_hot(arguments) {
+        clippy.args(LIGHT_OPTIMIZATION);
+    }
+    let rustdoc = rustdoc_arguments(arguments).map(|arguments| {
         let mut rustdoc = Command::new(rustc.with_file_name("rustdoc"));
         // The JSON output is unstable.
         rustdoc.args(arguments).env("RUSTC_BOOTSTRAP", "1");
         rustdoc
     });
-    let has_passed = std::iter::once(clippy).chain(rustdoc).all(|mut tool| {
-        let status = tool.status().inspect_err(|error| eprintln!("cannot start {:?}: {error}", tool.get_program()));
-        status.is_ok_and(|status| status.success())
-    });
-    Some(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    std::iter::once(clippy).chain(rustdoc).collect()
+}
+
+fn succeeds(mut tool: Command) -> bool {
+    let status = tool.status().inspect_err(|error| eprintln!("cannot start {:?}: {error}", tool.get_program()));
+    status.is_ok_and(|status| status.success())
+}
+
+/// Whether the arguments build one of [`HOT_CRATES`]. The unit tests of a library are too short to repay the optimization.
+fn is_hot(arguments: &[String]) -> bool {
+    let is_unit_test = arguments.iter().any(|argument| argument == "--test")
+        && arguments.iter().any(|argument| argument.ends_with("lib.rs"));
+    !is_unit_test && arguments.windows(2).any(|pair| pair[0] == "--crate-name" && HOT_CRATES.contains(&&*pair[1]))
 }
 
 /// Turns the arguments of rustc into those of rustdoc. `None` for tests, build scripts and cargo's questions about the compiler.
@@ -108,6 +143,15 @@ mod tests {
         let expected = "--crate-name a lib.rs --crate-type lib --cfg x --out-dir t/doc --extern b=b.rmeta \
                         -Zunstable-options --output-format=json -Dwarnings";
         assert_eq!(for_rustdoc(line).unwrap(), expected);
+    }
+
+    #[test]
+    fn only_the_hot_crates_are_optimized() {
+        let is_optimized = |line: &str| is_hot(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        assert!(is_optimized("--crate-name saga_core src/lib.rs --crate-type lib"));
+        assert!(is_optimized("--crate-name ownership tests/ownership/main.rs --test"));
+        assert!(!is_optimized("--crate-name saga_core src/lib.rs --test"));
+        assert!(!is_optimized("--crate-name saga_cli src/lib.rs --crate-type lib"));
     }
 
     #[test]

@@ -3,9 +3,10 @@
 //! Each release has a folder below `tests/compat`; the README there says what is in it. Decides nothing about how items are written: see `saga-items`.
 
 mod items;
+mod overlay;
 
 use crate::Outcome;
-use crate::compiler;
+use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER};
 use crate::junit::counted;
 use crate::stage::{Count, Failed, succeed};
 use crate::tools;
@@ -23,9 +24,6 @@ pub(crate) fn run(workspace: &Workspace) -> Outcome<()> {
     println!("\n{count}");
     Ok(())
 }
-
-/// The workspace of the frozen programs, from the root.
-const FOLDER: &str = "tests/compat";
 
 /// Both checks. A failure of the first does not hide what the second finds.
 pub(crate) fn check(workspace: &Workspace) -> Result<Count, Failed> {
@@ -119,12 +117,9 @@ fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
 
 /// A cargo command for all tests of the frozen programs.
 fn cargo_for_programs(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
-    let folder = workspace.root.join(FOLDER);
-    // With the root's versions, the dependencies are built already. Cargo removes what is not needed here.
-    let copied = std::fs::copy(workspace.root.join("Cargo.lock"), folder.join("Cargo.lock"));
-    copied.map_err(|error| format!("cannot copy Cargo.lock to {FOLDER}: {error}"))?;
-    let mut command = workspace.cargo(arguments);
-    command.args(["--workspace", "--test", "*"]).current_dir(folder);
+    overlay::generate(workspace)?;
+    let mut command = compiler::cargo(workspace, arguments)?;
+    command.args(["--test", "*", "--manifest-path"]).arg(overlay::folder(workspace).join("Cargo.toml"));
     // Only intermediate files are shared: the frozen examples have the names of the current ones, which the tests may be running.
     command.env("CARGO_BUILD_BUILD_DIR", &workspace.target).env("CARGO_TARGET_DIR", workspace.target.join("frozen"));
     Ok(command)
@@ -135,7 +130,7 @@ fn programs(workspace: &Workspace) -> Result<Count, Failed> {
     tools::postgres()?;
     let command = cargo_for_programs(workspace, &["nextest", "run", "--test-threads", &tools::test_threads()])?;
     // Nextest writes its report below the workspace that it runs, whatever the target folder is.
-    counted(&workspace.root.join(FOLDER).join("target"), command).map_err(|failed| Failed {
+    counted(&overlay::folder(workspace).join("target"), command).map_err(|failed| Failed {
         why: format!(
             "{}\nA program of an earlier release no longer compiles or no longer works. Do not change it: restore what it uses, as a \
              deprecated alias if there is a new name. For stored data, write a migration or read the old format.",

@@ -1,0 +1,84 @@
+//! Generates the workspace in which the frozen programs are built.
+//!
+//! Cargo reuses a build of a crate only in a workspace where it has the same relative path and settings. So this workspace has the
+//! root's manifest with other members, and a symbolic link to each folder of the root. The library is then not compiled a second time.
+
+use super::{FOLDER, entries};
+use crate::Outcome;
+use crate::files::{read, write};
+use crate::workspace::Workspace;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+/// The folder of the generated workspace.
+pub(super) fn folder(workspace: &Workspace) -> PathBuf {
+    workspace.target.join("frozen/workspace")
+}
+
+/// Writes the workspace, or brings it up to date.
+pub(super) fn generate(workspace: &Workspace) -> Outcome<()> {
+    let (root, overlay) = (&workspace.root, folder(workspace));
+    std::fs::create_dir_all(&overlay).map_err(|error| format!("cannot create {}: {error}", overlay.display()))?;
+    let folders = workspace.members.iter().filter_map(|(_, folder)| folder.strip_prefix(root).ok()?.iter().next());
+    for name in folders {
+        link(&root.join(name), &overlay.join(name))?;
+    }
+    link(&root.join(FOLDER).join(".config"), &overlay.join(".config"))?;
+    let mut members = packages_below(root, Path::new(FOLDER))?;
+    members.sort();
+    write(&overlay.join("Cargo.toml"), &with_members(&read(&root.join("Cargo.toml"))?, &members))?;
+    // With the root's versions, the dependencies are built already. Cargo removes what is not needed here.
+    write(&overlay.join("Cargo.lock"), &read(&root.join("Cargo.lock"))?)
+}
+
+fn link(original: &Path, link: &Path) -> Outcome<()> {
+    if link.read_link().is_ok_and(|target| target == original) {
+        return Ok(());
+    }
+    // The checkout may have moved. If there is no old link, there is nothing to remove.
+    let _ = std::fs::remove_file(link);
+    symlink(original, link).map_err(|error| format!("cannot create the link {}: {error}", link.display()))
+}
+
+/// The packages in a folder and below it, relative to the root. One with a workspace of its own is left out.
+fn packages_below(root: &Path, folder: &Path) -> Outcome<Vec<PathBuf>> {
+    if let Ok(manifest) = read(&root.join(folder).join("Cargo.toml")) {
+        return Ok(Vec::from_iter((!manifest.contains("\n[workspace]")).then(|| folder.to_owned())));
+    }
+    let mut packages = Vec::new();
+    for path in entries(&root.join(folder))?.iter().filter(|path| path.is_dir()) {
+        packages.extend(packages_below(root, &folder.join(path.file_name().unwrap_or_default()))?);
+    }
+    Ok(packages)
+}
+
+/// Replaces the members of the root's manifest. The crates of the library become members as dependencies, but not default ones.
+fn with_members(manifest: &str, members: &[PathBuf]) -> String {
+    let line = |line: &str| match line.split_once(" = ") {
+        Some(("members", _)) => format!("members = {members:?}\ndefault-members = {members:?}\n"),
+        Some(("exclude", _)) => String::new(),
+        _ => format!("{line}\n"),
+    };
+    manifest.lines().map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_members_of_the_manifest_change() {
+        let root = "[workspace]\nmembers = [\"a\"]\nexclude = [\"old\"]\n\n[profile.test]\ndebug = true\n";
+        let expected =
+            "[workspace]\nmembers = [\"old/b\"]\ndefault-members = [\"old/b\"]\n\n[profile.test]\ndebug = true\n";
+        assert_eq!(with_members(root, &["old/b".into()]), expected);
+    }
+
+    #[test]
+    fn every_frozen_package_is_found_but_not_the_tool() {
+        let found = packages_below(&crate::workspace::root().unwrap(), Path::new(FOLDER)).unwrap();
+        let has = |folder: &str| found.contains(&Path::new(FOLDER).join(folder));
+        assert!(has("surface") && has("3d57176/examples/approval") && has("d2470ae/stored"), "{found:?}");
+        assert!(!has("items"), "{found:?}");
+    }
+}
