@@ -139,7 +139,8 @@ impl HeldLeases {
     /// This worker works on the run no more, as far as this lease goes: it may have been claimed again meanwhile.
     pub(crate) fn remove(&self, run: RunId, lease: &HeldLease) {
         self.with(|runs| {
-            if runs.get(&run).is_some_and(|known| known.fence == lease.fence) {
+            // Not by the fence: a run that is created without a claim has the same one here as its first claim.
+            if runs.get(&run).is_some_and(|known| std::ptr::eq(&**known, lease)) {
                 runs.remove(&run);
             }
         });
@@ -244,5 +245,14 @@ mod tests {
         );
         drop(second);
         assert!(room.available_permits() == 2 && !leases.has(run));
+    }
+
+    #[test]
+    fn the_creator_of_a_run_does_not_remove_the_lease_of_its_first_claim() {
+        let (leases, run) = (Arc::new(HeldLeases::default()), RunId::fresh());
+        let held = || leases.guard(run, &leases.add(run, 1, 0, Instant::now(), Duration::from_secs(9)));
+        let (creator, _claim) = (held(), held());
+        drop(creator);
+        assert!(leases.has(run));
     }
 }
