@@ -246,6 +246,10 @@ impl Store for SqliteStore {
         self.write(Urgency::Next, move |connection, _| notices::told(connection, &told, Some(at)))
     }
 
+    fn has_one_writer(&self) -> bool {
+        true
+    }
+
     fn registers(&self) -> Option<&dyn RegisterStore> {
         Some(self)
     }

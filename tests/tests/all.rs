@@ -33,6 +33,7 @@ pub mod takeover;
 pub mod tenants;
 pub mod turns;
 pub mod undone;
+pub mod unseen_signals;
 pub mod versions;
 pub mod virtual_time;
 pub mod waits;

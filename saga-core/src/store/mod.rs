@@ -281,6 +281,12 @@ pub trait Store: Any + Send + Sync {
         None
     }
 
+    /// Whether the open transaction of a [`TransactionalStore`] blocks every other write. A run then writes nothing else while one of its
+    /// transactional steps is under way.
+    fn has_one_writer(&self) -> bool {
+        false
+    }
+
     /// The part of the store that keeps registers, if it has one. Sagas with a `limit` or with `alone` need it.
     fn registers(&self) -> Option<&dyn RegisterStore> {
         None

@@ -126,6 +126,30 @@ pub async fn both(cx: &mut Saga) -> Result<(), StepError<Shop>> {
     Ok(())
 }
 
+#[step(read_only, idempotent)]
+pub async fn glance(_cx: &StepCx<SqliteStore>) -> Result<(), Shop> {
+    tokio::time::sleep(Duration::from_millis(30)).await;
+    Ok(())
+}
+
+/// The second branch ends, and the timer of the third runs out, while the first holds the write lock.
+#[saga(version = 1, owner = "shop")]
+pub async fn overtaken(cx: &mut Saga) -> Result<(), StepError<Shop>> {
+    join!(cx, { Ok(take_slowly(cx).await.map(drop)?) }, { Ok(glance(cx).await.map(drop)?) }, {
+        saga_core::sleep(cx, Duration::from_millis(60)).await;
+        Ok(())
+    })
+    .await?;
+    Ok(())
+}
+
+#[step(transactional, compensable(undo = unring))]
+pub async fn take_slowly(_cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction) -> Result<(), Shop> {
+    tx.execute("UPDATE stock SET amount = amount - 1", [])?;
+    tokio::time::sleep(Duration::from_millis(150)).await;
+    Ok(())
+}
+
 fn shop(path: &Path) -> SqliteStore {
     let store = SqliteStore::open(path).unwrap();
     let tables =
@@ -137,7 +161,8 @@ fn shop(path: &Path) -> SqliteStore {
 
 async fn engine(store: &SqliteStore) -> Engine<SqliteStore> {
     let builder = Engine::builder(Arc::new(store.clone()), store.clone()).settings(short_leases());
-    builder.saga::<order>().saga::<hastily>().saga::<undecidedly>().saga::<both>().start().await.unwrap()
+    let builder = builder.saga::<order>().saga::<hastily>().saga::<undecidedly>();
+    builder.saga::<both>().saga::<overtaken>().start().await.unwrap()
 }
 
 fn number(path: &Path, query: &str) -> i64 {
@@ -171,6 +196,17 @@ async fn what_ends_beside_a_transaction_is_committed_with_it() {
     let engine = engine(&shop(&path)).await;
     let run = engine.start(both()).await.unwrap();
     let outcome = tokio::time::timeout(Duration::from_secs(10), run.outcome()).await.expect("nobody waits for a lock");
+    assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
+    assert_eq!(number(&path, "SELECT amount FROM stock"), 999);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_ends_before_a_transaction_does_not_wait_for_its_lock() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("shop.db");
+    let engine = engine(&shop(&path)).await;
+    let run = engine.start(overtaken()).await.unwrap();
+    let outcome = tokio::time::timeout(Duration::from_secs(20), run.outcome()).await.expect("nobody waits for a lock");
     assert_eq!(outcome.unwrap(), RunOutcome::Completed(()));
     assert_eq!(number(&path, "SELECT amount FROM stock"), 999);
 }

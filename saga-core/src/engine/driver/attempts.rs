@@ -75,6 +75,10 @@ impl Attempts {
         self.under_way.iter().any(|attempt| attempt.began.call == call)
     }
 
+    pub(super) fn has_a_transaction(&self) -> bool {
+        self.under_way.iter().any(|attempt| attempt.began.contract.is_transactional())
+    }
+
     pub(super) fn take_due(&mut self) -> Vec<Perform> {
         std::mem::take(&mut self.due)
     }
@@ -121,7 +125,8 @@ impl Attempts {
     }
 
     /// Waits until one of them ends: that one and others that have ended by then, in the order in which they began, and what
-    /// each brought. Those beyond [`MOST_AT_ONCE`] are found when the first are recorded.
+    /// each brought. Those beyond [`MOST_AT_ONCE`] are found when the first are recorded. With `only_transactions`, the other
+    /// attempts are not polled: no more outcomes fit into the next append.
     ///
     /// `None` if the lease is over: a process that stood still must not go on with its attempts, not even for one poll.
     pub(super) async fn any_ended(
@@ -129,6 +134,7 @@ impl Attempts {
         lease: &HeldLease,
         polls: &Polls,
         run: RunId,
+        only_transactions: bool,
     ) -> Option<Vec<(Began, Brought)>> {
         std::future::poll_fn(|context| {
             if !lease.may_act() {
@@ -138,6 +144,10 @@ impl Attempts {
             let mut index = 0;
             while index < self.under_way.len() && ended.len() < MOST_AT_ONCE {
                 let UnderWay { began, performing, .. } = &mut self.under_way[index];
+                if only_transactions && !began.contract.is_transactional() {
+                    index += 1;
+                    continue;
+                }
                 match polls.within(run, began.contract.name, || performing.as_mut().poll(context)) {
                     Poll::Ready(brought) => ended.push((self.under_way.remove(index).began, brought)),
                     Poll::Pending => index += 1,

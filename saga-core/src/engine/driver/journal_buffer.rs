@@ -75,6 +75,11 @@ impl JournalBuffer {
         &self.entries[..self.facts]
     }
 
+    /// The entries after the facts. They were decided from the inbox as it was then.
+    pub(super) fn decisions(&self) -> &[Entry] {
+        &self.entries[self.facts..]
+    }
+
     /// Whether there are facts, and something that was decided behind them.
     pub(super) fn has_decisions_behind_facts(&self) -> bool {
         self.facts > 0 && self.facts < self.entries.len()

@@ -199,6 +199,9 @@ impl RunDriver {
 
     /// One decision and what follows from it.
     async fn turn(&mut self, shared: &Shared) -> Result<(), Stop> {
+        if self.locks_the_store(shared) {
+            return self.wait_for_attempts(shared, None).await;
+        }
         if shared.is_stopping() && self.create.is_none() && self.run.ended().is_none() {
             if !self.attempts.are_there() {
                 self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
@@ -207,7 +210,8 @@ impl RunDriver {
             self.begin(shared).await?;
             return self.accompany(shared, None).await;
         }
-        if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() {
+        // The commit vouches for all that was read. Decisions that are older than an item must be refused with `InboxMoved`.
+        if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
             Box::pin(self.read_inbox(shared)).await?;
         }
         if self.journal.is_full() && self.run.ended().is_none() {

@@ -31,9 +31,12 @@ impl RunDriver {
     /// Makes the starts that were written durable, and begins these attempts.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = self.attempts.take_due();
-        // An undo need not wait for what arrives meanwhile, unless it is the first of an unwind: a cancel that was accepted before is its cause.
-        let unwinds = self.journal.entries().iter().any(|entry| matches!(entry, Entry::UnwindStarted { .. }));
-        let guarded = unwinds || due.iter().any(|start| start.phase == Phase::Forward);
+        // An undo or a check need not wait for what arrives meanwhile, unless a decision comes with it that the arrival could change.
+        let is_independent = |entry: &Entry| match entry {
+            Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
+            _ => matches!(entry, Entry::AttemptLost { .. } | Entry::StepFailed { .. } | Entry::Kept { .. }),
+        };
+        let guarded = !self.journal.decisions().iter().all(is_independent);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;
         if let Err(stop) = persisted {
             // Their starts may be in the store all the same. After a reload, this lease may still send them.
@@ -135,6 +138,18 @@ impl RunDriver {
     pub(super) async fn accompany(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         // What is known already must not wait for what is still under way.
         self.persist(shared, LeaseAction::Keep, true).await?;
+        self.wait_for_attempts(shared, until).await
+    }
+
+    /// Whether a transactional attempt may hold the store's only write lock. Until it ends, the run must not wait for a write: nothing would
+    /// poll the attempt meanwhile. The outcomes of other attempts are committed with it.
+    pub(super) fn locks_the_store(&self, shared: &Shared) -> bool {
+        self.attempts.has_a_transaction() && shared.store.has_one_writer()
+    }
+
+    /// As [`RunDriver::accompany`], without a commit first.
+    pub(super) async fn wait_for_attempts(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+        let only_transactions = self.journal.is_full();
         let lease = self.lease.clone();
         let until = until.map(|until| Instant::now() + until.since(shared.clock.now()).min(LONGEST));
         let ended = loop {
@@ -142,7 +157,7 @@ impl RunDriver {
             let next = until.into_iter().chain(shared.grace()).fold(lease.until(), Instant::min);
             tokio::select! {
                 biased;
-                ended = self.attempts.any_ended(&lease, &shared.leases.polls, self.run.id) => break ended,
+                ended = self.attempts.any_ended(&lease, &shared.leases.polls, self.run.id, only_transactions) => break ended,
                 () = lease.changed.notified() => {
                     Box::pin(self.read_inbox(shared)).await?;
                     if self.inbox.has_a_cancel() {
