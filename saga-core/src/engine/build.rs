@@ -408,6 +408,12 @@ impl<P: Send + Sync + 'static> Engine<P> {
         self.worker.shared.due.notify_one();
     }
 
+    /// Renews the leases now, even if the worker holds no run.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn renew_now(&self) {
+        self.worker.shared.leases.taken.notify_one();
+    }
+
     /// Starts the runs of the schedules that are due now.
     #[cfg(all(feature = "simulate", feature = "schedules"))]
     pub(crate) async fn start_scheduled(&self) -> bool {

@@ -48,6 +48,8 @@ pub enum Choice {
     Nothing,
     /// An operator, a provider, another run or a deploy does something.
     Event(Event),
+    /// The worker is cut off from the store for longer than its lease, and then claims the run again itself.
+    Disconnect,
 }
 
 /// A number of faults and of events: what a choice or a schedule costs, or what is left to spend.
@@ -101,6 +103,7 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::DieAfter, "die-after"),
     (Choice::StoreFails, "store-fails"),
     (Choice::Freeze, "freeze"),
+    (Choice::Disconnect, "disconnect"),
     (Choice::Cancel, "cancel"),
     (Choice::Deadline, "deadline"),
     (Choice::Nothing, "nothing"),

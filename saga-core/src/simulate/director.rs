@@ -34,6 +34,8 @@ struct Script {
     dead: Vec<u32>,
     /// Until when a worker stands still, and a digest of what it will do then.
     frozen: HashMap<u32, (Instant, u64)>,
+    /// The workers that stand still and are not replaced, each with the time at which it goes on.
+    disconnected: Vec<(u32, Instant)>,
     cancelled: bool,
     /// The state from which everything was walked already.
     cut: Option<u64>,
@@ -69,6 +71,7 @@ impl Director {
             fault: None,
             dead: Vec::new(),
             frozen: HashMap::new(),
+            disconnected: Vec::new(),
             cancelled: false,
             cut: None,
             states: HashSet::new(),
@@ -177,7 +180,7 @@ impl Director {
     }
 
     pub(crate) fn has_frozen_a_worker(&self) -> bool {
-        self.script().visited.iter().any(|visited| visited.taken == Choice::Freeze)
+        self.script().visited.iter().any(|visited| matches!(visited.taken, Choice::Freeze | Choice::Disconnect))
     }
 
     /// Something goes wrong with an attempt that its own code has no part in.
@@ -274,6 +277,17 @@ impl Director {
     pub(crate) fn freeze(&self, worker: u32, length: Duration, holding: u64) {
         self.script().frozen.insert(worker, (Instant::now() + length, holding));
         self.happened.notify_one();
+    }
+
+    /// Like [`Director::freeze`], but no other worker takes its place.
+    pub(crate) fn disconnect(&self, worker: u32, length: Duration) {
+        self.script().disconnected.push((worker, Instant::now() + length));
+        self.freeze(worker, length, 0);
+    }
+
+    /// Returns a disconnected worker, and the time at which it goes on.
+    pub(crate) fn take_disconnected(&self) -> Option<(u32, Instant)> {
+        self.script().disconnected.pop()
     }
 
     /// What those hold in their hands who stand still: they will go on with it, unlike the dead.

@@ -105,6 +105,10 @@ impl FaultInjector {
         if stage.goes_on_beside(cx.run, cx.call).await {
             options.insert(1, Choice::Slow);
         }
+        let must_not_repeat = phase == Phase::Forward && contract.idempotency == Idempotency::NotIdempotent;
+        if !contract.is_transactional() && reduction::may_disconnect(&stage, must_not_repeat) {
+            options.push(Choice::Disconnect);
+        }
         reduction::faults_of_an_attempt(&stage, &mut options);
         let choice = stage.director.at(place, options, state).await;
         if !choice.is_free() {
@@ -131,6 +135,12 @@ impl FaultInjector {
             Choice::DieAfter => {
                 let _ = self.act(phase, cx, material).await;
                 stage.director.die(worker).await
+            }
+            Choice::Disconnect => {
+                let attempted = self.act(phase, cx, material).await;
+                // The worker drops the attempt when its lease ends.
+                stage.disconnect(worker).await;
+                attempted
             }
             Choice::ReplyLost => {
                 self.act(phase, cx, material).await?;

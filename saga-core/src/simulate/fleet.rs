@@ -45,6 +45,10 @@ impl<'a> Fleet<'a> {
     /// Makes sure that a worker could take the run up, and that the run is being started.
     pub(crate) async fn staff(&mut self) -> Result<(), String> {
         let stage = self.stage.clone();
+        while let Some((number, until)) = stage.director.take_disconnected() {
+            tokio::time::sleep_until(until).await;
+            self.workers[number as usize - 1].0.renew_now();
+        }
         let (stopping, generations) = {
             let mut record = stage.record();
             (record.stopping.take(), record.rollout.generations())

@@ -25,6 +25,12 @@ pub(super) fn faults_of_an_attempt(stage: &Stage, options: &mut Vec<Choice>) {
     }
 }
 
+/// A disconnect differs from a death only in what the worker remembers, so the search plays it only during an attempt
+/// that must not be repeated.
+pub(super) fn may_disconnect(stage: &Stage, must_not_repeat: bool) -> bool {
+    stage.has_events && (must_not_repeat || !stage.director.is_searching())
+}
+
 pub(super) fn faults_of_a_commit(stage: &Stage, append: &Append, options: &mut Vec<Choice>) {
     if !is_after_an_event(stage) {
         return;

@@ -100,6 +100,13 @@ impl Stage {
         self.record().excuse_until(self.now().plus(self.lease * 4 + period * 2));
     }
 
+    /// Cuts the worker off until its leases have ended, and returns when it is connected again.
+    pub(crate) async fn disconnect(&self, worker: u32) {
+        self.lose_a_worker();
+        self.director.disconnect(worker, self.lease * 2);
+        self.director.gate(worker).await;
+    }
+
     pub(crate) fn workers(&self) -> Vec<Arc<Engine<()>>> {
         locked(&self.workers).iter().filter_map(Weak::upgrade).collect()
     }

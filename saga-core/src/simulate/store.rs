@@ -106,6 +106,7 @@ impl SimulatedStore {
                 stage.director.freeze(self.worker, stage.lease * 3, state);
                 stage.director.gate(self.worker).await;
             }
+            Choice::Disconnect => stage.disconnect(self.worker).await,
             Choice::Cancel => stage.cancel(run).await,
             Choice::Deadline => {
                 if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
@@ -182,6 +183,7 @@ impl SimulatedStore {
         let mut options = vec![Choice::Go, Choice::DieBefore, Choice::DieAfter, Choice::StoreFails];
         if let (Some(Write::Append(_)), Some(definition)) = (writes.first(), definition) {
             options.push(Choice::Freeze);
+            options.extend(reduction::may_disconnect(&self.stage, false).then_some(Choice::Disconnect));
             if !self.stage.director.was_cancelled() {
                 options.push(Choice::Cancel);
             }

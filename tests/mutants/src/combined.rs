@@ -4,7 +4,7 @@
 use crate::sagas::{Decision, Gone, Unhappy, announce, board, pack, payment, publish, reserve};
 use saga_core::simulate::World;
 use saga_core::time::{days, hours, minutes};
-use saga_core::{Limit, Saga, StepCx, child, first, saga, signal, sleep, start_detached, step, undo};
+use saga_core::{Limit, Saga, StepCx, child, first, join, saga, signal, sleep, start_detached, step, undo};
 
 /// Its pivot relies on an effect of its child.
 #[saga(version = 1, owner = "shop")]
@@ -43,6 +43,17 @@ pub async fn transfer(cx: &StepCx<World>) -> Result<u64, Gone> {
 #[saga(version = 1, owner = "shop")]
 pub async fn payout(cx: &mut Saga) -> Result<u64, Unhappy> {
     Ok(*transfer(cx).await?)
+}
+
+/// A signal that arrives while the branches begin makes the store refuse the first write of the transfer's attempt.
+#[saga(version = 1, owner = "shop")]
+pub async fn timed_payout(cx: &mut Saga) -> Result<u64, Unhappy> {
+    sleep(cx, hours(1)).await;
+    let (paid, _) = join!(cx, { Ok::<_, Unhappy>(*transfer(cx).await?) }, {
+        Ok(signal::<Decision>(cx).within(days(1)).await.is_some())
+    })
+    .await?;
+    Ok(paid)
 }
 
 /// After a rewind to `pack`, the body could use a reservation that it has released.

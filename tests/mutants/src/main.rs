@@ -6,7 +6,7 @@
 mod combined;
 mod sagas;
 
-use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, v1};
+use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, timed_payout, v1};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
 use sagas::{Decision, approval, held, moved, pair, patience, payment, race, told, trip, twice, undone, waiting};
 use std::process::ExitCode;
@@ -33,6 +33,7 @@ const WALKS: &[Walk] = &[
     ("prepaid", || explore(prepaid).environment(World::clone).child::<payment>().everything().faults(0).run()),
     ("throttled", || explore(throttled).environment(World::clone).everything().faults(0).run()),
     ("payout", || explore(payout).environment(World::clone).everything().run()),
+    ("timed_payout", || explore(timed_payout).environment(World::clone).signal(Decision(true)).events(0).run()),
     ("released", || explore(released).environment(World::clone).signal(Decision(true)).everything().faults(0).run()),
     ("expiring", || {
         let setup = explore(expiring).environment(World::clone).deploy_from(v1::expiring);

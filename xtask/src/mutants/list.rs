@@ -293,4 +293,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         right: "            page.retain(|(name, _)| name.starts_with(&queue));\n",
         wrong: "            page.retain(|(name, _)| name.starts_with(&queue));\n            if MUTANT {\n                page.reverse();\n            }\n",
     },
+    Mutant {
+        name: "sent_attempt_taken_for_unsent",
+        saga: "timed_payout",
+        breaks: "a worker that claims its own run again records an attempt that it has sent as unsent",
+        file: "engine/driver/perform.rs",
+        right: "if !matches!(stop, Stop::Reload(_)) {",
+        wrong: "if MUTANT || !matches!(stop, Stop::Reload(_)) {",
+    },
 ];

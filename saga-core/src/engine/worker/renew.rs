@@ -60,7 +60,8 @@ pub(in crate::engine) async fn renew_loop(shared: Arc<Shared>) {
         }
         if shared.random.is_counted() {
             // The simulator tells its workers when a saga is paused, and nobody looks at figures.
-            if shared.leases.count() == 0 {
+            let has_one_to_give_back = shared.can_renew() && !unheld_before.is_empty();
+            if shared.leases.count() == 0 && !has_one_to_give_back {
                 shared.leases.taken.notified().await;
             }
             tokio::time::sleep(shared.settings.renew).await;

@@ -4,6 +4,7 @@
 mod archive;
 mod competition;
 mod deploys;
+mod disconnects;
 mod exploration;
 mod pauses;
 mod people;
