@@ -107,11 +107,26 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     if needs_evidence && note.trim().is_empty() {
         return refused("say on what evidence: the note is empty");
     }
+    if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
+        return entries;
+    }
     let settled =
         Entry::ReviewSettled { review, request, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
     let mut entries = vec![settled];
     entries.extend(consequence(at, open, decision, by));
     entries
+}
+
+/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, or a pause
+/// that its descendants have already and that nobody would end.
+fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
+    at.inbox.iter().find_map(|item| match (item.directive()?, &item.command) {
+        (Directive::Report(report), _) => reported::take_before_abandoning(at, item.number, report),
+        (Directive::Pause { .. } | Directive::PauseWithFamily { .. }, Command::Signal { payload, .. }) => {
+            take_directive(at, item.number, payload)
+        }
+        _ => None,
+    })
 }
 
 /// The calls whose effects, certain or possible, are left when the run is given up.

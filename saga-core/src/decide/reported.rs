@@ -74,6 +74,10 @@ pub(crate) fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idemp
         Some(is_after_undo) if is_undone => is_after_undo,
         // Reports come late. One of an effect that the journal knew before its undo says nothing new.
         None if is_undone => !is_confirmed,
+        // All its attempts failed, and a person gave the run up.
+        _ if step.status == StepStatus::Open => {
+            matches!(run.ended(), Some(End::Abandoned { .. })) && step.doubt.is_none()
+        }
         _ => matches!(step.status, StepStatus::Failed { .. }),
     };
     let is_second_effect = match &step.status {
@@ -141,6 +145,22 @@ pub(crate) fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String
         "the other side does not have the effect of `{step}`: settle review {review} of run {id}, then resume or \
          cancel the run"
     )
+}
+
+/// The entries that take a report in a run that is about to be abandoned. It settles nothing any more, so a person sees
+/// an effect that it reports for an open step.
+pub(super) fn take_before_abandoning(at: &Situation<'_>, item: u64, report: EffectReport) -> Option<Vec<Entry>> {
+    let is_open = |step: &StepState| step.status == StepStatus::Open && step.child.is_none() && step.undone.is_none();
+    if !at.run.step(report.call).is_some_and(is_open) {
+        return take(at, item, report);
+    }
+    let EffectReport { call, by, applied, .. } = report;
+    Some(vec![match applied {
+        Some(_) => Entry::EffectReported { call, item, applied: true, by, contradicts: Some(Discrepancy::OnlyThere) },
+        None => {
+            Entry::Dismissed { item, why: format!("{by} reports that call {call} failed, and the run is abandoned") }
+        }
+    }])
 }
 
 /// The entries that take a report; `None` while a review about another call keeps the run from going on.

@@ -83,8 +83,15 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
     let encoded = |entry: &mut Entry| codec::encode(entry, run.as_ref(), &client.seal).map_err(ClientError::Journal);
     let entries: Vec<NewEntry> = vec![encoded(&mut settled)?, encoded(&mut ended)?];
     // Whose journal cannot be read, of that nobody knows a parent or a child.
-    let relatives = match &run {
-        Some(run) => children::of_an_end(run, &ended, &client.seal)?,
+    let relatives = match run {
+        Some(mut run) => {
+            // The descendants also have the pauses that still wait in its inbox. The end lifts those that this copy knows.
+            for cause in client.pauses(row.run).await? {
+                let lifted = Entry::PauseEnded { item: None, cause, by: by.to_owned(), from: None };
+                run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;
+            }
+            children::of_an_end(&run, &ended, &client.seal)?
+        }
         None => Vec::new(),
     };
     Ok(AsideDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })

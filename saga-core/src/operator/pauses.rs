@@ -153,6 +153,8 @@ impl Operator {
             let run = match client.inspect(parent).await {
                 Err(error @ ClientError::Store(_)) => return Err(error),
                 Err(_) => continue,
+                // It has passed the end of the pause on already, and a child that it has started since would never get that.
+                Ok(run) if run.pause(cause).is_some_and(|pause| pause.ended.is_some()) => continue,
                 Ok(run) => run,
             };
             let pause = Directive::PauseWithFamily { cause, by: self.id(), why: why.to_owned(), from: Some(parent) };

@@ -1,5 +1,6 @@
 //! People and money: answers, reports of the other side, amounts, limits, ways back, and old runs under new code.
 
+mod abandoning;
 mod alone;
 mod alone_families;
 mod alone_order;

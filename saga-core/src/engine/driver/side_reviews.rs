@@ -9,7 +9,7 @@ use crate::contract::Class;
 use crate::decide::{is_for, name_of, reported};
 use crate::engine::side_reviews::{answer_wanted, discrepancy};
 use crate::exchange::FailureReport;
-use crate::journal::{CallState, Entry, Reason, RunPhase, WaitKind, side};
+use crate::journal::{CallState, Discrepancy, Entry, Reason, RunPhase, StepStatus, WaitKind, side};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use crate::saga::SignalShape;
@@ -99,9 +99,13 @@ impl RunDriver {
 
     fn contradicted(&self, entry: &Entry) -> Option<ReviewChange> {
         let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
-        let (definition, step) = (self.registered.definition, &self.run.step(*call)?.step);
-        let owner = definition.step(step).and_then(|step| step.owner).unwrap_or(definition.owner);
-        Some(discrepancy(&self.run, *call, kind.review(*call), owner, reported::contradiction(step, *kind, by)))
+        let (definition, step) = (self.registered.definition, self.run.step(*call)?);
+        let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
+        let message = match (&step.status, step.undone.is_some(), kind) {
+            (StepStatus::Open, false, Discrepancy::OnlyThere) => reported::news_of_abandoned(&step.step, *kind, by),
+            _ => reported::contradiction(&step.step, *kind, by),
+        };
+        Some(discrepancy(&self.run, *call, kind.review(*call), owner, message))
     }
 
     /// Why a person's answer is not what this wait is for.
