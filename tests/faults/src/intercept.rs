@@ -3,8 +3,8 @@
 
 use saga_core::store::{
     Claim, ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Quarantined, Refused,
-    ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write,
-    Written,
+    RegisterStore, ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture, StoredEntry, WorkerId,
+    WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use std::pin::Pin;
@@ -25,6 +25,17 @@ pub trait Interceptor: Send + Sync + 'static {
     /// A commit.
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         store.commit(writes)
+    }
+
+    /// A swap of a register.
+    fn swap<'a>(
+        &'a self,
+        registers: &'a dyn RegisterStore,
+        name: &str,
+        expected: Option<String>,
+        value: Option<String>,
+    ) -> StoreFuture<'a, bool> {
+        registers.swap_register(name, expected, value)
     }
 
     /// What was read of a journal.
@@ -74,8 +85,8 @@ impl<B: Interceptor> Store for InterceptedStore<B> {
     fn deduplication(&self) -> Option<&dyn saga_core::store::DeduplicationStore> {
         self.store.deduplication()
     }
-    fn registers(&self) -> Option<&dyn saga_core::store::RegisterStore> {
-        self.store.registers()
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        self.store.registers().and(Some(self))
     }
 
     fn now(&self) -> StoreFuture<'_, Timestamp> {
@@ -166,6 +177,18 @@ impl<B: Interceptor> Store for InterceptedStore<B> {
     }
     fn health(&self) -> StoreFuture<'_, Health> {
         self.through("health", |store| store.health())
+    }
+}
+
+impl<B: Interceptor> RegisterStore for InterceptedStore<B> {
+    fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        let Some(registers) = self.store.registers() else { return Box::pin(async { cut_off() }) };
+        registers.registers_from(from, limit)
+    }
+
+    fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
+        let Some(registers) = self.store.registers() else { return Box::pin(async { cut_off() }) };
+        self.interceptor.swap(registers, name, expected, value)
     }
 }
 

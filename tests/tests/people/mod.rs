@@ -12,6 +12,7 @@ mod deploys;
 mod family_pauses;
 mod going_back;
 mod late_answers;
+mod late_swaps;
 mod limits;
 mod reported_attempts;
 mod reports;

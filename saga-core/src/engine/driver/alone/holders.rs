@@ -51,11 +51,14 @@ pub(super) struct Holder {
     /// The IDs that were drawn for its next turn. At most one of these runs is ever created, and it inherits the key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) successors: Vec<RunId>,
+    /// For a child, the fence of the last lease that wrote its hold. Only a child's hold goes back and forth.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fence: Option<u64>,
 }
 
 impl Holder {
     fn active_root(run: RunId) -> Holder {
-        Holder { member: Member::root(run), hold: Hold::Active, successors: Vec::new() }
+        Holder { member: Member::root(run), hold: Hold::Active, successors: Vec::new(), fence: None }
     }
 }
 
@@ -110,7 +113,22 @@ impl Holders {
         }
         let relative = self.0.iter().rposition(|holder| holder.member.family() == member.family());
         let index = relative.map_or(self.0.len(), |relative| relative + 1);
-        self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new() });
+        self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new(), fence: None });
+    }
+
+    /// As [`Holders::set`], for the run's own worker. Does nothing if a later lease has written the hold. The text changes with each lease,
+    /// so a swap that an earlier lease has under way fails.
+    pub(super) fn set_under(&mut self, fence: u64, member: &Member, hold: Hold) {
+        if !self.is_superseded(member.run, fence) {
+            self.set(member, hold);
+            let own = self.0.iter_mut().filter(|holder| holder.member.run == member.run);
+            own.for_each(|holder| holder.fence = (!member.ancestors.is_empty()).then_some(fence));
+        }
+    }
+
+    /// Whether a later lease than the one with this fence has written the run's hold.
+    pub(super) fn is_superseded(&self, run: RunId, fence: u64) -> bool {
+        self.0.iter().any(|holder| holder.member.run == run && holder.fence > Some(fence))
     }
 
     pub(super) fn add_successor(&mut self, run: RunId, next: RunId) {
@@ -158,6 +176,17 @@ mod tests {
         holders.set(&grandchild, Hold::Retained);
         holders.end(root.run, None);
         assert_eq!((holders.blocker(&cousin), holders.blocker(&stranger)), (None, Some(&grandchild)));
+    }
+
+    #[test]
+    fn an_earlier_lease_does_not_change_the_hold_of_a_child() {
+        let (child, mut holders) = (member(&[1, 2]), Holders::default());
+        holders.set_under(1, &child, Hold::Active);
+        let first = holders.to_text().unwrap();
+        holders.set_under(2, &child, Hold::Active);
+        assert_ne!(holders.to_text().unwrap(), first);
+        holders.set_under(1, &child, Hold::Retained);
+        assert_eq!(holders.hold_of(child.run), Some(Hold::Active));
     }
 
     #[test]

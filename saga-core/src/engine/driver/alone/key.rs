@@ -64,6 +64,8 @@ pub(super) enum Acquired {
         blocker: Member,
         is_next: bool,
     },
+    /// Another worker has the run by now.
+    Superseded,
 }
 
 pub(super) struct Key<'a> {
@@ -82,16 +84,19 @@ pub(super) fn waiting_member(value: &str) -> Option<Member> {
 }
 
 impl Key<'_> {
-    /// Takes the key, or a place in its queue. `has_begun` tells whether the run has made calls.
-    pub(super) async fn acquire(&self, me: &Applicant, has_begun: bool) -> Result<Acquired, StoreError> {
+    /// Takes the key, or a place in its queue, under the lease with this `fence`. `has_begun` tells whether the run has made calls.
+    pub(super) async fn acquire(&self, me: &Applicant, has_begun: bool, fence: u64) -> Result<Acquired, StoreError> {
         let (member, mut is_queued) = (&me.member, false);
         loop {
-            let holders = self.update(Some(member.run), |holders| {
-                if has_begun && holders.hold_of(member.run) != Some(Hold::Active) {
-                    holders.set(member, Hold::Pending);
-                }
+            let holders = self.update(Some(member.run), |holders| match holders.hold_of(member.run) {
+                Some(Hold::Active) => holders.set_under(fence, member, Hold::Active),
+                _ if has_begun => holders.set_under(fence, member, Hold::Pending),
+                _ => {}
             });
             let holders = holders.await?;
+            if holders.is_superseded(member.run, fence) {
+                return Ok(Acquired::Superseded);
+            }
             if holders.hold_of(member.run) == Some(Hold::Active) {
                 return Ok(Acquired::Yes);
             }
@@ -117,7 +122,7 @@ impl Key<'_> {
             }
             let take = |holders: &mut Holders| {
                 if holders.blocker(member).is_none() {
-                    holders.set(member, Hold::Active);
+                    holders.set_under(fence, member, Hold::Active);
                 }
             };
             if self.update(Some(member.run), take).await?.hold_of(member.run) == Some(Hold::Active) {

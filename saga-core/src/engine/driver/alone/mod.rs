@@ -76,9 +76,13 @@ impl RunDriver {
         if !has_begun || key.read().await?.1.hold_of(self.id()).is_none() {
             scan::queue_older_runs(shared, key.registers, name, me.since).await?;
         }
-        let Acquired::No { blocker, is_next } = key.acquire(&me, has_begun).await? else {
-            self.key.hold = Some(Hold::Active);
-            return Ok(());
+        let (blocker, is_next) = match key.acquire(&me, has_begun, self.lease.fence).await? {
+            Acquired::No { blocker, is_next } => (blocker, is_next),
+            Acquired::Superseded => return Err(Stop::Gone),
+            Acquired::Yes => {
+                self.key.hold = Some(Hold::Active);
+                return Ok(());
+            }
         };
         if has_begun {
             if is_endless(shared, &blocker).await? {
@@ -144,7 +148,7 @@ impl RunDriver {
         // Another worker may be undoing the run by now.
         let retain = |holders: &mut holders::Holders| {
             if self.lease.may_act() {
-                holders.set(&me.member, Hold::Retained);
+                holders.set_under(self.lease.fence, &me.member, Hold::Retained);
             }
         };
         key.update(Some(me.member.run), retain).await?;

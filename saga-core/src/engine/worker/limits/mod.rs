@@ -25,6 +25,8 @@ const LIVENESS_POLL: Duration = Duration::from_secs(1);
 pub(in crate::engine) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
     let (name, mut checked) = (queue.limit.name, None::<Instant>);
+    // A write that failed may still take effect at any time, and enter permits that nobody has. From then on, an idle worker checks too.
+    let mut idle_pause = None;
     queue.changed.notified().await;
     loop {
         let snapshot = queue.snapshot();
@@ -37,6 +39,7 @@ pub(in crate::engine) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>
             Ok(None) => continue,
             Err(error) => {
                 tracing::warn!(limit = name, %error, "could not read or write a limit: its steps wait");
+                idle_pause = Some(shared.settings.lease);
                 tokio::time::sleep(REPEAT).await;
                 continue;
             }
@@ -48,7 +51,7 @@ pub(in crate::engine) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>
         if reply.granted > 0 {
             continue;
         }
-        let pause = next_exchange(&shared, usage, &reply);
+        let pause = next_exchange(&shared, usage, &reply).or(idle_pause);
         match pause.map(|pause| Instant::now() + pause).into_iter().chain(snapshot.expires).min() {
             Some(again) => drop(tokio::time::timeout_at(again, queue.changed.notified()).await),
             None => queue.changed.notified().await,
