@@ -295,7 +295,8 @@ fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {
 /// Any build of the whole workspace has `tls`, because the command asks for it.
 fn without_tls(workspace: &Workspace) -> Result<Count, Failed> {
     tools::postgres()?;
-    let mut command = nextest(workspace)?;
+    tools::nextest(workspace)?;
+    let mut command = workspace.cargo(&["nextest", "run"]);
     // The profile `dev` optimises nothing. The filter makes nextest fail if the feature is on after all.
     command.args(["--cargo-profile", "dev", "--package", "saga-postgres", "--test", "postgres", "without_the_feature"]);
     counted(&workspace.target, command)
