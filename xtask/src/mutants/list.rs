@@ -33,8 +33,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "approval",
         breaks: "a cancel that comes just before an intent is not seen by it",
         file: "engine/driver/perform.rs",
-        right: "any(|start| start.phase == Phase::Forward);",
-        wrong: "any(|start| start.phase == Phase::Forward && !MUTANT);",
+        right: "let guarded = !self.journal.decisions().iter().all(is_independent);",
+        wrong: "let guarded = !self.journal.decisions().iter().all(is_independent) && !MUTANT;",
     },
     Mutant {
         name: "key_of_the_attempt",
