@@ -67,6 +67,11 @@ impl DedicatedConnection {
         DedicatedConnection { session, servers: servers.clone(), connection: None, in_use: false, mark: None }
     }
 
+    /// As [`DedicatedConnection::to`], for transactions that must not be done twice: a commit whose answer is lost is looked up.
+    pub(crate) fn counting(servers: &Servers, schema: &str) -> DedicatedConnection {
+        DedicatedConnection { mark: Some(Mark::of(schema)), ..DedicatedConnection::to(servers) }
+    }
+
     /// Who asked last.
     pub(crate) fn role(&self) -> &str {
         self.connection.as_ref().map_or("", |open| open.primary.server.get_username())

@@ -126,7 +126,7 @@ impl PgStore {
             cursor,
             leases: Arc::new(Mutex::new(planned())),
             journals: Arc::new(Mutex::new(planned())),
-            deeds: Arc::new(Mutex::new(DedicatedConnection::to(&servers))),
+            deeds: Arc::new(Mutex::new(DedicatedConnection::counting(&servers, &schema))),
             statements,
             targets: Targets::default(),
             clock,

@@ -15,6 +15,7 @@ mod incident;
 mod inside;
 mod inside_sql;
 mod opening;
+mod operator_races;
 mod outbox;
 mod participant;
 mod poison;

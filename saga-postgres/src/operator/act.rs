@@ -18,7 +18,7 @@ use saga_core::store::{Change, Changed, NewBatch, Refused, ReviewChange, Write, 
 use saga_core::{RunId, Timestamp};
 use sqlx::postgres::PgArguments;
 use sqlx::query::Query;
-use sqlx::{PgConnection, Postgres};
+use sqlx::{PgConnection, Postgres, Row};
 use std::sync::{Arc, LazyLock};
 
 /// What became of a deed, and since when runs are due by it that nobody has.
@@ -58,7 +58,7 @@ pub(crate) async fn act(
         Task::Review(run, change) => change_review(&mut *connection, statements, *run, change, now).await,
         Task::Remove(runs) => {
             let runs: Vec<uuid::Uuid> = runs.iter().map(|run| run.0).collect();
-            delete(&mut *connection, sqlx::query(statements.get(&REMOVE)).bind(runs)).await
+            delete(&mut *connection, statements, sqlx::query(statements.get(&REMOVE)).bind(runs)).await
         }
     };
     let changed = match changed {
@@ -129,7 +129,7 @@ async fn carry_out(
         }
         Change::Purge { ended_for, limit } => {
             let query = sqlx::query(statements.get(&PURGE)).bind(Instant(now.minus(*ended_for)));
-            return delete(connection, query.bind(rows::page(*limit))).await;
+            return delete(connection, statements, query.bind(rows::page(*limit))).await;
         }
     }
     Ok(Changed::Done { at: now })
@@ -185,25 +185,31 @@ const STOP: &str = "
 
 /// What ended long ago began before that: so they are found by an index that no commit changes.
 static PURGE: LazyLock<String> =
-    LazyLock::new(|| deletion("created < $1 AND updated < $1 ORDER BY created, run LIMIT $2"));
+    LazyLock::new(|| candidates("created < $1 AND updated < $1 ORDER BY created, run LIMIT $2"));
 
-static REMOVE: LazyLock<String> = LazyLock::new(|| deletion("run = ANY($1)"));
+static REMOVE: LazyLock<String> = LazyLock::new(|| candidates("run = ANY($1)"));
 
-/// Deletes those of these runs that nothing needs any more. Everything about a run goes with its row.
-///
-/// They are chosen once, in a list of their own: PostgreSQL may run a subquery of `IN` several times, and it would then find others each time.
-fn deletion(which: &str) -> String {
+/// Locks those of these runs that nothing needs any more.
+fn candidates(which: &str) -> String {
     format!(
-        "WITH gone AS MATERIALIZED (
-            SELECT run FROM {{schema}}.saga_runs r
-            WHERE ended AND {{schema}}.saga_is_removable(r) AND {which} FOR UPDATE SKIP LOCKED)
-        DELETE FROM {{schema}}.saga_runs r USING gone WHERE r.run = gone.run RETURNING r.run, r.created"
+        "SELECT run FROM {{schema}}.saga_runs r
+         WHERE ended AND {{schema}}.saga_is_removable(r) AND {which} FOR UPDATE SKIP LOCKED"
     )
 }
 
-async fn delete(connection: &mut PgConnection, query: Query<'_, Postgres, PgArguments>) -> Result<Changed, Fault> {
+/// A second statement, for a new snapshot: a review may have opened before its run was locked. Everything about a run goes with its row.
+const DELETE: &str =
+    "DELETE FROM {schema}.saga_runs r WHERE run = ANY($1) AND {schema}.saga_is_removable(r) RETURNING r.run, r.created";
+
+async fn delete(
+    connection: &mut PgConnection,
+    statements: &Statements,
+    candidates: Query<'_, Postgres, PgArguments>,
+) -> Result<Changed, Fault> {
+    let locked = candidates.fetch_all(&mut *connection).await?;
+    let locked = locked.iter().map(|row| row.try_get(0)).collect::<Result<Vec<uuid::Uuid>, _>>()?;
     let mut gone = Vec::new();
-    for row in &query.fetch_all(connection).await? {
+    for row in &sqlx::query(statements.get(DELETE)).bind(locked).fetch_all(connection).await? {
         let from = &mut Columns::of(row);
         let run = from.run()?;
         gone.push((from.instant()?, run));
