@@ -94,7 +94,17 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
 
     /// The next call of this step was sent under `key`, and nobody knows whether it took place. The engine finds out in the way that the step declares: it
     /// looks the effect up, sends the step again under that key, or opens a review.
-    pub fn sent<T: Step>(self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
+    ///
+    /// The time for which the other side remembers `key` counts from the adoption. If it may have forgotten the key by now, find the outcome out
+    /// yourself. The adoption of a `transactional` step is refused: the database shows whether it took place.
+    pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
+        if T::CONTRACT.is_transactional() {
+            let words = format!(
+                "`{}` is `transactional`, so it would run again: check the database, then adopt it as `applied` or leave it out",
+                T::CONTRACT.name
+            );
+            self.known = Err(Refused::Rejected(words).into());
+        }
         self.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into())
     }
 

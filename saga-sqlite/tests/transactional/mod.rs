@@ -212,6 +212,14 @@ async fn what_ends_before_a_transaction_does_not_wait_for_its_lock() {
 }
 
 #[tokio::test]
+async fn a_transactional_step_is_not_adopted_with_an_unknown_outcome() {
+    let engine = engine(&SqliteStore::open_in_memory().unwrap()).await;
+    let adoption = engine.adopt(overtaken()).sent::<take_slowly>("old-17", "the log has the request");
+    let error = adoption.dry_run().await.unwrap_err().to_string();
+    assert!(error.contains("`take_slowly` is `transactional`"), "{error}");
+}
+
+#[tokio::test]
 async fn a_database_in_memory_says_that_it_cannot() {
     let engine = engine(&SqliteStore::open_in_memory().unwrap()).await;
     let run = engine.start(order("pen".to_owned(), 3, false)).await.unwrap();
