@@ -117,14 +117,15 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, or a pause
-/// that its descendants have already and that nobody would end.
+/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause that
+/// its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match (item.directive()?, &item.command) {
         (Directive::Report(report), _) => reported::take_before_abandoning(at, item.number, report),
-        (Directive::Pause { .. } | Directive::PauseWithFamily { .. }, Command::Signal { payload, .. }) => {
-            take_directive(at, item.number, payload)
-        }
+        (
+            Directive::Pause { .. } | Directive::PauseWithFamily { .. } | Directive::EndPauses { .. },
+            Command::Signal { payload, .. },
+        ) => take_directive(at, item.number, payload),
         _ => None,
     })
 }

@@ -83,16 +83,15 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         from: sender,
     };
     let end = |causes, by: &str| Directive::EndPauses { causes, by: by.to_owned(), from: sender };
+    let just_ended = || run.pauses().iter().filter(|pause| pause.ended == Some(run.length)).map(|pause| pause.cause);
     let (directive, cause, from) = match entry {
         Entry::Paused { item, by, why } => {
             (start(PauseCause::Operator { run: run.id, item: *item }, by, why), None, None)
         }
         Entry::PausedWithFamily { cause, by, why, from, .. } => (start(*cause, by, why), Some(*cause), *from),
         Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
-        Entry::Resumed { by, .. } => {
-            let ended = run.pauses().iter().filter(|pause| pause.ended == Some(run.length));
-            (end(ended.map(|pause| pause.cause).collect(), by), None, None)
-        }
+        Entry::Resumed { by, .. } => (end(just_ended().collect(), by), None, None),
+        Entry::UnwindStarted { .. } => (end(just_ended().collect(), "the unwind of its parent"), None, None),
         // The children of an abandoned run go on by themselves, and nobody could resume them through it.
         Entry::Ended { end: End::Abandoned { by, .. } } => {
             let causes = run.pauses().iter().map(|pause| pause.cause);
@@ -104,7 +103,10 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let Some(command) = directive.command().ok().filter(|_| !is_empty) else { return Vec::new() };
     let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
     let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
-    let children = run.live_children().map(|(_, child)| child).filter(|child| Some(*child) != from);
+    // In an unwind, the recall of a child ends its pause. One that was recalled before gets no second recall.
+    let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
+    let is_told = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
+    let children = run.live_children().filter(is_told).map(|(_, child)| child).filter(|child| Some(*child) != from);
     let children = children.map(|child| ChildEffect::TellChild(child, command.clone()));
     children.chain(parent.map(|parent| ChildEffect::TellParent(parent, command.clone()))).collect()
 }

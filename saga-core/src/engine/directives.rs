@@ -12,19 +12,34 @@ impl Client {
         self.item(run, InboxKind::Signal { name: DIRECTIVE.to_owned() }, directive.command()?, by, "")
     }
 
-    /// The causes of the pauses that a run has, or will have when its worker has read its inbox.
-    pub(crate) async fn pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
-        // The inbox first: an item that a worker takes in between is then seen twice, and not missed.
-        let (mut pending, mut after) = (Vec::new(), 0);
+    /// The directives in a run's inbox, with their numbers.
+    async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
+        let (mut directives, mut after) = (Vec::new(), 0);
         loop {
             let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
             let items = page.iter().filter_map(|stored| codec::item(stored, &self.seal).ok());
-            pending.extend(items.filter_map(|item| Some((item.number, item.directive()?))));
+            directives.extend(items.filter_map(|item| Some((item.number, item.directive()?))));
             match page.last() {
                 Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.number,
-                _ => break,
+                _ => return Ok(directives),
             }
         }
+    }
+
+    /// The causes of all pauses in a run's inbox, also of those that a later item ends.
+    pub(super) async fn requested_pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
+        let cause = |(item, directive)| match directive {
+            Directive::Pause { .. } => Some(PauseCause::Operator { run: id, item }),
+            Directive::PauseWithFamily { cause, .. } => Some(cause),
+            _ => None,
+        };
+        Ok(self.directives(id).await?.into_iter().filter_map(cause).collect())
+    }
+
+    /// The causes of the pauses that a run has, or will have when its worker has read its inbox.
+    pub(crate) async fn pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
+        // The inbox first: an item that a worker takes in between is then seen twice, and not missed.
+        let pending = self.directives(id).await?;
         let run = self.inspect(id).await?;
         let mut active: Vec<PauseCause> = run.active_pauses().map(|pause| pause.cause).collect();
         let mut known: Vec<PauseCause> = run.pauses().iter().map(|pause| pause.cause).collect();

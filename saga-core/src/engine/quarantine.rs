@@ -86,7 +86,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
     let relatives = match run {
         Some(mut run) => {
             // The descendants also have the pauses that still wait in its inbox. The end lifts those that this copy knows.
-            for cause in client.pauses(row.run).await? {
+            for cause in client.requested_pauses(row.run).await? {
                 let lifted = Entry::PauseEnded { item: None, cause, by: by.to_owned(), from: None };
                 run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;
             }

@@ -44,7 +44,7 @@ impl Operator {
     /// resumes all of them.
     ///
     /// # Errors
-    /// When the store does not answer; then nothing was done.
+    /// When the store does not answer. If the resume was stored before that, the relatives of an abandoned run may still be paused.
     pub async fn resume_run(&self, run: RunId, why: &str) -> Result<Answer, ClientError> {
         let record = self.deed("resume_run", Some(run), why);
         if let Some(why) = self.refusal_to_switch(run, "none needed").await? {
@@ -55,11 +55,42 @@ impl Operator {
         if let Some(why) = self.hinders_resuming(run).await?.or(refusal) {
             return self.refuse(record, why).await;
         }
+        let is_of_the_family = |cause: &PauseCause| matches!(cause, PauseCause::MissingEffect { .. });
+        let of_the_family: Vec<PauseCause> = causes.iter().copied().filter(is_of_the_family).collect();
         let directive = match causes.iter().all(|cause| cause.is_request_for(run)) {
             true => Directive::Resume { by: self.id() },
             false => Directive::EndPauses { causes, by: self.id(), from: None },
         };
-        self.direct(run, &directive, record).await
+        let answer = self.direct(run, &directive, record).await?;
+        if answer.is_accepted() && !of_the_family.is_empty() {
+            self.resume_beyond_abandoned(run, of_the_family).await?;
+        }
+        Ok(answer)
+    }
+
+    /// An abandoned run passes nothing on, so this posts the end of the family's pauses to its parent and its children.
+    async fn resume_beyond_abandoned(&self, start: RunId, causes: Vec<PauseCause>) -> Result<(), ClientError> {
+        let (client, mut unread) = (&self.desk.client, vec![(start, None)]);
+        while let Some((id, came_from)) = unread.pop() {
+            let run = match client.inspect(id).await {
+                Err(error @ ClientError::Store(_)) => return Err(error),
+                Err(_) => continue,
+                Ok(run) => run,
+            };
+            let children = run.steps().filter_map(|(_, step)| Some(step.child?.run));
+            let relatives = children.chain(run.parent.map(|parent| parent.run));
+            for relative in relatives.filter(|relative| Some(*relative) != came_from).collect::<Vec<_>>() {
+                unread.push((relative, Some(id)));
+                if matches!(run.ended(), Some(End::Abandoned { .. })) {
+                    let end = Directive::EndPauses { causes: causes.clone(), by: self.id(), from: Some(id) };
+                    match client.post(client.directive_item(relative, &end, &self.id())?).await {
+                        Ok(_) | Err(ClientError::Refused(_)) => {}
+                        Err(error) => return Err(error),
+                    }
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Whether a run is paused, or will be when its worker has read its inbox.

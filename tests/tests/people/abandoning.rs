@@ -1,9 +1,9 @@
 //! Abandoning a run loses no report and no pause that was accepted for it.
 
 use super::reported_attempts::{collection, debit};
-use super::{Failed, Go, Office, a_while, done, outcome, ship};
+use super::{Failed, Go, Office, a_while, charge, done, outcome, ship};
 use crate::fixtures::{Act, FakeRemote, RemoteError};
-use saga_core::journal::{Decision, Discrepancy};
+use saga_core::journal::{Decision, Discrepancy, Reason};
 use saga_core::operator::{Report, Reported, Role};
 use saga_core::time::seconds;
 use saga_core::{Client, RunId, RunOutcome, Saga, StepCx, child, join, saga, signal, step};
@@ -81,7 +81,7 @@ pub async fn supervising(cx: &mut Saga) -> Result<(), saga_core::PlainFailure> {
 
 #[tokio::test(start_paused = true)]
 async fn a_pause_that_the_abandoned_parent_never_took_does_not_hold_its_child() {
-    for is_quarantined in [false, true] {
+    for (is_quarantined, is_resumed) in [(false, false), (true, false), (true, true)] {
         let office = Office::new();
         office.remote.script("debit", &[Act::LoseReply]);
         let worker = || office.worker().saga::<supervising>().saga::<waiting>().start();
@@ -94,10 +94,13 @@ async fn a_pause_that_the_abandoned_parent_never_took_does_not_hold_its_child() 
         let ada = office.person("ada", Role::Admin);
         if is_quarantined {
             use saga_core::store::{SetAside, Store};
-            let reason = saga_core::journal::Reason::DefinitionMissing;
+            let reason = Reason::DefinitionMissing;
             let aside = SetAside { run: parent, fence: None, reason, cause: "as told".to_owned() };
             office.store.quarantine(aside, seconds(3_600)).await.unwrap().unwrap();
             done(ada.pause_run(parent, "to look at it").await.unwrap());
+            if is_resumed {
+                done(ada.resume_run(parent, "").await.unwrap());
+            }
             let review = saga_core::journal::SET_ASIDE;
             done(ada.decide(parent, review, Decision::Abandon, "checked", None).await.unwrap());
         } else {
@@ -110,4 +113,35 @@ async fn a_pause_that_the_abandoned_parent_never_took_does_not_hold_its_child() 
         child.send(Go).await.unwrap();
         assert_eq!(outcome!(child), RunOutcome::Completed(()));
     }
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn prepaid(cx: &mut Saga) -> Result<(), saga_core::PlainFailure> {
+    charge(cx, 5).await.map_err(super::plain)?;
+    child(cx, supervising()).await.map_err(super::plain)?;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_resume_of_a_family_reaches_the_child_of_an_abandoned_run() {
+    let office = Office::new();
+    office.remote.script("debit", &[Act::LoseReply]);
+    let engine = office.worker().saga::<prepaid>().saga::<supervising>().saga::<waiting>().start().await.unwrap();
+    let root = engine.start(prepaid()).await.unwrap().run();
+    a_while().await;
+    let child_of = async |run| engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+    let middle = child_of(root).await;
+    let leaf = engine.run::<waiting>(child_of(middle).await).await.unwrap();
+    let missing = Report::not_applied::<charge>(office.remote.keys("charge").remove(0));
+    office.program(Role::Operator).report(missing).await.unwrap();
+    a_while().await;
+    abandon(&office, middle).await;
+    a_while().await;
+
+    let reviews = office.reviews(root).await;
+    let review = reviews.iter().find(|review| review.reason == Reason::Discrepancy).unwrap().review;
+    done(office.anna().decide(root, review, Decision::MarkUndone, "paid by transfer", None).await.unwrap());
+    done(office.anna().resume_run(root, "").await.unwrap());
+    leaf.send(Go).await.unwrap();
+    assert_eq!(outcome!(leaf), RunOutcome::Completed(()));
 }

@@ -208,3 +208,40 @@ async fn the_deadline_ends_a_pause_that_no_worker_had_taken_by_then() {
     let engine = engine(&office).await;
     assert!(matches!(outcome!(engine.run::<declined>(run).await.unwrap()), RunOutcome::Refused(_)));
 }
+
+#[saga(version = 1, owner = "shop")]
+pub async fn outfitting(cx: &mut Saga) -> Result<(), Failed> {
+    reserve(cx, "a").await?;
+    charge(cx, 5).await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
+#[saga(version = 1, owner = "shop")]
+pub async fn impatient(cx: &mut Saga) -> Result<(), PlainFailure> {
+    saga_core::first!(cx, { child(cx, outfitting()).await.map(drop).map_err(plain) }, {
+        saga_core::sleep(cx, seconds(60)).await;
+        Ok(())
+    })
+    .await?;
+    signal::<Go>(cx).forever().await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cancel_ends_the_pause_of_a_child_that_was_recalled_before() {
+    let office = Office::new();
+    office.remote.script("refund", &[Act::Hold]);
+    let engine = office.worker().saga::<impatient>().saga::<outfitting>().start().await.unwrap();
+    let run = engine.start(impatient()).await.unwrap();
+    saga_faults::wait_until!(office.remote.count("refund") == 1, seconds = 120);
+    done(office.anna().pause_run(run.run(), "to look at it").await.unwrap());
+    a_while().await;
+    office.remote.release("refund");
+    a_while().await;
+    assert_eq!(office.remote.count("unreserve"), 0);
+
+    done(office.anna().cancel(run.run(), "not wanted").await.unwrap());
+    assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
+    assert_eq!(office.remote.count("unreserve"), 1);
+}
