@@ -408,6 +408,12 @@ impl<P: Send + Sync + 'static> Engine<P> {
         self.worker.shared.due.notify_one();
     }
 
+    /// Makes the worker leave all its runs, as when its leases run out.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn lose_leases(&self) {
+        self.worker.shared.leases.lose_all();
+    }
+
     /// Renews the leases now, even if the worker holds no run.
     #[cfg(feature = "simulate")]
     pub(crate) fn renew_now(&self) {

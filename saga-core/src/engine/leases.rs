@@ -170,6 +170,13 @@ impl HeldLeases {
         self.with(|runs| runs.values().for_each(|lease| lease.changed.notify_one()));
     }
 
+    /// Ends all leases now, as if their time had run out.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn lose_all(&self) {
+        self.with(|runs| runs.values().for_each(|lease| lease.lost.store(true, Ordering::Release)));
+        self.say();
+    }
+
     /// An item arrived for a run, as somebody in this process knows.
     pub(crate) fn arrived(&self, run: RunId, number: u64) {
         if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {

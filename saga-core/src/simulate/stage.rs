@@ -104,6 +104,8 @@ impl Stage {
     pub(crate) async fn disconnect(&self, worker: u32) {
         self.lose_a_worker();
         self.director.disconnect(worker, self.lease * 2);
+        // At once: a simulated lease is so long that the time limits of all steps would pass first.
+        self.workers().get(worker as usize - 1).into_iter().for_each(|engine| engine.lose_leases());
         self.director.gate(worker).await;
     }
 
