@@ -53,8 +53,12 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
     };
     // Runs that were open side by side before the key was introduced have to go on.
     // So does a run that may have taken the key before the other's saga had one.
-    let is_older_than_key =
-        |other: &Stored| (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && began_on_old(other);
+    let is_older_than_key = |other: &Stored| {
+        // A turn without calls stands where the turn before it stood.
+        let mut turns = std::iter::successors(Some(other), |turn| runs.by_id(turn.previous_turn?));
+        let last_active = turns.find(|turn| is_active(turn));
+        (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
+    };
     if rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_active) && !is_older_than_key(other))
     {
         return Some(format!("`{}` makes a call while another run holds its key `{name}` = {value}", run.saga));
