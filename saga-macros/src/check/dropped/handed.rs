@@ -306,7 +306,8 @@ impl Walk<'_> {
             return Value::default();
         }
         if of(&["is_ok", "is_err", "is_some", "is_none"]) {
-            return Value { hides: if holder.is_none() { on.answers } else { BTreeSet::new() }, ..Value::default() };
+            let hides = if holder.is_none() || on.collected.is_some() { on.answers } else { BTreeSet::new() };
+            return Value { hides, collected: on.collected, ..Value::default() };
         }
         match holder {
             Some(name) if of(&["take", "replace"]) => {

@@ -299,11 +299,16 @@ impl State {
     /// There is nothing in it: what it would have held was refused, or never made. Of a list only one was.
     fn is_none(&mut self, calls: &[Call], value: &Value) {
         self.refused(calls, &value.answers);
-        if let Some(at) = value.collected {
-            self.abandoned.extend(value.answers.iter().map(|call| (*call, (at, messages::COLLECTED))));
-        }
+        self.abandon_collected(value.collected, &value.answers);
         if !value.is_mixed() {
             self.settle(value);
+        }
+    }
+
+    /// If these results were collected into one `Result`, and that is an error, the evidence of those that are `Ok` is gone.
+    pub(super) fn abandon_collected(&mut self, collected: Option<Span>, results: &BTreeSet<CallId>) {
+        if let Some(at) = collected {
+            self.abandoned.extend(results.iter().map(|call| (*call, (at, messages::COLLECTED))));
         }
     }
 

@@ -295,11 +295,12 @@ impl Walk<'_> {
             Expr::MethodCall(call)
                 if ["is_ok", "is_some", "is_err", "is_none"].iter().any(|name| call.method == name) =>
             {
-                let hides = self.value(condition).hides;
+                let Value { hides, collected, .. } = self.value(condition);
                 let mut otherwise = self.state.clone();
                 let good = call.method == "is_ok" || call.method == "is_some";
                 let refused = if good { &mut otherwise } else { &mut self.state };
                 refused.refused(&self.calls, &hides);
+                refused.abandon_collected(collected, &hides);
                 if call.method == "is_none" || call.method == "is_some" {
                     refused.holds_nothing(&call.receiver);
                 }
