@@ -38,6 +38,7 @@ const LIMITS: &[Limit] = &[
             "effect_of_the_other_pattern",
             "effect_without_a_name",
             "sent_again_after_an_error",
+            "since_call_moved_to_the_end",
             "step_called_again",
             "step_left_in_its_old_place",
             "two_results_where_one_is_meant",
