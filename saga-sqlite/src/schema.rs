@@ -5,8 +5,10 @@
 use crate::fault::patiently;
 use crate::options::Patience;
 use rusqlite::Connection;
+use rusqlite::backup::Backup;
 use saga_core::Timestamp;
 use saga_core::store::StoreError;
+use std::sync::{Mutex, PoisonError};
 
 /// "saga", in the header of the file.
 const APPLICATION: i32 = 0x7361_6761;
@@ -108,6 +110,21 @@ pub(crate) fn migrate(connection: &Connection, patience: &Patience, now: Timesta
     migrate_by(connection, patience, now, MIGRATIONS)
 }
 
+/// Gives an empty database in memory the newest schema. A simulation opens one for each schedule, so only the first one of a process is
+/// migrated, and the others are copies of it.
+pub(crate) fn create_in_memory(empty: &mut Connection, patience: &Patience, now: Timestamp) -> Result<(), StoreError> {
+    static TEMPLATE: Mutex<Option<Connection>> = Mutex::new(None);
+    let copy = |from: &Connection, to: &mut Connection| Backup::new(from, to)?.step(-1).map(drop);
+    let mut template = TEMPLATE.lock().unwrap_or_else(PoisonError::into_inner);
+    let copied = if let Some(template) = &*template {
+        copy(template, empty).and_then(|()| empty.execute("UPDATE saga_migrations SET applied = ?1", [now.0]).map(drop))
+    } else {
+        migrate(empty, patience, now)?;
+        Connection::open_in_memory().and_then(|mut first| copy(empty, &mut first).map(|()| *template = Some(first)))
+    };
+    copied.map_err(|error| crate::fault::store(&error))
+}
+
 fn migrate_by(
     connection: &Connection,
     patience: &Patience,
@@ -183,6 +200,20 @@ mod tests {
                       VALUES ('r', '', 'k', 'approval', 1, 'f', 'd', 'o', 'running', 1, 1)";
         connection.execute(insert, []).unwrap();
         connection
+    }
+
+    #[test]
+    fn a_copy_in_memory_equals_a_migrated_database() {
+        let contents = |connection: &Connection| -> (u32, String, i64) {
+            let schema = connection.query_row("SELECT group_concat(sql) FROM sqlite_schema", [], |row| row.get(0));
+            let applied = connection.query_row("SELECT sum(applied) FROM saga_migrations", [], |row| row.get(0));
+            (identify(connection).unwrap(), schema.unwrap(), applied.unwrap())
+        };
+        let [mut first, mut second] = [(); 2].map(|()| Connection::open_in_memory().unwrap());
+        create_in_memory(&mut first, &PATIENCE, Timestamp(7)).unwrap();
+        first.execute_batch("CREATE TABLE own (number)").unwrap();
+        create_in_memory(&mut second, &PATIENCE, Timestamp(1)).unwrap();
+        assert_eq!(contents(&second), contents(&fresh()));
     }
 
     #[test]

@@ -77,10 +77,12 @@ impl SqliteStore {
             disk::is_local(path).map_err(|error| named(&place, error))?;
         }
         let make = if shared { Purpose::Share } else { Purpose::Make };
-        let connection = connect(&place, if existing { Purpose::Write } else { make }, &patience)?;
+        let mut connection = connect(&place, if existing { Purpose::Write } else { make }, &patience)?;
         let watch = Watch::over(&place);
         let newest = if existing {
             schema::is_newest(&connection)
+        } else if matches!(place, Place::Memory) && !shared {
+            schema::create_in_memory(&mut connection, &patience, clock.reading())
         } else {
             schema::migrate(&connection, &patience, clock.reading())
         };
