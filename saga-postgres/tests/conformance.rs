@@ -32,12 +32,13 @@ async fn fresh(url: &str) -> Fresh {
 #[tokio::test(flavor = "multi_thread")]
 async fn it_gives_the_answers_of_the_memory_store() {
     let cluster = Cluster::start().unwrap();
+    let bouncer = Bouncer::reusing_sessions(&cluster).unwrap();
     let memory = async || {
         let clock = ManualClock::at(Fresh::START);
         Fresh::with_operators(MemoryStore::with_clock(clock.clone())).with_clock(clock)
     };
     let expected = answers(memory).await;
-    let answered = answers(async || fresh(&cluster.url()).await).await;
+    let answered = answers(async || fresh(&bouncer.url()).await).await;
     assert_eq!(expected.len(), answered.len());
     for (memory, database) in expected.iter().zip(&answered) {
         assert_eq!(memory, database);

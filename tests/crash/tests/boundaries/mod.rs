@@ -8,10 +8,10 @@ use saga_cluster::{Bouncer, Cluster};
 use saga_core::{CancelAnswer, Client, RunId};
 use saga_crash::ledger::Count;
 use saga_crash::sagas::{CLASSES, Go, Plan, begin, cancel, child_of, waiting};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tables::*;
-use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
 
 /// In milliseconds. A worker that lives must not lose it on a busy machine: a run of its own that it then takes up again is no kill.
 const LEASE: &str = "1000";
@@ -63,9 +63,9 @@ async fn between(case: &Case, client: &Client, run: RunId) -> Result<(), String>
 }
 
 /// What is wrong, if anything, with the run's journal.
-async fn play(case: &Case, server: Option<&str>) -> Result<(), String> {
-    let files = server.map_or_else(Files::new, Files::in_schema_at);
+async fn play(case: &Case, files: Files) -> Result<(), String> {
     let client = files.any_client().await;
+    files.clear_server().await;
     let plan = Plan { item: "item".to_owned(), refuse: case.then == Then::Refuse };
     let run = begin(&client, case.class, plan).await.unwrap();
     match killed(case, &files, &client, run).await {
@@ -128,28 +128,26 @@ async fn child_agrees(files: &Files, client: &Client, parent: RunId, end: &str) 
     Err(format!("the child is {said}, its charge {made}/{standing}, sent {sent} times\n{journal}"))
 }
 
-async fn play_all(table: &Table, server: Option<String>) {
-    let cases = cases(table);
-    assert!(!cases.is_empty());
-    // Most of a case is waiting for a lease to end; more at once would only make the leases of the living end too.
-    let room = Arc::new(Semaphore::new(6));
-    let playing: Vec<_> = cases
-        .into_iter()
-        .map(|case| {
-            let (room, server) = (room.clone(), server.clone());
-            tokio::spawn(async move {
-                let _permit = room.acquire().await.unwrap();
-                let result = play(&case, server.as_deref()).await;
-                (case, result)
-            })
-        })
-        .collect();
-    let (mut wrong, count) = (Vec::new(), playing.len());
-    for played in playing {
-        if let (case, Err(why)) = played.await.unwrap() {
+/// Plays cases from the queue, one after the other, and returns their failures. On a server they share a schema.
+async fn play_lane(lane: usize, queue: Arc<Mutex<std::vec::IntoIter<Case>>>, server: Option<String>) -> Vec<String> {
+    let next = || queue.lock().unwrap().next();
+    let mut wrong = Vec::new();
+    while let Some(case) = next() {
+        let files = server.as_ref().map_or_else(Files::new, |url| Files::in_schema_at(url, &format!("lane_{lane}")));
+        if let Err(why) = play(&case, files).await {
             wrong.push(format!("{}, {}: {why}", case.class, case.boundary));
         }
     }
+    wrong
+}
+
+async fn play_all(table: &Table, server: Option<String>) {
+    let cases = cases(table);
+    assert!(!cases.is_empty());
+    let (count, queue) = (cases.len(), Arc::new(Mutex::new(cases.into_iter())));
+    // Most of a case is waiting for a lease to end; more at once would only make the leases of the living end too.
+    let lanes: JoinSet<_> = (0..6).map(|lane| play_lane(lane, queue.clone(), server.clone())).collect();
+    let wrong = lanes.join_all().await.concat();
     assert!(wrong.is_empty(), "{} of {count} cases:\n{}", wrong.len(), wrong.join("\n"));
 }
 

@@ -8,6 +8,7 @@ use saga_crash::ledger::Ledger;
 use saga_crash::promises;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
+use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use std::fmt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
@@ -15,7 +16,6 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
-use uuid::Uuid;
 
 /// A store and a ledger of their own, in a folder that goes away.
 pub(crate) struct Files {
@@ -38,9 +38,18 @@ impl Files {
         Files { address: Some(server.url()), server: Some(server), ..Files::new() }
     }
 
-    /// With the store in a new schema of the server at this address.
-    pub(crate) fn in_schema_at(url: &str) -> Files {
-        Files { address: Some(url.to_owned()), schema: format!("case_{}", Uuid::new_v4().simple()), ..Files::new() }
+    /// With the store in this schema of the server at this address.
+    pub(crate) fn in_schema_at(url: &str, schema: &str) -> Files {
+        Files { address: Some(url.to_owned()), schema: schema.to_owned(), ..Files::new() }
+    }
+
+    /// Deletes the runs and the workers of a store on a server. That is much faster than creating another store.
+    pub(crate) async fn clear_server(&self) {
+        let Some(address) = &self.address else { return };
+        let clear = format!("DELETE FROM {0}.saga_runs; DELETE FROM {0}.saga_workers", self.schema);
+        let mut connection = PgConnection::connect(address).await.unwrap();
+        connection.execute(AssertSqlSafe(clear)).await.unwrap();
+        connection.close().await.unwrap();
     }
 
     pub(crate) fn store(&self) -> PathBuf {

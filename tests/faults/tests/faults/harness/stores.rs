@@ -2,7 +2,7 @@
 
 use super::clock::TestClock;
 use super::worker::Worker;
-use saga_cluster::Cluster;
+use saga_cluster::{Bouncer, Cluster};
 use saga_core::store::{ManualClock, MemoryStore, Store};
 use saga_core::{Client, Engine, EngineBuilder, Settings};
 use saga_faults::FakeRemote;
@@ -40,12 +40,13 @@ fn sqlite(file: PathBuf, clock: TestClock) -> Opens {
 /// One server for all stores of a test, a schema for each. It ends with the process.
 fn postgres(_: PathBuf, clock: TestClock) -> Opens {
     static SERVER: LazyLock<Cluster> = LazyLock::new(|| Cluster::with(&["max_connections=300"]).unwrap());
+    static BOUNCER: LazyLock<Bouncer> = LazyLock::new(|| Bouncer::reusing_sessions(&SERVER).unwrap());
     // Stores outlive the workers that are killed: what they do lives elsewhere.
     static RUNTIME: LazyLock<tokio::runtime::Runtime> =
         LazyLock::new(|| tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap());
     let schema = format!("saga_{}", uuid::Uuid::new_v4().simple());
     Arc::new(move || {
-        let options = PgOptions::url(&SERVER.url()).schema(&schema);
+        let options = PgOptions::url(&BOUNCER.url()).schema(&schema);
         let options = match &clock {
             TestClock::Real => options,
             other => options.clock(other.clone()),
