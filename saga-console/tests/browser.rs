@@ -1,9 +1,13 @@
 //! The console in a browser, as people have it: somebody logs in, settles a question and sees what became of it; what they write is not lost
 //! when the run moves on. With `SAGA_CONSOLE_PICTURES` set to a folder, the pictures of the book are taken into it.
 
+#[path = "../../examples/approval/tests/chromium/launch.rs"]
+mod launch;
+
 use crate::scene;
 use crate::scene::Scene;
 use crate::shop::path;
+use launch::{Launched, launch};
 use saga_console::{People, Person, Served, fresh_token};
 use saga_core::RunId;
 use saga_core::journal::Decision;
@@ -11,60 +15,19 @@ use saga_core::operator::Role;
 use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::time::Duration;
-use thirtyfour::{By, ChromiumLikeCapabilities, DesiredCapabilities, WebDriver};
-use tokio::io::{AsyncBufReadExt, BufReader};
+use thirtyfour::{By, WebDriver};
 use tokio::net::TcpListener;
-use tokio::process::{Child, Command};
 
 struct Browser {
     driver: WebDriver,
-    /// Ends with the test, also if it fails.
-    _program: Child,
-    _profile: tempfile::TempDir,
+    _launched: Launched,
     console: String,
 }
 
-/// A program on the path; the message says how to get it.
-fn program(name: &str) -> PathBuf {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.exists());
-    found.unwrap_or_else(|| panic!("{name} is missing (Debian: `apt-get install chromium chromium-driver`)"))
-}
-
-/// Whether this is root, for whom chromium has no sandbox.
-fn is_root() -> bool {
-    use std::os::unix::fs::MetadataExt;
-    std::fs::metadata("/proc/self").is_ok_and(|of| of.uid() == 0)
-}
-
 async fn browser(console: String) -> Browser {
-    let profile = tempfile::tempdir().unwrap();
-    let mut driver = Command::new(program("chromedriver"));
-    let mut program_ =
-        driver.arg("--port=0").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap();
-    let mut lines = BufReader::new(program_.stdout.take().unwrap()).lines();
-    let port = loop {
-        let line = lines.next_line().await.unwrap().expect("chromedriver ended before it was ready");
-        if let Some((_, port)) = line.split_once("started successfully on port ") {
-            break port.trim_end_matches('.').to_owned();
-        }
-    };
-    // What it says later must not fill the pipe.
-    tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-    let mut wanted = DesiredCapabilities::chrome();
-    wanted.set_binary(program("chromium").to_str().unwrap()).unwrap();
-    let own = format!("--user-data-dir={}", profile.path().display());
-    let quiet = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"];
-    for argument in quiet.into_iter().chain(["--disable-component-update", "--disable-sync", &own]) {
-        wanted.add_arg(argument).unwrap();
-    }
-    if is_root() {
-        wanted.add_arg("--no-sandbox").unwrap();
-    }
-    let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), wanted).await.unwrap();
-    Browser { driver, _program: program_, _profile: profile, console }
+    let (driver, launched) = launch().await;
+    Browser { driver, _launched: launched, console }
 }
 
 impl Browser {

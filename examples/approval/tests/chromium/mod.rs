@@ -1,31 +1,22 @@
 //! The console of a store, in a real browser, for the tests of the examples. With `SAGA_CONSOLE_PICTURES` set to a folder, pictures are taken into it.
 
+mod launch;
+
+use launch::{Launched, launch};
 use saga_console::{People, Person, Served, fresh_token};
 use saga_faults::wait_until;
 use serde_json::{Value, json};
 use std::collections::HashMap;
-use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
-use std::process::Stdio;
-use thirtyfour::{By, ChromiumLikeCapabilities, DesiredCapabilities, WebDriver, WebElement};
-use tokio::io::{AsyncBufReadExt, BufReader};
+use thirtyfour::{By, WebDriver, WebElement};
 use tokio::net::TcpListener;
-use tokio::process::{Child, Command};
 use typed_sagas::operator::{OperatorClient, Role};
 
 pub(crate) struct Browser {
     driver: WebDriver,
-    /// Ends with the test, also if it fails.
-    _chromedriver: Child,
-    _profile: tempfile::TempDir,
+    _launched: Launched,
     console: String,
     tokens: HashMap<String, String>,
-}
-
-fn program(name: &str) -> PathBuf {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.exists());
-    found.unwrap_or_else(|| panic!("{name} is missing (Debian: `apt-get install chromium chromium-driver`)"))
 }
 
 impl Browser {
@@ -42,29 +33,8 @@ impl Browser {
         let console = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(Served::new(client, people).serve(listener, std::future::pending()));
 
-        let mut command = Command::new(program("chromedriver"));
-        command.arg("--port=0").stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
-        let mut chromedriver = command.spawn().unwrap();
-        let mut lines = BufReader::new(chromedriver.stdout.take().unwrap()).lines();
-        let port = loop {
-            let line = lines.next_line().await.unwrap().expect("chromedriver ended before it was ready");
-            if let Some((_, port)) = line.split_once("started successfully on port ") {
-                break port.trim_end_matches('.').to_owned();
-            }
-        };
-        // What it says later must not fill the pipe.
-        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-        let (profile, mut wanted) = (tempfile::tempdir().unwrap(), DesiredCapabilities::chrome());
-        wanted.set_binary(program("chromium").to_str().unwrap()).unwrap();
-        let quiet = "--headless --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync";
-        let own = format!("--user-data-dir={}", profile.path().display());
-        // For root, chromium has no sandbox.
-        let as_root = std::fs::metadata("/proc/self").is_ok_and(|of| of.uid() == 0).then_some("--no-sandbox");
-        for argument in quiet.split(' ').chain([own.as_str()]).chain(as_root) {
-            wanted.add_arg(argument).unwrap();
-        }
-        let driver = WebDriver::new(format!("http://127.0.0.1:{port}"), wanted).await.unwrap();
-        Browser { driver, _chromedriver: chromedriver, _profile: profile, console, tokens }
+        let (driver, launched) = launch().await;
+        Browser { driver, _launched: launched, console, tokens }
     }
 
     pub(crate) async fn log_in(&self, id: &str) {
