@@ -13,7 +13,7 @@ pub(crate) const USAGE: &str = "\
 usage: cargo xtask <chore>
 
   test [..]              format, lints, documentation, all tests, compat, the main job and the book, as CI does
-      --full             also default features, without tls, install, fuzz, mutants, bodies and metamorphic
+      --full             also storm, default features, without tls, install, fuzz, mutants, bodies and metamorphic
       --quick            only format, lints and the fast tests
       -p CRATE           only the lints, tests and examples of this crate
       --from STAGE       begin with this stage, for example after another one was mended

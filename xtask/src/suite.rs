@@ -104,6 +104,14 @@ const WITHOUT_TLS: Stage = Stage {
     run: without_tls,
 };
 
+const STORM: Stage = Stage {
+    name: "storm",
+    about: "a longer storm of kills than the one among the tests doubles and loses no effect",
+    remedy: "repeat it with the `SAGA_CRASH_SEED` that it prints: see tests/crash/tests/storm.rs",
+    overlap: Overlap::None,
+    run: storm,
+};
+
 const DOCTESTS: Stage = Stage {
     name: "doctests",
     about: "the examples in the documentation compile and run",
@@ -194,8 +202,8 @@ pub(crate) enum Part {
 /// The stages of CI, which must finish in 20 minutes from a clean clone on two cores.
 const DEFAULT: &[Stage] = &[FORMAT, DEPENDENCIES, BUILD, TESTS, COMPAT, DOCTESTS, MAIN, BOOK];
 
-/// Each of these compiles the library again, with other features or other flags.
-const FULL_ONLY: &[Stage] = &[DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES, METAMORPHIC];
+/// These run for long, or compile the library again with other features or other flags.
+const FULL_ONLY: &[Stage] = &[STORM, DEFAULT_FEATURES, WITHOUT_TLS, INSTALL, FUZZ, MUTANTS, BODIES, METAMORPHIC];
 
 /// Runs the check.
 pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
@@ -275,6 +283,14 @@ fn tests(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = nextest(workspace)?;
     command.arg("--all-features").args(workspace.selected());
     at_least(workspace, FEWEST_TESTS, counted(&workspace.target, command)?)
+}
+
+fn storm(workspace: &Workspace) -> Result<Count, Failed> {
+    tools::programs(workspace)?;
+    let mut command = nextest(workspace)?;
+    command.args(["--all-features", "--workspace", "-E", "package(saga-crash) & test(/^storm::/)"]);
+    command.env("SAGA_CRASH_SECONDS", "45");
+    counted(&workspace.target, command)
 }
 
 fn quick_tests(workspace: &Workspace) -> Result<Count, Failed> {

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-const RUNS: u64 = 500;
+const RUNS_PER_SECOND: u64 = 14;
 /// Slow on both sides of an effect, so that a kill finds attempts with it and without.
 const WORKER: &[&str] =
     &["--lease", "500", "--concurrency", "12", "--slow", "*=30", "--slow", "after:*=60", "--slow", "undo:*=30"];
@@ -118,7 +118,8 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
         u64::from(since.subsec_nanos()) | 1
     });
     println!("SAGA_CRASH_SEED={seed}");
-    let length = Duration::from_secs(setting("SAGA_CRASH_SECONDS").unwrap_or(35));
+    let length = Duration::from_secs(setting("SAGA_CRASH_SECONDS").unwrap_or(15));
+    let runs = RUNS_PER_SECOND * length.as_secs();
     let mut luck = Luck(seed.max(1));
     let client = files.any_client().await;
     let mut crashed = 0;
@@ -128,8 +129,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
     let began = Instant::now();
     while began.elapsed() < length {
         // Runs keep coming, so that the last kill finds as many as the first.
-        let due =
-            RUNS * u64::try_from(began.elapsed().as_millis()).unwrap() / u64::try_from(length.as_millis()).unwrap();
+        let due = (RUNS_PER_SECOND * u64::try_from(began.elapsed().as_millis()).unwrap() / 1_000).min(runs);
         while (started.len() as u64) < due {
             started.push(start(&client, &mut luck, started.len() as u64).await);
         }
@@ -169,7 +169,7 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    while (started.len() as u64) < RUNS {
+    while (started.len() as u64) < runs {
         started.push(start(&client, &mut luck, started.len() as u64).await);
     }
     drop(workers);
@@ -209,9 +209,9 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
     }
     let (kills, pauses, silences) = counts;
     println!("{kills} kills, {pauses} pauses, {silences} silent wires, {lost} lost attempts, ends {ends:?}");
-    assert!(wrong.is_empty(), "SAGA_CRASH_SEED={seed}: {} of {RUNS} runs:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(wrong.is_empty(), "SAGA_CRASH_SEED={seed}: {} of {runs} runs:\n{}", wrong.len(), wrong.join("\n"));
     assert!(lost > 0, "the storm must have hit something: {kills} kills and no attempt was lost");
     let health = client.store().health().await.unwrap();
-    assert_eq!(health.runs.iter().map(|(_, count)| count).sum::<u64>(), RUNS + children, "no run is lost: {health:?}");
+    assert_eq!(health.runs.iter().map(|(_, count)| count).sum::<u64>(), runs + children, "no run is lost: {health:?}");
     assert_eq!(health.quarantined, 0);
 }
