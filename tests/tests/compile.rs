@@ -16,7 +16,9 @@ fn what_is_wrong_does_not_compile_and_says_why() {
         trybuild::TestCases::new().compile_fail("ui/fail/*.rs");
     } else {
         // The same arguments select this test again, and keep a filter such as `trybuild=limit_`.
-        let mut again = Command::new(std::env::current_exe().unwrap());
+        let mut again = Command::new("nice");
+        // Other tests poll while they wait, so delaying them would cost processor time.
+        again.args(["-n", "10"]).arg(std::env::current_exe().unwrap());
         assert!(again.args(std::env::args_os().skip(1)).env(OVERRIDE, flags).status().unwrap().success());
     }
 }
