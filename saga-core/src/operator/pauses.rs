@@ -44,7 +44,7 @@ impl Operator {
     /// resumes all of them.
     ///
     /// # Errors
-    /// When the store does not answer. If the resume was stored before that, the relatives of an abandoned run may still be paused.
+    /// When the store does not answer. If the resume was stored before that, the parent and the children of an abandoned run may still be paused.
     pub async fn resume_run(&self, run: RunId, why: &str) -> Result<Answer, ClientError> {
         let record = self.deed("resume_run", Some(run), why);
         if let Some(why) = self.refusal_to_switch(run, "none needed").await? {

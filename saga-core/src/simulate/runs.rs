@@ -56,6 +56,11 @@ impl Runs {
         std::iter::successors(self.by_id(id), |run| self.by_id(run.parent?.run))
     }
 
+    /// The run, the turn before it, and so on.
+    pub(crate) fn turns_back_from(&self, id: RunId) -> impl Iterator<Item = &Stored> {
+        std::iter::successors(self.by_id(id), |turn| self.by_id(turn.previous_turn?))
+    }
+
     /// Whether the run is `ancestor` or one of its descendants. Detached runs and later turns are not.
     pub(crate) fn is_within(&self, id: RunId, ancestor: RunId) -> bool {
         self.lineage(id).any(|run| run.id == ancestor)
@@ -68,8 +73,7 @@ impl Runs {
 
     /// The same across turns: the first turn of the first ancestor.
     pub(crate) fn family(&self, id: RunId) -> RunId {
-        let turns = std::iter::successors(self.by_id(self.root(id)), |turn| self.by_id(turn.previous_turn?));
-        turns.last().map_or(id, |first| first.id)
+        self.turns_back_from(self.root(id)).last().map_or(id, |first| first.id)
     }
 
     /// Whether the family still builds on this call: neither the call nor one of the calls above it is being undone.

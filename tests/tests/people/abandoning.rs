@@ -95,8 +95,8 @@ async fn a_pause_that_the_abandoned_parent_never_took_does_not_hold_its_child() 
         if is_quarantined {
             use saga_core::store::{SetAside, Store};
             let reason = Reason::DefinitionMissing;
-            let aside = SetAside { run: parent, fence: None, reason, cause: "as told".to_owned() };
-            office.store.quarantine(aside, seconds(3_600)).await.unwrap().unwrap();
+            let quarantine = SetAside { run: parent, fence: None, reason, cause: "as told".to_owned() };
+            office.store.quarantine(quarantine, seconds(3_600)).await.unwrap().unwrap();
             done(ada.pause_run(parent, "to look at it").await.unwrap());
             if is_resumed {
                 done(ada.resume_run(parent, "").await.unwrap());

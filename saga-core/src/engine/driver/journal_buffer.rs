@@ -80,9 +80,9 @@ impl JournalBuffer {
         &self.entries[self.facts..]
     }
 
-    /// Whether there are facts, and something that was decided behind them.
-    pub(super) fn has_decisions_behind_facts(&self) -> bool {
-        self.facts > 0 && self.facts < self.entries.len()
+    /// Whether there are facts, and decisions after them.
+    pub(super) fn has_decisions_after_facts(&self) -> bool {
+        !self.facts().is_empty() && !self.decisions().is_empty()
     }
 
     /// All that waits, as one append.

@@ -94,7 +94,7 @@ impl RunDriver {
                 Err(Stop::Gone)
             }
             // The fault may lie in what was decided; the facts before it are tried by themselves, once.
-            Err(_) if self.journal.has_decisions_behind_facts() => Err(Stop::Reload(self.journal.facts().to_vec())),
+            Err(_) if self.journal.has_decisions_after_facts() => Err(Stop::Reload(self.journal.facts().to_vec())),
             Err(refused) => Err(Stop::Broken(Reason::JournalBroken, refused.to_string())),
         }
     }

@@ -25,8 +25,7 @@ fn excludes(stage: &Stage, runs: &Runs, holder: &Stored, run: &Stored, has_calls
         return root != runs.root(run.id) && runs.lineage(holder.id).all(Stored::is_open);
     }
     let key = |run: &Stored| stage.declarations(run)?.key_of(run);
-    let earlier_turns = std::iter::successors(Some(holder), |turn| runs.by_id(turn.previous_turn?));
-    earlier_turns.take_while(|turn| key(turn) == key(holder)).any(has_calls)
+    runs.turns_back_from(holder.id).take_while(|turn| key(turn) == key(holder)).any(has_calls)
 }
 
 /// Whether the run has to wait because another one has its key.
@@ -55,8 +54,7 @@ pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -
     // So does a run that may have taken the key before the other's saga had one.
     let is_older_than_key = |other: &Stored| {
         // A turn without calls stands where the turn before it stood.
-        let mut turns = std::iter::successors(Some(other), |turn| runs.by_id(turn.previous_turn?));
-        let last_active = turns.find(|turn| is_active(turn));
+        let last_active = runs.turns_back_from(other.id).find(|turn| is_active(turn));
         (began_on_old(run) || knew_the_key(run) && !knew_the_key(other)) && last_active.is_some_and(began_on_old)
     };
     if rivals(stage, runs, run).any(|other| excludes(stage, runs, other, run, &is_active) && !is_older_than_key(other))
