@@ -19,6 +19,8 @@ fn what_is_wrong_does_not_compile_and_says_why() {
         let mut again = Command::new("nice");
         // Other tests poll while they wait, so delaying them would cost processor time.
         again.args(["-n", "10"]).arg(std::env::current_exe().unwrap());
+        // The cases are never linked, so SQLite need not be compiled.
+        again.env("LIBSQLITE3_SYS_USE_PKG_CONFIG", "1");
         assert!(again.args(std::env::args_os().skip(1)).env(OVERRIDE, flags).status().unwrap().success());
     }
 }

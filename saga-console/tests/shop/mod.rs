@@ -139,7 +139,7 @@ pub struct TestShop {
 
 fn settings() -> Settings {
     let mut settings = Settings::default();
-    settings.poll = Duration::from_millis(20);
+    settings.poll = Duration::from_millis(50);
     settings
 }
 

@@ -103,7 +103,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     settings.name = "crash".to_owned();
     settings.lease = options.lease;
     settings.renew = options.lease / 4;
-    settings.poll = Duration::from_millis(40);
+    settings.poll = Duration::from_millis(100);
     if options.acknowledged.is_some() {
         // As in production: a worker that asks more often would hide a slow return.
         (settings.renew, settings.poll) = (options.lease / 6, Settings::default().poll);

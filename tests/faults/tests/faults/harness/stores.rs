@@ -101,7 +101,7 @@ pub(super) fn test_stores(workers: &[usize], clock: impl Fn() -> TestClock) -> V
 /// Short polls; a lease that a busy machine does not lose by itself.
 fn settings() -> Settings {
     let mut settings = Settings::default();
-    settings.poll = Duration::from_millis(20);
+    settings.poll = Duration::from_millis(50);
     settings.lease = Duration::from_secs(5);
     settings.renew = Duration::from_millis(200);
     settings
