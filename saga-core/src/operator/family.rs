@@ -91,7 +91,8 @@ impl OperatorClient {
         wanted: impl Fn(CallNumber) -> bool,
     ) -> Result<Descendants, ClientError> {
         let children = |run: &Run| -> Vec<(CallNumber, RunId)> {
-            let steps = run.steps().filter(|(call, _)| !run.is_rewound(*call));
+            // A child that a rewind has recalled counts until it is undone.
+            let steps = run.steps().filter(|(call, step)| !run.is_rewound(*call) || step.may_have_an_effect());
             steps.filter_map(|(call, step)| Some((call, step.child?.run))).collect()
         };
         let mut unread: VecDeque<_> = children(run).into_iter().filter(|(call, _)| wanted(*call)).collect();

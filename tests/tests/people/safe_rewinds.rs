@@ -250,6 +250,30 @@ async fn abandoning_a_parent_needs_two_people_for_the_large_payment_of_its_child
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_large_payment_that_a_rewind_could_not_undo_in_a_child_still_needs_two_people() {
+    let office = Office::new();
+    office.remote.always("refund", Act::Refuse);
+    let (engine, ada, bob) =
+        (engine(&office).await, office.person("ada", Role::Admin), office.person("bob", Role::Admin));
+    let run = engine.start(tour(vec![50_000], false)).await.unwrap().run();
+    let way = preview(&office, run, "deposit").await;
+    let child = engine.inspect(run).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
+    assert!(matches!(ada.go_back(&way, "wrong data").await.unwrap(), Answer::Proposed { .. }));
+    done(bob.go_back(&way, "wrong data").await.unwrap());
+
+    let review = office.review(child).await.review;
+    let proposed = ada.decide(child, review, Decision::Abandon, "the bank refuses", None).await.unwrap();
+    let Answer::Proposed { at } = proposed else { panic!("{proposed}") };
+    done(bob.approve(child, review, at, "agreed", None).await.unwrap());
+
+    // To mark the child as undone would let the rewind go on, and charge again.
+    let offers = office.review(run).await.offers;
+    for action in [Action::MarkUndone, Action::Abandon] {
+        assert!(offers.iter().any(|offer| offer.action == action && offer.two_people), "{action:?} in {offers:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_saga_after_an_undo_keeps_a_child_out_of_neither_a_race_nor_a_rewind() {
     let office = Office::new();
     let engine = office.worker().saga::<seat_in_time>().saga::<seat>().saga::<apology>().start().await.unwrap();
