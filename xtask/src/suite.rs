@@ -107,7 +107,7 @@ const WITHOUT_TLS: Stage = Stage {
 const STORM: Stage = Stage {
     name: "storm",
     about: "a longer storm of kills than the one among the tests doubles and loses no effect",
-    remedy: "repeat it with the `SAGA_CRASH_SEED` that it prints: see tests/crash/tests/storm.rs",
+    remedy: "run `cargo xtask test --full --from storm` with the `SAGA_CRASH_SEED` that it prints",
     overlap: Overlap::None,
     run: storm,
 };

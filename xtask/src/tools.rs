@@ -77,9 +77,10 @@ pub(crate) fn programs(workspace: &Workspace) -> Outcome<()> {
     let starts_postgres =
         checked.any(|(_, folder)| read(&folder.join("Cargo.toml")).is_ok_and(|text| text.contains("saga-cluster")));
     let starts_browser = ["saga-console", "approval", "partial-recovery"].into_iter().any(is_checked);
+    let starts_pooler = ["saga-postgres", "saga-crash", "saga-faults"].into_iter().any(is_checked);
     let programs: [(bool, Program); 6] = [
         (starts_postgres, POSTGRES),
-        (is_checked("saga-postgres") || is_checked("saga-crash"), ("pgbouncer", || is_there("pgbouncer"))),
+        (starts_pooler, ("pgbouncer", || is_there("pgbouncer"))),
         (is_checked("saga-nats"), ("nats-server", || is_there("nats-server"))),
         (is_checked("saga-crash"), FAKETIME),
         (starts_browser, ("chromium", || is_on_path("chromium"))),
