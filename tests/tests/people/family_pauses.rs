@@ -1,11 +1,13 @@
 //! A pause holds a run's descendants, and a missing effect holds its whole family.
 
 use super::{Failed, Go, Office, a_while, charge, done, outcome, plain, refused, ship};
-use crate::fixtures::{Act, FakeRemote, reserve};
+use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use saga_core::journal::{Decision, Discrepancy};
 use saga_core::operator::{Report, Role};
 use saga_core::time::seconds;
-use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, SagaType, child, join, saga, signal};
+use saga_core::{Engine, Handle, PlainFailure, RunId, RunOutcome, Saga, SagaType, StepCx};
+use saga_core::{again, child, join, saga, signal, step};
+use saga_faults::wait_until;
 
 #[saga(version = 1, owner = "payments")]
 pub async fn payment(cx: &mut Saga) -> Result<(), Failed> {
@@ -244,4 +246,36 @@ async fn a_cancel_ends_the_pause_of_a_child_that_was_recalled_before() {
     done(office.anna().cancel(run.run(), "not wanted").await.unwrap());
     assert!(matches!(outcome!(run), RunOutcome::Cancelled(_)));
     assert_eq!(office.remote.count("unreserve"), 1);
+}
+
+#[step(read_only, idempotent, timeout = "1h")]
+pub async fn read_meter(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
+    cx.env().act("read meter", cx.key(), 0).await
+}
+
+#[saga(version = 1, owner = "meters")]
+pub async fn metering(cx: &mut Saga, left: u32) -> Result<(), Failed> {
+    read_meter(cx).await?;
+    if left > 1 {
+        return again(cx, metering(left - 1)).await;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pause_during_the_last_step_of_a_turn_holds_the_next_turn_back() {
+    let office = Office::new();
+    office.remote.always("read meter", Act::Hold);
+    let (engine, anna) = (office.worker().saga::<metering>().start().await.unwrap(), office.anna());
+    let run = engine.start(metering(2)).await.unwrap();
+    let first_turn = run.run();
+    wait_until!(office.remote.count("read meter") == 1);
+    done(anna.pause_run(first_turn, "the readings look wrong").await.unwrap());
+    office.remote.release("read meter");
+    tokio::time::sleep(seconds(600)).await;
+    assert_eq!((run.status().await.unwrap().run, office.remote.count("read meter")), (first_turn, 1));
+
+    done(anna.resume_run(first_turn, "").await.unwrap());
+    assert_eq!(outcome!(run), RunOutcome::Completed(()));
+    assert_eq!(office.remote.count("read meter"), 2);
 }
