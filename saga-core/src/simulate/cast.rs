@@ -51,7 +51,7 @@ pub(crate) trait Cast: Send + Sync {
         delay: Option<Duration>,
     ) -> Result<Beginning, ClientError>;
     /// Starts the new version under this key, as a program does.
-    fn start<'a>(&self, client: &'a Client, key: &str) -> ClientFuture<'a, RunId>;
+    fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId>;
     /// What a program reads through the handle of the explored run: its shown state. Fails if the handle cannot be
     /// awaited.
     fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>>;
@@ -196,8 +196,12 @@ impl<S: RunsOn<P> + SagaType, P: Send + Sync + 'static> Cast for Troupe<S, P> {
         }
     }
 
-    fn start<'a>(&self, client: &'a Client, key: &str) -> ClientFuture<'a, RunId> {
-        let started = client.start((self.start)()).key(key).into_future();
+    fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId> {
+        let mut start = client.start((self.start)()).key(key);
+        if let Some(delay) = delay {
+            start = start.after(delay);
+        }
+        let started = start.into_future();
         Box::pin(async move { Ok(started.await?.run()) })
     }
 

@@ -169,6 +169,7 @@ impl<'a> Play<'a> {
             seal,
             has_events: setup.events.is_some(),
             is_scheduled: !setup.starter.is_a_program(),
+            delay: if let Starter::Caller(delay) = setup.starter { delay } else { None },
             operators,
             record: Mutex::default(),
             changed: Default::default(),

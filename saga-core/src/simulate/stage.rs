@@ -61,6 +61,8 @@ pub(crate) struct Stage {
     pub(crate) has_events: bool,
     /// Whether a schedule starts the runs.
     pub(crate) is_scheduled: bool,
+    /// The delay with which a program starts the run.
+    pub(crate) delay: Option<Duration>,
     pub(crate) operators: OperatorClient,
     pub(crate) record: Mutex<Record>,
     pub(crate) pace: Mutex<Pace>,

@@ -19,7 +19,7 @@ pub(super) fn options(stage: &Stage) -> Option<Event> {
 pub(super) async fn start(stage: &Stage) -> Result<(), ClientError> {
     let widths = stage.limits().flat_map(|limit| [limit.at_once, limit.rate.map(|(attempts, _)| attempts)]);
     for number in 0..widths.flatten().min().unwrap_or(1).min(MOST) {
-        let run = stage.cast.start(&stage.operators.client, &format!("competitor {number}")).await?;
+        let run = stage.cast.start(&stage.operators.client, &format!("competitor {number}"), None).await?;
         stage.record().competitors.insert(run);
     }
     Ok(())

@@ -62,7 +62,7 @@ async fn repeat_the_start(stage: &Stage, runs: &Runs) -> Result<(), ClientError>
     let is_continued = stage.cast.declarations().first().is_some_and(|new| new.runs(&first.saga, first.version));
     if is_continued
         && inputs.same_value(&first.inputs)
-        && let Err(error) = stage.cast.start(&stage.operators.client, KEY).await
+        && let Err(error) = stage.cast.start(&stage.operators.client, KEY, stage.delay).await
     {
         stage.director.fault(format!("a start that is repeated after the deploy does not get its run: {error}"));
     }

@@ -94,6 +94,12 @@ fn an_old_worker_does_not_complete_what_a_new_one_has_taken_further() {
 }
 
 #[test]
+fn a_delayed_start_that_is_repeated_after_the_deploy_gets_its_run() {
+    let delayed = explore(v2::sale).deploy_from(v1::sale).after(hours(1));
+    assert_played(&delayed.signal(Paid).faults(0).prove(), &["deploy"]);
+}
+
+#[test]
 fn the_review_of_a_removed_ask_ends_with_its_wait() {
     assert_played(&explore(v2::text).deploy_from(v1::text).signal(v2::Approved).faults(0).prove(), &["deploy"]);
 }
