@@ -2,6 +2,7 @@
 
 use super::cast::Cast;
 use super::declarations::Declarations;
+use super::events::competitors;
 use super::setup::Setup;
 use crate::definition::{ANSWERS, Definition, NodeKind};
 use std::collections::BTreeMap;
@@ -21,15 +22,21 @@ pub(super) fn skipped(cast: &dyn Cast, setup: &Setup, played: &BTreeMap<&str, us
     // With a bound of 0, counted events happen only in random walks.
     let lacks = |event: &str| !is_unbounded && !played.keys().any(|name| name.starts_with(event));
     let never = |event: &str| !played.keys().any(|name| name.starts_with(event));
+    let limits = cast.declarations().iter().flat_map(|saga| saga.limits.values().copied());
+    let has_answers = any(&|saga| !saga.asked.is_empty());
+    let is_scheduled = !setup.starter.is_a_program();
     let features = [
         ("provider reports", has_effects && lacks("report")),
         ("disputes", has_effects && lacks("dispute")),
         ("pauses", lacks("pause")),
+        ("pauses of the saga", is_scheduled && !lacks("pause")),
         ("rewinds", has_steps && lacks("rewind")),
         ("review decisions", has_effects && is_off),
-        ("answers by people", any(&|saga| !saga.asked.is_empty()) && never("answer")),
+        ("answers by people", has_answers && never("answer")),
+        ("late answers", has_answers && is_scheduled && !never("answer")),
         ("requests", has_requests && is_off),
         ("competition for limits", any(&|saga| !saga.limits.is_empty()) && never("compete")),
+        ("waiting at a wide limit", competitors::leave_room(limits) && !never("compete")),
         ("competition for `alone` keys", any(&|saga| saga.alone.is_some()) && never("compete")),
         ("deploys", has_versions && never("deploy")),
         ("adoption", has_steps && never("adopt")),

@@ -1,5 +1,6 @@
 //! Further runs of the explored saga, with the same input, compete for its limits and its `alone` keys.
 
+use crate::Limit;
 use crate::engine::ClientError;
 use crate::simulate::event::{Event, Kind};
 use crate::simulate::record::{Generation, Rollout};
@@ -15,10 +16,24 @@ pub(super) fn options(stage: &Stage) -> Option<Event> {
     (is_contested && is_new && record.competitors.is_empty()).then(|| Kind::Compete.event())
 }
 
-/// Starts as many as it takes to fill the narrowest limit; one where there is only a key.
+/// How many attempts a limit lets through before one has to wait.
+fn width(limit: Limit) -> Option<u32> {
+    limit.at_once.into_iter().chain(limit.rate.map(|(attempts, _)| attempts)).min()
+}
+
+/// As many competitors as it takes to fill the narrowest limit; one where there is only a key.
+fn count(limits: impl Iterator<Item = Limit>) -> u32 {
+    limits.filter_map(width).min().unwrap_or(1).min(MOST)
+}
+
+/// Whether one of these limits still has room when all competitors use it.
+pub(in crate::simulate) fn leave_room(mut limits: impl Iterator<Item = Limit> + Clone) -> bool {
+    let competitors = count(limits.clone());
+    limits.any(|limit| width(limit) > Some(competitors))
+}
+
 pub(super) async fn start(stage: &Stage) -> Result<(), ClientError> {
-    let widths = stage.limits().flat_map(|limit| [limit.at_once, limit.rate.map(|(attempts, _)| attempts)]);
-    for number in 0..widths.flatten().min().unwrap_or(1).min(MOST) {
+    for number in 0..count(stage.limits()) {
         let run = stage.cast.start(&stage.operators.client, &format!("competitor {number}"), None).await?;
         stage.record().competitors.insert(run);
     }

@@ -5,7 +5,7 @@
 
 pub(super) mod adoption;
 mod archive;
-mod competitors;
+pub(super) mod competitors;
 pub(super) mod deploys;
 mod messages;
 pub(super) mod pauses;

@@ -110,3 +110,21 @@ pub async fn reminder(cx: &mut Saga) -> Result<(), PlainFailure> {
 fn a_rate_is_free_again_after_a_clean_restart() {
     assert_played(&explore(reminder).everything().faults(0).prove(), &["restart"]);
 }
+
+const GATEWAY: Limit = Limit::named("gateway").at_once(5);
+
+#[step(compensable(undo = take_back), idempotent, limit = GATEWAY)]
+pub async fn transfer(_cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(3)
+}
+
+#[saga(version = 1, owner = "billing")]
+pub async fn transfer_only(cx: &mut Saga) -> Result<(), PlainFailure> {
+    transfer(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn the_summary_lists_a_limit_that_the_competitors_do_not_fill() {
+    assert_eq!(explore(transfer_only).everything().faults(0).prove().skipped, ["waiting at a wide limit"]);
+}

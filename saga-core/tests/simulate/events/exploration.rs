@@ -60,6 +60,6 @@ fn events_meet_the_runs_of_a_schedule() {
     for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
         let summary = explore(payment).on_a_schedule(overlap).everything().faults(0).prove();
         assert_played(&summary, &["pause", "report-missing"]);
-        assert_eq!(summary.skipped, ["adoption"]);
+        assert_eq!(summary.skipped, ["pauses of the saga", "adoption"]);
     }
 }
