@@ -54,7 +54,7 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
     let accepted = stage.record().accepted.clone();
     for (id, item, event) in accepted {
         let run = runs.by_id(id)?;
-        let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned || run.next_turn.is_some();
+        let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
         // A message that arrived during the action is not part of it, and may never be awaited.
         let is_action = |stored| {
             codec::item(stored, &stage.seal).is_ok_and(|item| {
