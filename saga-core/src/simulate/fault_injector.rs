@@ -191,6 +191,8 @@ impl FaultInjector {
         let (contract, stage) = (self.contract(), &self.stage);
         let (Phase::Check, Some(verification)) = (phase, contract.verification) else { return false };
         let since = stage.with_run(cx.run, |run| run.step(cx.call).and_then(|step| step.doubt)).await.ok().flatten();
+        // A commit that follows a jump of the clock has the new time, but its request was sent long before.
+        let since = since.filter(|since| Some(*since) > stage.record().jumped_to);
         let in_time = || since.is_some_and(|since| stage.now() < since.plus(verification.settle));
         let unsaid = verification.settle.is_zero() && contract.idempotency == Idempotency::NotIdempotent;
         stage.world.holds(&stage.world.sent_as(&cx.effect_key)) && (unsaid || in_time())

@@ -49,6 +49,8 @@ pub(crate) struct Record {
     pub(crate) archived: Vec<Stored>,
     /// Until when a lost worker, a pause or an outage explains any delay.
     pub(crate) excused_until: Option<Timestamp>,
+    /// Where the clock stood after its last jump past a deadline.
+    pub(crate) jumped_to: Option<Timestamp>,
 }
 
 /// The requests of one call, as the provider saw them.

@@ -112,6 +112,7 @@ impl SimulatedStore {
                 if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
                     // A worker that is well keeps its leases meanwhile.
                     stage.clock.skip(deadline + Duration::from_secs(1));
+                    stage.record().jumped_to = Some(stage.now());
                     // Its timers do not see the jump.
                     stage.lose_a_worker();
                     if stage.has_events {

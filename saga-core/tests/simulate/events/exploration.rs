@@ -63,3 +63,24 @@ fn events_meet_the_runs_of_a_schedule() {
         assert_eq!(summary.skipped, ["pauses of the saga", "adoption"]);
     }
 }
+
+#[step(compensable(undo = take_back), verifiable(check = find_deposit, settle = "10s"), idempotent(key), allow(misused_key))]
+pub async fn take_deposit(cx: &StepCx) -> Result<u64, PlainFailure> {
+    Ok(cx.key().len() as u64)
+}
+
+pub async fn find_deposit(cx: &StepCx) -> Result<saga_core::Found<u64>, PlainFailure> {
+    Ok(saga_core::Found::Applied(cx.key().len() as u64))
+}
+
+#[saga(version = 1, owner = "shop", deadline = "10d")]
+pub async fn rental(cx: &mut Saga) -> Result<(), PlainFailure> {
+    take_deposit(cx).await?;
+    Ok(())
+}
+
+#[test]
+fn a_lookup_does_not_lag_days_after_its_request() {
+    let summary = explore(rental).output::<take_deposit>(|| 1).events(0).faults(3).prove();
+    assert!(summary.ends.keys().any(|end| end.starts_with("cancelled")), "{summary}");
+}
