@@ -10,7 +10,7 @@ use crate::contract::{Idempotency, Reversibility, StepContract};
 use crate::decide::State;
 use crate::definition::Definition;
 use crate::engine::key_of;
-use crate::journal::{ChildState, Phase, Reason, Run, RunPhase, StepStatus};
+use crate::journal::{Phase, Reason, Run, RunPhase, StepStatus};
 use crate::run::CallNumber;
 use crate::saga::AttemptCx;
 use crate::saga::table::UNRECORDABLE;
@@ -252,14 +252,18 @@ fn of_rest(stage: &Stage, end: &End, is_held: bool) -> Option<String> {
     if end.cancelled && end.state == State::Completed {
         return Some("a cancel was accepted, and the run completed".to_owned());
     }
-    let asks = |child: &ChildState| child.recalled && !child.gone;
-    let waits_for_child = run.steps().filter_map(|(_, step)| step.child).any(|child| asks(&child));
     match end.state {
         _ if is_held => None,
         State::Running => Some("it rests, and nothing will ever move it".to_owned()),
-        State::Unwinding if !waits_for_child => Some("its unwind rests, and nothing will ever move it".to_owned()),
+        State::Unwinding if !waits_for_a_recall(end) => {
+            Some("its unwind rests, and nothing will ever move it".to_owned())
+        }
         _ => None,
     }
+}
+
+fn waits_for_a_recall(end: &End) -> bool {
+    end.run.steps().filter_map(|(_, step)| step.child).any(|child| child.recalled && !child.gone)
 }
 
 fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> Option<String> {
@@ -300,9 +304,10 @@ fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> 
                      other side refuse the key from then on, or declare a check with a `settle` window";
         return (there > 0).then(|| words.to_owned());
     }
+    let is_held_up = asked || end.run.paused().is_some() || waits_for_a_recall(end);
     match &step.status {
         // An undo that was sent and never answered for leaves it open whether the effect is still there.
-        StepStatus::Done { .. } if (asked || end.run.paused().is_some()) && step.undo.started > 0 => None,
+        StepStatus::Done { .. } if is_held_up && step.undo.started > 0 => None,
         // The undo of what had consumed it may have undone it too.
         StepStatus::Done { .. }
             if there == 0
