@@ -389,6 +389,7 @@ impl Writer<'_> {
         match self.random.below(8) {
             0 | 1 => body.line(&format!("sleep(cx, {duration}).await;")),
             2 => {
+                body.line("let _id = new_uuid(cx).await;");
                 body.line("let time = now(cx).await;");
                 body.line(&format!("sleep_until(cx, time.plus({duration})).await;"));
             }

@@ -40,7 +40,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let mut used = BTreeSet::new();
         for number in numbers.clone().filter(|number| number / GROUP == group) {
             let family = grammar::family(Random(number), &pool);
-            let (module, source) = (format!("family_{number}"), family.source());
+            let (module, source) = (format!("family_{number}"), family.source(number));
             let steps: Vec<&str> = family.steps().into_iter().map(|step| step.source.as_str()).collect();
             let listing = format!("{}\n{source}", steps.join("\n"));
             used.extend(steps.into_iter().map(str::to_owned));

@@ -72,7 +72,7 @@ impl Family<'_> {
         used.map(|(_, step)| step).collect()
     }
 
-    pub(crate) fn source(&self) -> String {
+    pub(crate) fn source(&self, number: u64) -> String {
         let mut source = String::new();
         let old = self.functions.iter().filter(|function| function.has_two_versions());
         let old: String = old.map(|function| self.function(function, Versions::Old)).collect();
@@ -84,7 +84,7 @@ impl Family<'_> {
             source += &format!("pub mod v1 {{\n    use super::{{steps::*{shared}}};\n\n{indented}}}\n\n");
         }
         source.extend(self.functions.iter().map(|function| self.function(function, Versions::New)));
-        source + &self.exploration()
+        source + &self.exploration(number)
     }
 
     fn parts_called_by<'a>(&'a self, code: &'a str) -> impl Iterator<Item = &'a Function> {
@@ -127,8 +127,24 @@ impl Family<'_> {
         )
     }
 
-    fn exploration(&self) -> String {
+    /// How the root is started, and whether payloads go to a blob store. The number decides, so that any few consecutive
+    /// families have each variant.
+    fn surroundings(&self, number: u64) -> impl Iterator<Item = String> {
+        let overlap = ["Skip", "Wait", "SideBySide"][(number / 5 % 3) as usize];
+        let start = match number % 5 {
+            0 => Some([".in_a_transaction()", ".after(hours(1))"][(number / 5 % 2) as usize].to_owned()),
+            // The simulator plays no deploy for a schedule.
+            2 if !self.functions.iter().any(Function::has_two_versions) => {
+                Some(format!(".on_a_schedule(schedule::Overlap::{overlap})"))
+            }
+            _ => None,
+        };
+        start.into_iter().chain(number.is_multiple_of(3).then(|| ".blobs(1)".to_owned()))
+    }
+
+    fn exploration(&self, number: u64) -> String {
         let mut setup = vec!["explore(|| root(7, 1))".to_owned(), ".environment(Services::new)".to_owned()];
+        setup.extend(self.surroundings(number));
         let mut messages = MESSAGES.to_vec();
         for saga in self.functions.iter().filter(|function| matches!(function.kind, Kind::Saga { .. })) {
             let name = &saga.name;

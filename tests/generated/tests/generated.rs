@@ -24,9 +24,12 @@ const CONSTRUCTS: &[&str] = &[
     "signal::<Countersign>", ".matching(", "request::<", "show_state::<", "join!(", "all!(", "at most", "fail fast",
     "first!(cx, {", "first!(cx, _item", "for _ in", ".is_err() {", "#[part]", "child(cx", "start_detached(cx",
     "again(cx", "if since(cx", "if !since(cx", "asked::Consent", "undo_on_error!(", "all!(cx, _parcel",
+    "new_uuid(cx",
     // Sagas.
     "after_undo = ", "alone(account)", "alone(turn)", "deadline = ", "labels(", "keeps(", ".deploy_from(",
     ".old_child::<",
+    // Starts and payloads.
+    ".in_a_transaction()", ".after(", ".on_a_schedule(", ".blobs(",
 ];
 
 #[test]
