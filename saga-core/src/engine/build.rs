@@ -157,10 +157,11 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     pub(crate) fn simulated(
         self,
         worker: u32,
-        wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
+        wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
         let builder = self.without_environment();
-        EngineBuilder { registry: builder.registry.wrapped(wrap), ..builder }.counted(worker)
+        // Identities are the same in each replay.
+        EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::counted(worker), ..builder }
     }
 
     /// The registered steps keep their environment.
@@ -176,12 +177,6 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             random: self.random,
             simulates_events: self.simulates_events,
         }
-    }
-
-    /// For the simulator: virtual time, and identities that are the same in each replay.
-    #[cfg(feature = "simulate")]
-    pub(crate) fn counted(self, worker: u32) -> Self {
-        EngineBuilder { random: Random::counted(worker), ..self }
     }
 
     #[cfg(feature = "simulate")]
@@ -369,12 +364,19 @@ impl<P> Deref for Engine<P> {
     }
 }
 
-impl<P: Send + Sync + 'static> Engine<P> {
+/// An [`Engine`] without the type of its environment.
+#[derive(Clone, Copy)]
+pub(crate) struct UntypedEngine<'a> {
+    pub(super) worker: &'a Worker,
+    pub(crate) client: &'a Client,
+}
+
+impl UntypedEngine<'_> {
     /// Begins an engine with the same sagas on another store, with another hand on each step, so that nothing is done outside.
     pub(crate) fn elsewhere(
         &self,
         store: Arc<dyn Store>,
-        wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
+        wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
         EngineBuilder {
             store,
@@ -388,6 +390,12 @@ impl<P: Send + Sync + 'static> Engine<P> {
             random: if self.worker.shared.random.is_counted() { Random::counted(0) } else { Random::default() },
             simulates_events: false,
         }
+    }
+}
+
+impl<P: Send + Sync + 'static> Engine<P> {
+    pub(crate) fn untyped(&self) -> UntypedEngine<'_> {
+        UntypedEngine { worker: &self.worker, client: &self.client }
     }
 
     /// The definitions, as a real worker describes them to its store.

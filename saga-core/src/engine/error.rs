@@ -7,6 +7,9 @@ use crate::payload::PayloadError;
 use crate::run::RunId;
 use crate::store::{Refused, StoreError};
 
+/// A boxed request of a client.
+pub(crate) type ClientFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
+
 /// Why a request to the client failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]

@@ -1,21 +1,21 @@
 //! Decides whether the worker on which a run is started keeps it. If so, the run and its first step are stored in one commit.
 
-use super::build::Engine;
+use super::build::{Engine, UntypedEngine};
 use super::children::Beginning;
 use super::client::Client;
 use super::driver::{CreateResult, PendingCreate, RunDriver};
-use super::error::ClientError;
-use super::handle::{Handle, Origin};
+use super::error::{ClientError, ClientFuture};
+use super::handle::Handle;
 use super::registry::Registered;
 use super::repeated_start::Wanted;
-use super::start::{StartOptions, StartRun};
+use super::start::{StartOptions, StartRun, UntypedStart, typed};
+use super::untyped_handle::UntypedHandle;
 use super::worker::{Worker, stay};
 use crate::journal::Delay;
 use crate::run::Timestamp;
 use crate::saga::{RunsOn, SagaType, Start};
 use crate::store::StoreError;
 use std::fmt;
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -90,19 +90,23 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
     type IntoFuture = std::pin::Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        let EngineStart { engine, start, options } = self;
-        let shared = &engine.worker.shared;
-        let client = Client::clone(engine);
+        typed(self.engine.untyped().start(UntypedStart::of(self.start), self.options))
+    }
+}
+
+impl<'a> UntypedEngine<'a> {
+    fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
+        let (shared, client) = (&self.worker.shared, self.client.clone());
+        let (saga, definition) = (start.saga, &start.row);
         // How many runs a limited tenant has already is known to the store alone.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
-        let definition = super::registry::row_of::<S>();
         let is_for_others = is_limited
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
-            || shared.paused.has(&definition);
+            || shared.paused.has(definition);
         let slot = if is_for_others { None } else { shared.slots.for_a_start() };
-        let registered = shared.registry.get(&definition).cloned();
+        let registered = shared.registry.get(definition).cloned();
         if registered.is_none() {
             tracing::info!(
                 saga = definition.saga,
@@ -111,25 +115,15 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
             super::aloud::waits_for_a_worker(&definition.saga);
         }
         let (Some(slot), Some(registered)) = (slot, registered) else {
-            return StartRun { client, start, options }.into_future();
+            return client.untyped_start(start, options);
         };
         Box::pin(async move {
             // In a block, so that the future has no room for the new run.
             let (handle, inputs, created) = {
-                let beginning = StartRun::prepare(start, options, &client.seal, shared.clock.now())?;
-                let (new, inputs) = (&beginning.new, beginning.run.inputs.clone());
-                let (tenant, key) = (new.tenant.clone(), new.key.clone());
-                let handle = Handle {
-                    client,
-                    run: new.run,
-                    definition,
-                    tenant,
-                    key,
-                    origin: Origin::Created,
-                    first_turn: None,
-                    saga: PhantomData,
-                };
-                (handle, inputs, created(&engine.worker, beginning, registered, slot))
+                let beginning = start.prepare(options, &client.seal, shared.clock.now())?;
+                let (handle, inputs) =
+                    (UntypedHandle::of_new_run(client, saga, &beginning.new), beginning.run.inputs.clone());
+                (handle, inputs, created(self.worker, beginning, registered, slot))
             };
             let there = match created.await? {
                 CreateResult::Created => return Ok(handle),
@@ -137,7 +131,7 @@ impl<'a, P: Send + Sync + 'static, S: RunsOn<P>> IntoFuture for EngineStart<'a, 
                 CreateResult::Refused(refused) => Err(refused),
             };
             // A delayed start does not come here.
-            Box::pin(handle.client.existing(there, &Wanted { inputs, delay: None })).await
+            Box::pin(handle.client.existing(saga, there, &Wanted { inputs, delay: None })).await
         })
     }
 }

@@ -49,20 +49,25 @@ pub(crate) mod status;
 mod suspects;
 pub mod trace;
 mod unsent;
+mod untyped_handle;
 pub(crate) mod view;
 mod wake;
 mod worker;
 mod writer;
 
 pub(crate) use attempt::key_of;
+pub(crate) use build::UntypedEngine;
 pub use build::{BuildError, Engine, EngineBuilder};
 #[cfg(feature = "simulate")]
 pub(crate) use children::Beginning;
 pub use client::Client;
 #[cfg(feature = "simulate")]
+pub(crate) use completion::Completion;
+#[cfg(feature = "simulate")]
 pub(crate) use driver::CreateResult;
 pub use error::ClientError;
-pub use handle::{CancelAnswer, Handle, RunOutcome, Sending};
+pub(crate) use error::ClientFuture;
+pub use handle::{Handle, RunOutcome, Sending};
 pub use inside::Uncommitted;
 pub use local_start::EngineStart;
 #[allow(deprecated, reason = "former names stay")]
@@ -71,7 +76,8 @@ pub use notify::{Notifier, NotifyError};
 pub use rest::OutcomeOrReview;
 pub use seal::{CodecError, PayloadCodec};
 pub use settings::Settings;
-pub(crate) use start::StartOptions;
 pub use start::StartRun;
+pub(crate) use start::{StartOptions, UntypedStart};
 pub use status::Status;
+pub use untyped_handle::CancelAnswer;
 pub use view::StepView;

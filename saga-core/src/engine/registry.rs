@@ -48,11 +48,11 @@ impl Registered {
         let mut steps = StepTable::new();
         S::register(&mut steps);
         let steps = steps.bind(environment);
-        let signals: Vec<SignalShape> = S::SIGNALS.iter().copied().chain(S::signals_of_parts()).collect();
+        let signals = signals_of::<S>();
         Registered {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
-            limited: steps.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect(),
+            limited: steps.limited(),
             steps,
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
@@ -61,7 +61,7 @@ impl Registered {
             output: |output| output.read::<S::Output>().map(drop),
             input_shapes: saga::shapes::<S>,
             output_shape: S::Output::shape,
-            asked: signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect(),
+            asked: asked(&signals),
             signals,
             label_names: S::LABEL_NAMES,
             alone: S::ALONE,
@@ -102,6 +102,16 @@ pub(crate) async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, S
         }
     }
     store.describe(texts).await
+}
+
+/// The signals for which a saga or one of its parts waits.
+pub(crate) fn signals_of<S: SagaType>() -> Vec<SignalShape> {
+    [S::SIGNALS, &S::signals_of_parts()].concat()
+}
+
+/// The signals for which a review asks a person.
+pub(crate) fn asked(signals: &[SignalShape]) -> Vec<SignalShape> {
+    signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect()
 }
 
 pub(crate) fn definition_of<S: SagaType>() -> &'static Definition {
@@ -196,12 +206,12 @@ impl Registry {
     }
 
     /// The same sagas with another hand on each step.
-    pub(crate) fn wrapped(&self, wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
+    pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
         let wrapped = |saga: &Registered| {
             Arc::new(Registered {
                 definition: saga.definition,
                 row: saga.row.clone(),
-                steps: saga.steps.wrapped(&wrap),
+                steps: saga.steps.wrapped(wrap),
                 after_undo: saga.after_undo,
                 labels: saga.labels,
                 build: saga.build,

@@ -5,13 +5,13 @@
 use super::client::Client;
 use super::codec::{self, LoadError};
 use super::error::ClientError;
-use super::handle::Handle;
 use super::seal::Seal;
+use super::untyped_handle::UntypedHandle;
 use crate::contract::duration::LONGEST;
+use crate::definition::Definition;
 use crate::journal::{Delay, Entry};
 use crate::payload::Payload;
 use crate::run::RunId;
-use crate::saga::SagaType;
 use crate::store::{Refused, RunRow, StoredEntry};
 
 /// What a start asks for, besides its saga and its key.
@@ -62,13 +62,14 @@ impl Wanted {
 
 impl Client {
     /// Returns the handle for a start that the store did not create a run for, or the reason why there is none.
-    pub(super) async fn existing<S: SagaType>(
+    pub(super) async fn existing(
         &self,
+        saga: &'static Definition,
         answer: Result<Box<RunRow>, Refused>,
         wanted: &Wanted,
-    ) -> Result<Handle<S>, ClientError> {
+    ) -> Result<UntypedHandle, ClientError> {
         let row = match answer {
-            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(*row).await,
+            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
             // The digests also differ if the other start was before there was a codec.
             Err(Refused::KeyTaken { run, other, .. })
@@ -81,6 +82,6 @@ impl Client {
         let entries = &self.seal.journal(&*self.store, row.run, 0, 2).await?;
         wanted
             .check(Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries }, &self.seal)?;
-        self.handle(row).await
+        self.handle(saga, row).await
     }
 }

@@ -4,9 +4,10 @@
 
 use super::client::Client;
 use super::codec::{self, LoadError};
-use super::error::ClientError;
+use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::looks::Looks;
+use super::untyped_handle::UntypedHandle;
 use crate::journal::Entry;
 use crate::journaled::Journaled;
 use crate::payload::Payload;
@@ -28,19 +29,7 @@ impl<S: SagaType> Handle<S> {
     where
         S: Shows<State>,
     {
-        Box::pin(self.last_state())
-    }
-
-    pub(crate) async fn last_state<State: Journaled>(&self) -> Result<Option<State>, ClientError> {
-        let mut turn = self.client.inspect(self.row().await?.run).await?;
-        // Earlier releases did not carry the state over.
-        while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
-            turn = match self.client.inspect(previous).await {
-                Err(ClientError::Refused(Refused::NoSuchRun(_))) => break,
-                previous => previous?,
-            };
-        }
-        Ok(turn.shown_state().map(|state| state.read()).transpose()?)
+        Box::pin(async move { Ok(self.untyped.shown_state().await?.map(|state| state.read()).transpose()?) })
     }
 
     /// Sends a request, and waits for its answer. The request is stored like a signal, so it stays if you stop waiting.
@@ -64,34 +53,52 @@ impl<S: SagaType> Handle<S> {
     async fn answer_to<M: AskedOf<S>>(&self, request: M, once: Option<String>) -> Result<M::Answer, ClientError> {
         let may_be_old = once.is_some();
         let (run, number) = self.deliver(request, once).await?;
-        Ok(self.answer_of(M::NAME, run, number, may_be_old).await?.read()?)
+        Ok(self.untyped.answer_of(M::NAME, run, number, may_be_old).await?.read()?)
+    }
+}
+
+impl UntypedHandle {
+    pub(crate) fn shown_state(&self) -> ClientFuture<'_, Option<Payload>> {
+        Box::pin(async move {
+            let mut turn = self.client.inspect(self.row().await?.run).await?;
+            // Earlier releases did not carry the state over.
+            while let (None, Some(previous)) = (turn.shown_state(), turn.previous_turn) {
+                turn = match self.client.inspect(previous).await {
+                    Err(ClientError::Refused(Refused::NoSuchRun(_))) => break,
+                    previous => previous?,
+                };
+            }
+            Ok(turn.shown_state().cloned())
+        })
     }
 
     /// Waits for the answer to the request with this number in the inbox of `run`.
-    pub(crate) async fn answer_of(
+    pub(crate) fn answer_of(
         &self,
         request: &'static str,
         mut run: RunId,
         number: u64,
         mut may_be_old: bool,
-    ) -> Result<Payload, ClientError> {
-        let (client, mut looks) = (&self.client, Looks::at(&*self.client.store));
-        if may_be_old && client.store.deduplication().is_none() {
-            run = client.turn_that_has(run, number).await?;
-        }
-        let mut trail = Trail::at(run, number, may_be_old);
-        loop {
-            match trail.read_on(client).await? {
-                Some(Fate::Answered(answer)) => return Ok(answer),
-                Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
-                Some(Fate::HandedTo(next)) => trail = Trail::at(next, number, may_be_old),
-                Some(Fate::Removed) => {
-                    may_be_old = true;
-                    trail = Trail::at(client.turn_that_has(self.row().await?.run, number).await?, number, true);
-                }
-                None => looks.wait(|heard| heard.concerns(trail.run)).await,
+    ) -> ClientFuture<'_, Payload> {
+        Box::pin(async move {
+            let (client, mut looks) = (&self.client, Looks::at(&*self.client.store));
+            if may_be_old && client.store.deduplication().is_none() {
+                run = client.turn_that_has(run, number).await?;
             }
-        }
+            let mut trail = Trail::at(run, number, may_be_old);
+            loop {
+                match trail.read_on(client).await? {
+                    Some(Fate::Answered(answer)) => return Ok(answer),
+                    Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
+                    Some(Fate::HandedTo(next)) => trail = Trail::at(next, number, may_be_old),
+                    Some(Fate::Removed) => {
+                        may_be_old = true;
+                        trail = Trail::at(client.turn_that_has(self.row().await?.run, number).await?, number, true);
+                    }
+                    None => looks.wait(|heard| heard.concerns(trail.run)).await,
+                }
+            }
+        })
     }
 }
 

@@ -3,16 +3,16 @@
 //! Decides when that is so, also where the run itself only waits for a child.
 
 use super::client::Client;
-use super::error::ClientError;
+use super::completion::Completion;
+use super::error::{ClientError, ClientFuture};
 use super::handle::{Handle, RunOutcome};
 use super::looks::Looks;
-use super::registry::definition_of;
 use super::status::Status;
+use super::untyped_handle::UntypedHandle;
 use crate::decide::State;
 use crate::definition::Definition;
 use crate::saga::SagaType;
 use crate::store::RunRow;
-use std::pin::Pin;
 
 /// What a run came to: its end, or a review.
 #[must_use = "a run that needs a person does not go on by itself"]
@@ -31,15 +31,27 @@ impl<S: SagaType> Handle<S> {
     /// # Errors
     /// When the store does not answer, or the result cannot be read.
     pub async fn outcome_or_review(&self) -> Result<OutcomeOrReview<S::Output, S::Error>, ClientError> {
-        tokio::select! {
-            biased;
-            outcome = self.outcome() => outcome.map(OutcomeOrReview::Outcome),
-            review = self.review() => review.map(OutcomeOrReview::Review),
-        }
+        Ok(match self.untyped.completion_or_review().await? {
+            Ok(completion) => OutcomeOrReview::Outcome(completion.read()?),
+            Err(review) => OutcomeOrReview::Review(review),
+        })
+    }
+}
+
+impl UntypedHandle {
+    /// Waits until the run has ended, or else returns the status of the run that needs a person.
+    pub(crate) fn completion_or_review(&self) -> ClientFuture<'_, Result<Completion, Status>> {
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                completion = self.completion() => completion.map(Ok),
+                review = self.review() => review.map(Err),
+            }
+        })
     }
 
     async fn review(&self) -> Result<Status, ClientError> {
-        let (definition, mut looks) = (definition_of::<S>(), Looks::at(&*self.client.store));
+        let (definition, mut looks) = (self.saga, Looks::at(&*self.client.store));
         // The review may be of a child.
         let has_children = definition.children().next().is_some();
         loop {
@@ -55,11 +67,7 @@ impl<S: SagaType> Handle<S> {
 
 impl Client {
     /// The run, or a child that it waits for, if a person has to decide about it.
-    fn needs_a_person(
-        &self,
-        row: RunRow,
-        definition: &'static Definition,
-    ) -> Pin<Box<dyn Future<Output = Result<Option<RunRow>, ClientError>> + Send + '_>> {
+    fn needs_a_person(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
         Box::pin(async move {
             // A run in review is due where a decision has arrived.
             if row.quarantined.is_some() || (row.state == State::Review && row.due.is_none()) {

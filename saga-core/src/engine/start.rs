@@ -2,18 +2,20 @@
 
 use super::children::{self, Beginning, Known};
 use super::client::Client;
-use super::error::ClientError;
-use super::handle::{Handle, Origin};
+use super::error::{ClientError, ClientFuture};
+use super::handle::Handle;
 use super::registry::{definition_of, row_of};
 use super::repeated_start::Wanted;
 use super::seal::Seal;
-use crate::exchange::EncodeError;
+use super::untyped_handle::UntypedHandle;
+use crate::definition::Definition;
+use crate::exchange::{DecodeError, EncodeError};
 use crate::journal::Delay;
+use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
-use crate::saga::{SagaType, Start, can_begin};
-use crate::store::{Write, Written, limits};
+use crate::saga::{Labels, SagaType, Start, can_begin};
+use crate::store::{DefinitionRow, Write, Written, limits};
 use std::future::IntoFuture;
-use std::marker::PhantomData;
 use std::pin::Pin;
 use std::time::Duration;
 
@@ -73,27 +75,6 @@ impl<S: SagaType> StartRun<S> {
         self.options.delay = Some(Delay::Until(instant.into()));
         self
     }
-
-    /// The run that is to be written; see [`children::beginning`] about `now`.
-    pub(crate) fn prepare(
-        start: Start<S>,
-        options: StartOptions,
-        seal: &Seal,
-        now: Timestamp,
-    ) -> Result<Beginning, ClientError> {
-        let StartOptions { tenant, key, delay } = options;
-        // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
-        tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
-        let mut inputs = start.inputs()?;
-        seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
-        let run = RunId::fresh();
-        can_begin::<S>(run, &inputs)?;
-        let key = key.unwrap_or_else(|| run.to_string());
-        let known = Known { run, tenant: tenant.unwrap_or_default(), key };
-        children::beginning(definition_of::<S>(), row_of::<S>(), known, &inputs, None, seal, now)
-            .and_then(|beginning| beginning.delayed(delay, seal)?.with_notes(S::LABELS, seal))
-            .map_err(ClientError::Journal)
-    }
 }
 
 impl<S: SagaType> IntoFuture for StartRun<S> {
@@ -101,31 +82,74 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send>>;
 
     fn into_future(self) -> Self::IntoFuture {
-        let StartRun { client, start, options } = self;
-        let delay = options.delay;
-        let prepared = Self::prepare(start, options, &client.seal, Timestamp(0));
+        typed(self.client.untyped_start(UntypedStart::of(self.start), self.options))
+    }
+}
+
+/// Gives the handle of a start the type of its saga.
+pub(super) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> ClientFuture<'_, Handle<S>> {
+    Box::pin(async move { started.await.map(Handle::new) })
+}
+
+/// A [`Start`] without the type of its saga.
+pub(crate) struct UntypedStart {
+    pub(crate) saga: &'static Definition,
+    pub(super) row: DefinitionRow,
+    labels: Option<Labels>,
+    pub(super) can_begin: fn(RunId, &Payload) -> Result<(), DecodeError>,
+    pub(super) inputs: Result<Payload, EncodeError>,
+}
+
+impl UntypedStart {
+    pub(crate) fn of<S: SagaType>(start: Start<S>) -> UntypedStart {
+        UntypedStart {
+            saga: definition_of::<S>(),
+            row: row_of::<S>(),
+            labels: S::LABELS,
+            can_begin: can_begin::<S>,
+            inputs: start.inputs(),
+        }
+    }
+
+    /// The run that is to be written; see [`children::beginning`] about `now`.
+    pub(crate) fn prepare(self, options: StartOptions, seal: &Seal, now: Timestamp) -> Result<Beginning, ClientError> {
+        let StartOptions { tenant, key, delay } = options;
+        // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
+        tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
+        let mut inputs = self.inputs?;
+        seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
+        let run = RunId::fresh();
+        (self.can_begin)(run, &inputs)?;
+        let key = key.unwrap_or_else(|| run.to_string());
+        let known = Known { run, tenant: tenant.unwrap_or_default(), key };
+        children::beginning(self.saga, self.row, known, &inputs, None, seal, now)
+            .and_then(|beginning| beginning.delayed(delay, seal)?.with_notes(self.labels, seal))
+            .map_err(ClientError::Journal)
+    }
+}
+
+impl Client {
+    /// Stores a run for whichever worker takes it.
+    pub(crate) fn untyped_start(
+        self,
+        start: UntypedStart,
+        options: StartOptions,
+    ) -> ClientFuture<'static, UntypedHandle> {
+        let (saga, delay) = (start.saga, options.delay);
+        let prepared = start.prepare(options, &self.seal, Timestamp(0));
         let prepared = prepared.map(|Beginning { new, run, .. }| (new, Wanted { inputs: run.inputs, delay }));
         Box::pin(async move {
             let (mut new, wanted) = prepared?;
-            client.seal.slim_run(&mut new).await?;
-            let (run, tenant, key) = (new.run, new.tenant.clone(), new.key.clone());
-            let definition = new.definition.clone();
+            self.seal.slim_run(&mut new).await?;
+            let handle = UntypedHandle::of_new_run(self, saga, &new);
+            let client = &handle.client;
             match client.writer.write(Write::Create(new)).await? {
-                Ok(Written::Existing(row)) => client.existing(Ok(row), &wanted).await,
-                Err(refused) => client.existing(Err(refused), &wanted).await,
+                Ok(Written::Existing(row)) => client.existing(saga, Ok(row), &wanted).await,
+                Err(refused) => client.existing(saga, Err(refused), &wanted).await,
                 Ok(_) => {
-                    metrics::counter!("saga_runs_started_total", "saga" => definition.saga.clone()).increment(1);
+                    metrics::counter!("saga_runs_started_total", "saga" => saga.name).increment(1);
                     client.due.notify_one();
-                    Ok(Handle {
-                        client,
-                        run,
-                        definition,
-                        tenant,
-                        key,
-                        origin: Origin::Created,
-                        first_turn: None,
-                        saga: PhantomData,
-                    })
+                    Ok(handle)
                 }
             }
         })

@@ -7,7 +7,7 @@ use super::{Answer, Operator, Right};
 use crate::decide::{Outcome, RunSummary, State};
 use crate::definition::Blueprint;
 use crate::engine::view::{self, StepView};
-use crate::engine::{Client, ClientError, Engine, StartOptions, StartRun, codec};
+use crate::engine::{ClientError, ClientFuture, Engine, StartOptions, UntypedEngine, UntypedStart, codec};
 use crate::journal::{By, Entry, Phase, Run};
 use crate::payload::{Payload, PayloadError};
 use crate::run::{RunId, Timestamp};
@@ -17,6 +17,7 @@ use crate::store::audit::AuditRecord;
 use crate::store::{Change, Due, LeaseAction, MemoryStore, NewRun, Refused, Store, Write, limits};
 use std::collections::VecDeque;
 use std::fmt;
+use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -28,7 +29,13 @@ const PATIENCE: Duration = Duration::from_secs(10);
 #[must_use = "nothing is adopted until that is asked for"]
 pub struct Adoption<'a, P, S> {
     engine: &'a Engine<P>,
-    start: Start<S>,
+    untyped: UntypedAdoption,
+    saga: PhantomData<fn() -> S>,
+}
+
+/// An [`Adoption`] without the types of its saga and its engine.
+pub(crate) struct UntypedAdoption {
+    start: UntypedStart,
     options: StartOptions,
     known: Result<Vec<Known>, ClientError>,
     signals: Vec<(&'static str, Payload)>,
@@ -36,7 +43,7 @@ pub struct Adoption<'a, P, S> {
 
 impl<P, S> fmt::Debug for Adoption<'_, P, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Adoption").field("key", &self.options.key).finish_non_exhaustive()
+        f.debug_struct("Adoption").field("key", &self.untyped.options.key).finish_non_exhaustive()
     }
 }
 
@@ -68,28 +75,33 @@ impl<P: Send + Sync + 'static> Engine<P> {
     ///
     /// Waits and the saga's deadline begin with the adoption.
     pub fn adopt<S: RunsOn<P>>(&self, start: Start<S>) -> Adoption<'_, P, S> {
-        Adoption { engine: self, start, options: StartOptions::default(), known: Ok(Vec::new()), signals: Vec::new() }
+        Adoption {
+            engine: self,
+            untyped: UntypedAdoption::new(UntypedStart::of(start), StartOptions::default()),
+            saga: PhantomData,
+        }
     }
 }
 
 impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
-    /// Sets the tenant of the run; see [`StartRun::tenant`].
+    /// Sets the tenant of the run; see [`StartRun::tenant`](crate::StartRun::tenant).
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
-        self.options.tenant = Some(tenant.into());
+        self.untyped.options.tenant = Some(tenant.into());
         self
     }
 
-    /// Sets the key of the run, so that you cannot adopt it twice. See [`StartRun::key`].
+    /// Sets the key of the run, so that you cannot adopt it twice. See [`StartRun::key`](crate::StartRun::key).
     pub fn key(mut self, key: impl Into<String>) -> Self {
-        self.options.key = Some(key.into());
+        self.untyped.options.key = Some(key.into());
         self
     }
 
     /// The next call of this step took place, and returned `output`. `key` is the key that the other side knows the effect by: the undo gets it from
     /// [`StepCx::effect_key`](crate::StepCx::effect_key). `evidence` says how you know this, and goes into the audit records.
-    pub fn applied<T: Step>(self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
+    pub fn applied<T: Step>(mut self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         let output = Payload::of(output).map(Some);
-        self.with(T::CONTRACT.name, output, key.into(), evidence.into())
+        self.untyped = self.untyped.with(T::CONTRACT.name, output, key.into(), evidence.into());
+        self
     }
 
     /// The next call of this step was sent under `key`, and nobody knows whether it took place. The engine finds out in the way that the step declares: it
@@ -103,9 +115,41 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
                 "`{}` is `transactional`, so it would run again: check the database, then adopt it as `applied` or leave it out",
                 T::CONTRACT.name
             );
-            self.known = Err(Refused::Rejected(words).into());
+            self.untyped.known = Err(Refused::Rejected(words).into());
         }
-        self.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into())
+        self.untyped = self.untyped.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into());
+        self
+    }
+
+    /// This signal has arrived already.
+    pub fn received<M: SentTo<S>>(mut self, message: &M) -> Self {
+        match Payload::of(message) {
+            Ok(payload) => self.untyped.signals.push((<M as Signal>::NAME, payload)),
+            Err(error) => self.untyped.known = Err(error.into()),
+        }
+        self
+    }
+
+    /// Returns the state in which the run would begin, and changes nothing.
+    ///
+    /// # Errors
+    /// When the saga does not reach a step that you described, the evidence does not fit the saga, or the saga cannot start with this input.
+    pub async fn dry_run(self) -> Result<Adopted, ClientError> {
+        self.untyped.dry_run(self.engine.untyped()).await
+    }
+
+    /// Adopts the run: it begins where the evidence ends, and a worker takes it up at once. The audit records name the operator.
+    ///
+    /// # Errors
+    /// As [`Adoption::dry_run`]; and when the store does not answer: then nothing was done.
+    pub async fn by(self, operator: &Operator, why: &str) -> Result<Result<RunId, Answer>, ClientError> {
+        self.untyped.by(self.engine.untyped(), operator, why).await
+    }
+}
+
+impl UntypedAdoption {
+    pub(crate) fn new(start: UntypedStart, options: StartOptions) -> Self {
+        UntypedAdoption { start, options, known: Ok(Vec::new()), signals: Vec::new() }
     }
 
     pub(crate) fn with(
@@ -127,58 +171,50 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         self
     }
 
-    /// This signal has arrived already.
-    pub fn received<M: SentTo<S>>(mut self, message: &M) -> Self {
-        match Payload::of(message) {
-            Ok(payload) => self.signals.push((<M as Signal>::NAME, payload)),
-            Err(error) => self.known = Err(error.into()),
-        }
-        self
+    fn dry_run(self, engine: UntypedEngine<'_>) -> ClientFuture<'_, Adopted> {
+        Box::pin(async move {
+            if let Some(key) = &self.options.key
+                && let Some(there) =
+                    engine.client.store().find(self.options.tenant.as_deref().unwrap_or_default(), key).await?
+            {
+                return Err(Refused::KeyTaken { key: key.clone(), run: there.run, other: "beginning" }.into());
+            }
+            let saga = self.start.saga;
+            let (_, run, _) = self.played(engine).await?;
+            let RunSummary { state, why, .. } = RunSummary::of(&run);
+            let steps = view::steps(&run, Some(&Blueprint::of(saga)));
+            Ok(Adopted { state, why, steps })
+        })
     }
 
-    /// Returns the state in which the run would begin, and changes nothing.
-    ///
-    /// # Errors
-    /// When the saga does not reach a step that you described, the evidence does not fit the saga, or the saga cannot start with this input.
-    pub async fn dry_run(self) -> Result<Adopted, ClientError> {
-        if let Some(key) = &self.options.key
-            && let Some(there) =
-                self.engine.store().find(self.options.tenant.as_deref().unwrap_or_default(), key).await?
-        {
-            return Err(Refused::KeyTaken { key: key.clone(), run: there.run, other: "beginning" }.into());
-        }
-        let (_, run, _) = self.played().await?;
-        let RunSummary { state, why, .. } = RunSummary::of(&run);
-        let steps = view::steps(&run, Some(&Blueprint::of(&S::DEFINITION)));
-        Ok(Adopted { state, why, steps })
-    }
-
-    /// Adopts the run: it begins where the evidence ends, and a worker takes it up at once. The audit records name the operator.
-    ///
-    /// # Errors
-    /// As [`Adoption::dry_run`]; and when the store does not answer: then nothing was done.
-    pub async fn by(self, operator: &Operator, why: &str) -> Result<Result<RunId, Answer>, ClientError> {
-        let (new, run, evidence) = self.played().await?;
-        let deed = AuditRecord { detail: evidence, ..operator.deed("adopt", Some(run.id), why) };
-        if let Some(why) = operator.hindrance(Right::Adopt, why) {
-            return operator.refuse(deed, why).await.map(Err);
-        }
-        Ok(match operator.act(Change::Begin(Box::new(new)), deed).await? {
-            Answer::Done { .. } => Ok(run.id),
-            other => Err(other),
+    pub(crate) fn by<'a>(
+        self,
+        engine: UntypedEngine<'a>,
+        operator: &'a Operator,
+        why: &'a str,
+    ) -> ClientFuture<'a, Result<RunId, Answer>> {
+        Box::pin(async move {
+            let (new, run, evidence) = self.played(engine).await?;
+            let deed = AuditRecord { detail: evidence, ..operator.deed("adopt", Some(run.id), why) };
+            if let Some(why) = operator.hindrance(Right::Adopt, why) {
+                return operator.refuse(deed, why).await.map(Err);
+            }
+            Ok(match operator.act(Change::Begin(Box::new(new)), deed).await? {
+                Answer::Done { .. } => Ok(run.id),
+                other => Err(other),
+            })
         })
     }
 
     /// Plays the saga against what is known. What it would be stored as, the run as it then is, and the evidence in words.
-    async fn played(self) -> Result<(NewRun, Run, String), ClientError> {
-        let Adoption { engine, start, options, known, signals } = self;
+    async fn played(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
+        let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
-        let client: &Client = engine;
-        let begun = StartRun::prepare(start, options, &Default::default(), Timestamp(0))?;
+        let begun = start.prepare(options, &Default::default(), Timestamp(0))?;
         let (new, inputs) = (begun.new, begun.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
         let told = Arc::new(Told { left: Mutex::new(known.iter().cloned().collect()) });
-        let stage = engine.elsewhere(store.clone(), |step| Arc::new(Witness { step, told: told.clone() }));
+        let stage = engine.elsewhere(store.clone(), &|step| Arc::new(Witness { step, told: told.clone() }));
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
         let stage = stage.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
         for (name, payload) in &signals {
@@ -186,7 +222,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         }
         let entries = settled(&*store, id, &known, signals.len()).await;
         stage.stop(Duration::ZERO).await;
-        let seal = &client.seal;
+        let seal = &engine.client.seal;
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
         let (mut told, mut received) = (known.iter(), 0);

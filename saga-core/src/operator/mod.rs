@@ -51,6 +51,8 @@ mod typed;
 
 pub use crate::engine::amounts::{Amounts, Sums};
 pub use crate::shape::form::{Field, FieldError, FieldKind, Form};
+#[cfg(feature = "simulate")]
+pub(crate) use adopt::UntypedAdoption;
 pub use adopt::{Adopted, Adoption};
 pub use again::Restart;
 pub use amounts::StepFacts;

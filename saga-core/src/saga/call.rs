@@ -26,6 +26,27 @@ enum CallState {
     Over,
 }
 
+impl CallState {
+    /// Asks for the step at the first poll. Returns the answer at the poll that finds it.
+    fn advance(&mut self, saga: &Saga, step: &'static str) -> Option<(CallNumber, Answer)> {
+        match std::mem::replace(self, CallState::Over) {
+            CallState::Ready(inputs) => match inputs.finish() {
+                Ok(inputs) => *self = CallState::Asked(saga.exchange.ask(RequestKind::Step { name: step, inputs })),
+                Err(source) => {
+                    let call = saga.exchange.next_call();
+                    saga.exchange.fail(BodyFault::Inputs { call, step, source });
+                }
+            },
+            CallState::Asked(call) => match saga.exchange.take_answer(call) {
+                Some(answer) => return Some((call, answer)),
+                None => *self = CallState::Asked(call),
+            },
+            CallState::Over => {}
+        }
+        None
+    }
+}
+
 impl<'a, S: Step> Call<'a, S> {
     /// A call with its inputs, which `write` has written.
     pub(super) fn with(saga: &'a mut Saga, write: impl FnOnce(&mut InputWriter)) -> Self {
@@ -53,26 +74,12 @@ impl<S: Step> Future for Call<'_, S> {
     type Output = Result<Done<S>, StepError<S::Error>>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
-        let step = S::CONTRACT.name;
-        match std::mem::replace(&mut self.state, CallState::Over) {
-            CallState::Ready(inputs) => match inputs.finish() {
-                Ok(inputs) => {
-                    let call = self.saga.exchange.ask(RequestKind::Step { name: step, inputs });
-                    self.state = CallState::Asked(call);
-                }
-                Err(source) => {
-                    let call = self.saga.exchange.next_call();
-                    self.saga.exchange.fail(BodyFault::Inputs { call, step, source });
-                }
-            },
-            CallState::Asked(call) => match self.saga.exchange.take_answer(call) {
-                Some(answer) => match self.answered(call, answer) {
-                    Ok(result) => return Poll::Ready(result),
-                    Err(fault) => self.saga.exchange.fail(fault),
-                },
-                None => self.state = CallState::Asked(call),
-            },
-            CallState::Over => {}
+        let Call { saga, state, .. } = &mut *self;
+        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name) {
+            match self.answered(call, answer) {
+                Ok(result) => return Poll::Ready(result),
+                Err(fault) => self.saga.exchange.fail(fault),
+            }
         }
         Poll::Pending
     }

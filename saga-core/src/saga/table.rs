@@ -102,11 +102,16 @@ impl<P> StepTable<P> {
 
 impl BoundSteps {
     /// The same steps, each inside a wrapper.
-    pub(crate) fn wrapped(&self, wrap: impl Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> BoundSteps {
+    pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> BoundSteps {
         BoundSteps {
             steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect(),
             extras: self.extras.clone(),
         }
+    }
+
+    /// The names of those that have a limit.
+    pub(crate) fn limited(&self) -> Vec<&'static str> {
+        self.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect()
     }
 
     /// The shapes of their outputs, by name.

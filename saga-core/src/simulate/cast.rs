@@ -1,13 +1,15 @@
 //! The saga, its children and their steps, with their types hidden: the simulator is compiled once, and not again for each saga.
 
-use super::declarations::{ClientFuture, Declarations};
+use super::declarations::Declarations;
 use super::record::Generation;
 use super::world::{KEY, World};
 use crate::definition::Definition;
 use crate::engine::seal::Seal;
-use crate::engine::{Beginning, Client, ClientError, Engine, EngineBuilder, StartOptions, StartRun};
+use crate::engine::{
+    Beginning, Client, ClientError, ClientFuture, Completion, Engine, EngineBuilder, StartOptions, UntypedStart,
+};
 use crate::journal::Delay;
-use crate::operator::Operator;
+use crate::operator::{Operator, UntypedAdoption};
 use crate::payload::Payload;
 use crate::run::{RunId, Timestamp};
 use crate::saga::table::AnyStep;
@@ -75,16 +77,15 @@ impl<P: Send + Sync + 'static> Member<P> {
     }
 }
 
-/// Prepares the start of a saga whose type is hidden.
-pub(crate) type Begin = Box<dyn Fn(Timestamp, Option<Duration>) -> Result<Beginning, ClientError> + Send + Sync>;
+/// Makes the start of a saga whose type is hidden.
+pub(crate) type MakeStart = Box<dyn Fn() -> UntypedStart + Send + Sync>;
 
-pub(crate) fn beginning<S: SagaType>(
-    start: Start<S>,
-    now: Timestamp,
-    delay: Option<Duration>,
-) -> Result<Beginning, ClientError> {
-    let options = StartOptions { key: Some(KEY.to_owned()), tenant: None, delay: delay.map(Delay::After) };
-    StartRun::prepare(start, options, &Seal::default(), now)
+pub(crate) fn untyped<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> MakeStart {
+    Box::new(move || UntypedStart::of(start()))
+}
+
+fn options(key: &str, delay: Option<Duration>) -> StartOptions {
+    StartOptions { key: Some(key.to_owned()), tenant: None, delay: delay.map(Delay::After) }
 }
 
 /// The sagas that a test names besides the explored one.
@@ -92,7 +93,7 @@ pub(crate) struct Others<P> {
     pub(crate) children: Vec<Member<P>>,
     /// The old versions of the saga and of its children.
     pub(crate) old: Vec<Member<P>>,
-    pub(crate) old_start: Option<Begin>,
+    pub(crate) old_start: Option<MakeStart>,
 }
 
 impl<P> Default for Others<P> {
@@ -118,23 +119,34 @@ impl<P> Roster<P> {
 }
 
 /// A saga in its environment.
-pub(crate) struct Troupe<S, P> {
-    start: Box<dyn Fn() -> Start<S> + Send + Sync>,
+pub(crate) struct Troupe<P> {
+    start: MakeStart,
+    /// Decodes the outcome of a run, as the saga's handle does.
+    read_outcome: fn(Completion) -> Result<(), ClientError>,
     environment: Box<dyn Fn(&World) -> P + Send + Sync>,
     new: Roster<P>,
     old: Roster<P>,
-    old_start: Option<Begin>,
+    old_start: Option<MakeStart>,
 }
 
-impl<S: RunsOn<P>, P: Send + Sync + 'static> Troupe<S, P> {
-    pub(crate) fn new(
-        start: Box<dyn Fn() -> Start<S> + Send + Sync>,
+impl<P: Send + Sync + 'static> Troupe<P> {
+    pub(crate) fn of<S: RunsOn<P>>(
+        start: MakeStart,
+        environment: Box<dyn Fn(&World) -> P + Send + Sync>,
+        mut others: Others<P>,
+    ) -> Troupe<P> {
+        others.children.insert(0, Member::of::<S>());
+        Troupe::new(start, |completion| completion.read::<S::Output, S::Error>().map(drop), environment, others)
+    }
+
+    /// The first of the children is the explored saga itself.
+    fn new(
+        start: MakeStart,
+        read_outcome: fn(Completion) -> Result<(), ClientError>,
         environment: Box<dyn Fn(&World) -> P + Send + Sync>,
         others: Others<P>,
-    ) -> Troupe<S, P> {
-        let Others { mut children, old, old_start } = others;
-        children.insert(0, Member::of::<S>());
-        let new = children;
+    ) -> Troupe<P> {
+        let Others { children: new, old, old_start } = others;
         // As in a real deploy, new workers keep the old versions that they do not continue.
         let is_replaced = |old: &&Member<P>| {
             new.iter().any(|new| new.declarations.runs(old.name(), old.declarations.definition.version))
@@ -144,6 +156,7 @@ impl<S: RunsOn<P>, P: Send + Sync + 'static> Troupe<S, P> {
             new: Roster::of(new.iter().chain(old.iter().filter(|old| !is_replaced(old)))),
             old: Roster::of(old.iter().chain(new.iter().filter(is_unchanged))),
             start,
+            read_outcome,
             environment,
             old_start,
         }
@@ -155,9 +168,9 @@ impl<S: RunsOn<P>, P: Send + Sync + 'static> Troupe<S, P> {
     }
 }
 
-impl<S: RunsOn<P> + SagaType, P: Send + Sync + 'static> Cast for Troupe<S, P> {
+impl<P: Send + Sync + 'static> Cast for Troupe<P> {
     fn definition(&self) -> &'static Definition {
-        const { &S::DEFINITION }
+        self.new.declarations[0].definition
     }
 
     fn declarations(&self) -> &[Declarations] {
@@ -181,7 +194,7 @@ impl<S: RunsOn<P> + SagaType, P: Send + Sync + 'static> Cast for Troupe<S, P> {
 
     #[cfg(feature = "schedules")]
     fn schedule(&self, client: &Client, cron: crate::schedule::Cron) -> crate::engine::schedules::NewSchedule {
-        client.schedule(KEY, cron, (self.start)())
+        client.untyped_schedule(KEY.to_owned(), cron, (self.start)())
     }
 
     fn beginning(
@@ -190,41 +203,54 @@ impl<S: RunsOn<P> + SagaType, P: Send + Sync + 'static> Cast for Troupe<S, P> {
         now: Timestamp,
         delay: Option<Duration>,
     ) -> Result<Beginning, ClientError> {
-        match &self.old_start {
-            Some(old) if generation == Generation::Old => old(now, delay),
-            _ => beginning((self.start)(), now, delay),
-        }
+        let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.start);
+        start().prepare(options(KEY, delay), &Seal::default(), now)
     }
 
     fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId> {
-        let mut start = client.start((self.start)()).key(key);
-        if let Some(delay) = delay {
-            start = start.after(delay);
-        }
-        let started = start.into_future();
-        Box::pin(async move { Ok(started.await?.run()) })
+        let started = client.clone().untyped_start((self.start)(), options(key, delay));
+        Box::pin(async move { Ok(started.await?.run) })
     }
 
     fn read<'a>(&self, client: &'a Client) -> ClientFuture<'a, Option<serde_json::Value>> {
-        Box::pin(async move {
-            let Some(handle) = client.find::<S>(KEY).await? else { return Ok(None) };
-            if let Ok(Err(error)) = tokio::time::timeout(Duration::ZERO, handle.outcome_or_review()).await {
-                return Err(error);
-            }
-            handle.last_state().await
-        })
+        read(client, self.definition(), self.read_outcome)
     }
 
     fn adopt<'a>(&'a self, world: &World, evidence: Vec<Evidence>, by: &'a Operator) -> ClientFuture<'a, bool> {
         // An adoption needs an engine only for its sagas: the run goes to the operator's store.
-        let builder = self.builder(Generation::New, Arc::new(MemoryStore::new()), world).counted(0);
-        Box::pin(async move {
-            let Ok(engine) = builder.start().await else { return Ok(false) };
-            let mut adoption = engine.adopt((self.start)()).key(KEY);
-            for (step, key, output) in evidence {
-                adoption = adoption.with(step, Ok(output), key, "simulated".to_owned());
-            }
-            Ok(adoption.by(by, "simulated").await?.is_ok())
-        })
+        let builder = self.builder(Generation::New, Arc::new(MemoryStore::new()), world).simulated(0, &|step| step);
+        adopt(builder, &self.start, evidence, by)
     }
+}
+
+fn read<'a>(
+    client: &'a Client,
+    saga: &'static Definition,
+    read_outcome: fn(Completion) -> Result<(), ClientError>,
+) -> ClientFuture<'a, Option<serde_json::Value>> {
+    Box::pin(async move {
+        let Some(handle) = client.untyped_find(saga, "", KEY).await? else { return Ok(None) };
+        if let Ok(ended) = tokio::time::timeout(Duration::ZERO, handle.completion_or_review()).await
+            && let Ok(completion) = ended?
+        {
+            read_outcome(completion)?;
+        }
+        Ok(handle.shown_state().await?.map(|state| state.read()).transpose()?)
+    })
+}
+
+fn adopt<'a>(
+    builder: EngineBuilder<()>,
+    start: &'a MakeStart,
+    evidence: Vec<Evidence>,
+    by: &'a Operator,
+) -> ClientFuture<'a, bool> {
+    Box::pin(async move {
+        let Ok(engine) = builder.start().await else { return Ok(false) };
+        let mut adoption = UntypedAdoption::new(start(), options(KEY, None));
+        for (step, key, output) in evidence {
+            adoption = adoption.with(step, Ok(output), key, "simulated".to_owned());
+        }
+        Ok(adoption.by(engine.untyped(), by, "simulated").await?.is_ok())
+    })
 }

@@ -2,7 +2,7 @@
 //!
 //! Decides the words for it, and nothing about what is played.
 
-use super::cast::{Member, Others, Troupe, beginning};
+use super::cast::{MakeStart, Member, Others, Troupe, untyped};
 use super::exploration::Exploration;
 use super::other_store::OtherStore;
 use super::report::{Counterexample, Summary};
@@ -18,13 +18,15 @@ use crate::saga::{Awaits, RunsOn, SagaType, Signal, Start, Step};
 use crate::store::{ManualClock, OperatorStore, StoreFuture};
 use std::collections::HashMap;
 use std::fmt;
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// A walk that is being prepared.
 #[must_use = "nothing is walked before `run`"]
 pub struct Explore<S, P = ()> {
-    start: Box<dyn Fn() -> Start<S> + Send + Sync>,
+    start: MakeStart,
+    saga: PhantomData<fn() -> S>,
     environment: Box<dyn Fn(&World) -> P + Send + Sync>,
     others: Others<P>,
     setup: Setup,
@@ -43,7 +45,8 @@ impl<S, P> fmt::Debug for Explore<S, P> {
 /// Prepares a simulation of everything that can go wrong in a saga: `explore(|| approval(submission()))`. Call [`Explore::run`] to run it.
 pub fn explore<S: SagaType>(start: impl Fn() -> Start<S> + Send + Sync + 'static) -> Explore<S> {
     Explore {
-        start: Box::new(start),
+        start: untyped(start),
+        saga: PhantomData,
         environment: Box::new(|_| ()),
         others: Others::default(),
         setup: Setup {
@@ -72,13 +75,13 @@ impl<S: SagaType> Explore<S> {
     /// Runs the real code of the steps in this environment. The simulator makes a new environment for every worker of every schedule. Keep the effects
     /// in the [`World`] that the function gets.
     pub fn environment<P>(self, environment: impl Fn(&World) -> P + Send + Sync + 'static) -> Explore<S, P> {
-        let Explore { start, others, setup, wrong, .. } = self;
+        let Explore { start, saga, others, setup, wrong, .. } = self;
         let early = "say in which `.environment(..)` the steps run before `.child(..)`: that of its steps is the same";
         let wrong = wrong.or_else(|| (!others.children.is_empty()).then(|| early.to_owned()));
         let old =
             "call `.environment(..)` before `.deploy_from(..)` and `.old_child(..)`: old workers have the same one";
         let wrong = wrong.or_else(|| (!others.old.is_empty()).then(|| old.to_owned()));
-        Explore { start, environment: Box::new(environment), others: Others::default(), setup, wrong }
+        Explore { start, saga, environment: Box::new(environment), others: Others::default(), setup, wrong }
     }
 }
 
@@ -138,7 +141,7 @@ impl<S: SagaType, P> Explore<S, P> {
         } else if self.others.old_start.is_some() {
             self.wrong = Some("`.deploy_from(..)` is called twice: an exploration has one old version".to_owned());
         }
-        self.others.old_start = Some(Box::new(move |now, delay| beginning(start(), now, delay)));
+        self.others.old_start = Some(untyped(start));
         self.old_child::<Old>()
     }
 
@@ -322,10 +325,10 @@ impl<S: SagaType, P: Send + Sync + 'static> Explore<S, P> {
     where
         S: RunsOn<P>,
     {
-        let Explore { start, environment, others, setup, wrong } = self;
+        let Explore { start, environment, others, setup, wrong, .. } = self;
         match wrong {
             Some(wrong) => Err(Counterexample::unplayable(wrong)),
-            None => Ok(Exploration::new(Arc::new(Troupe::new(start, environment, others)), setup)),
+            None => Ok(Exploration::new(Arc::new(Troupe::of::<S>(start, environment, others)), setup)),
         }
     }
 }

@@ -9,10 +9,12 @@ use super::children::Beginning;
 use super::client::Client;
 use super::deduplication::Message;
 use super::error::ClientError;
-use super::handle::{CancelAnswer, FindRun, Handle, Origin, RunOutcome};
+use super::handle::{FindRun, Handle, RunOutcome};
 use super::local_start::EngineStart;
+use super::registry::definition_of;
 use super::repeated_start::Wanted;
-use super::start::StartRun;
+use super::start::{StartRun, UntypedStart};
+use super::untyped_handle::{CancelAnswer, Origin, UntypedHandle};
 use crate::run::{RunId, Timestamp};
 use crate::saga::{SagaType, SentTo, Signal};
 use crate::store::InboxPost;
@@ -36,11 +38,13 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options } = self;
         let delay = options.delay;
-        let asked = Self::prepare(start, options, &client.seal, Timestamp(0)).map(|Beginning { new, run, .. }| {
-            let (seal, wanted) = (client.seal.clone(), Wanted { inputs: run.inputs, delay });
-            let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-            Asked::Start { new: Box::new(new), wanted, seal, then }
-        });
+        let asked = UntypedStart::of(start).prepare(options, &client.seal, Timestamp(0)).map(
+            |Beginning { new, run, .. }| {
+                let (seal, wanted) = (client.seal.clone(), Wanted { inputs: run.inputs, delay });
+                let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
+                Asked::Start { new: Box::new(new), wanted, seal, then }
+            },
+        );
         store.perform_inside(tx, Request(asked))
     }
 }
@@ -83,7 +87,7 @@ pub struct Uncommitted<S, D> {
 
 impl<S, D> fmt::Debug for Uncommitted<S, D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Uncommitted({})", self.handle.run)
+        write!(f, "Uncommitted({})", self.handle.untyped.run)
     }
 }
 
@@ -96,13 +100,14 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     ) -> impl FnOnce((KnownRun, Origin)) -> Result<Self, ClientError> + use<S, D> {
         let (store, tenant, key) = (store.clone(), tenant.to_owned(), key.to_owned());
         move |((run, definition), origin)| {
-            Ok(Uncommitted { handle: Handle { origin, ..client.handle_of(run, definition, tenant, key)? }, store })
+            let found = client.handle_of(definition_of::<S>(), run, definition, tenant, key)?;
+            Ok(Uncommitted { handle: Handle::new(UntypedHandle { origin, ..found }), store })
         }
     }
 
     /// The ID of the run, for example to store it in your own row.
     pub fn run(&self) -> RunId {
-        self.handle.run
+        self.handle.untyped.run
     }
 
     /// Whether this start created the run. `false` if the run was there already under its key.
@@ -136,7 +141,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// # Errors
     /// As [`Handle::cancel`].
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
-        let post = self.handle.client.cancel_item(self.run(), by, reason);
+        let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
         let asked = post.map(|post| Asked::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
         self.store.perform_inside(tx, Request(asked))
     }
@@ -152,7 +157,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         store.commit_then(tx, move || {
             metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name)
                 .increment(handle.is_new().into());
-            handle.client.due.notify_one();
+            handle.untyped.client.due.notify_one();
             handle
         })
     }
@@ -169,12 +174,12 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Asked<()>, ClientError> {
         crate::saga::check_sent_to::<S, M>();
         let message = Message::of(message)?;
-        let post = self.handle.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
+        let post = self.handle.untyped.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
         Ok(Asked::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
     }
 
     fn item(&self, post: InboxPost, message: Option<Message>) -> Box<Item> {
-        let Handle { tenant, key, definition, client, .. } = self.handle.clone();
+        let UntypedHandle { tenant, key, definition, client, .. } = self.handle.untyped.clone();
         Box::new(Item { tenant, key, definition, post, message, seal: client.seal })
     }
 }

@@ -5,9 +5,9 @@
 use crate::engine::deduplication::Message;
 use crate::engine::error::ClientError;
 use crate::engine::expected;
-use crate::engine::handle::Origin;
 use crate::engine::repeated_start::{Existing, Wanted};
 use crate::engine::seal::Seal;
+use crate::engine::untyped_handle::Origin;
 use crate::run::RunId;
 use crate::store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;

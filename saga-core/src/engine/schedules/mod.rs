@@ -8,9 +8,10 @@ pub use view::ScheduleStatus;
 use self::stored::{Loaded, existing, find, refusal, replace, running_versions, table};
 use super::client::Client;
 use super::error::ClientError;
+use super::start::UntypedStart;
 use crate::exchange::EncodeError;
 use crate::run::{RunId, Timestamp};
-use crate::saga::{SagaType, Start, can_begin};
+use crate::saga::{SagaType, Start};
 use crate::schedule::plan::{Declaration, Plan};
 use crate::schedule::{Cron, Missed, Overlap, ScheduleAction};
 use crate::store::audit::AuditRecord;
@@ -30,16 +31,19 @@ impl Client {
     /// During a rollout, the declaration of an older version of the saga changes nothing, and logs a warning: see
     /// [`NewSchedule::rollback`].
     pub fn schedule<S: SagaType>(&self, name: impl Into<String>, cron: Cron, start: Start<S>) -> NewSchedule {
-        let name = name.into();
+        self.untyped_schedule(name.into(), cron, UntypedStart::of(start))
+    }
+
+    pub(crate) fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
         let declared = || {
             if name.len() > LONGEST_NAME || limits::name("", &name).is_err() {
                 return Err(Refused::BadText { what: "the name of a schedule", limit: LONGEST_NAME }.into());
             }
-            let mut inputs = start.inputs()?;
+            let mut inputs = start.inputs?;
             let any_time = cron.calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
-            can_begin::<S>(RunId::fresh(), &any_time.put_into(&inputs))?;
+            (start.can_begin)(RunId::fresh(), &any_time.put_into(&inputs))?;
             self.seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
-            Ok(Declaration::new(S::DEFINITION.name, S::DEFINITION.version, inputs, cron))
+            Ok(Declaration::new(start.saga.name, start.saga.version, inputs, cron))
         };
         NewSchedule { declared: declared(), schedule: Schedule { client: self.clone(), name }, is_rollback: false }
     }

@@ -63,9 +63,11 @@ pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored,
 /// Sends a message under this ID. Returns whether it reached the inbox, or `None` if it was refused.
 async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
     let (before, known) = (stage.inbox_last(run).await, &stage.messages[message]);
-    let send_once = stage.with_run(run, |run| stage.declarations(run).map(|saga| saga.send_once)).await?;
-    let Some(send_once) = send_once else { return Ok(None) };
-    match send_once(&stage.operators.client, run, known.name, known.payload.clone(), id).await {
+    let saga = stage.with_run(run, |run| stage.declarations(run).map(|saga| saga.definition)).await?;
+    let Some(saga) = saga else { return Ok(None) };
+    let client = &stage.operators.client;
+    let sent = async { client.untyped_run(saga, run).await?.send_once(known.name, known.payload.clone(), id).await };
+    match sent.await {
         Ok(()) => {}
         Err(ClientError::Refused(_)) => return Ok(None),
         Err(error) => return Err(error),

@@ -35,10 +35,9 @@ pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String>
     for run in runs.iter().filter(answers) {
         for (item, call) in received(stage, run).await {
             let can_be_answered = run.is_forward() && run.held.is_none() && !run.has_lost(call);
-            let asking = tokio::time::timeout(
-                Duration::ZERO,
-                (stage.declarations(run)?.answer_of)(&stage.operators.client, run.id, item),
-            );
+            let handle = stage.operators.client.untyped_run(stage.declarations(run)?.definition, run.id);
+            let answer = async { handle.await?.answer_of("a request", run.id, item, false).await };
+            let asking = tokio::time::timeout(Duration::ZERO, answer);
             if !can_be_answered && asking.await.is_err() {
                 return Some(format!(
                     "a request that `{}` received in call {call} gets neither its answer nor `Unanswered`",
