@@ -40,10 +40,9 @@ pub(crate) fn check(workspace: &Workspace) -> Result<Count, Failed> {
     if whys.is_empty() { Ok(count) } else { Err(Failed { why: whys.join("\n\n"), count }) }
 }
 
-/// The builds of both checks. The first has a target folder of its own, so the tests get the lock of the common one before the second.
+/// The build of the frozen programs.
 pub(crate) fn build_commands(workspace: &Workspace) -> Vec<Command> {
-    let programs = cargo_for_programs(workspace, &["test", "--no-run"]);
-    std::iter::once(items_tool(workspace, "build")).chain(programs).collect()
+    cargo_for_programs(workspace, &["test", "--no-run"]).into_iter().collect()
 }
 
 /// The folders of the releases. Those of other commits have stored runs, and promise no items.
@@ -69,11 +68,13 @@ fn lists(folder: &Path) -> Outcome<Lists> {
     entries(folder)?.into_iter().map(read).collect()
 }
 
-/// `cargo build` or `cargo run` for the program that turns rustdoc's JSON into a list.
-fn items_tool(workspace: &Workspace, verb: &str) -> Command {
-    let mut command = workspace.cargo(&[verb, "--quiet", "--locked", "--manifest-path"]);
-    command.arg(Path::new(FOLDER).join("items/Cargo.toml")).env("CARGO_TARGET_DIR", workspace.tools().join("items"));
-    command
+/// The program that turns rustdoc's JSON into a list. Outside the incremental checks, the stage `build` has built it.
+fn items_tool(workspace: &Workspace) -> Command {
+    if workspace.incremental {
+        workspace.cargo(&["run", "--quiet", "--package", "saga-items", "--"])
+    } else {
+        Command::new(workspace.target.join("debug/saga-items"))
+    }
 }
 
 /// The lists of the current code. They stay in the target folder, from where those of a new release are copied.
@@ -81,8 +82,8 @@ fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>) -> Outcome<List
     let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat"));
     std::fs::create_dir_all(&folder).map_err(|error| format!("{} cannot be made: {error}", folder.display()))?;
     for name in crates {
-        let mut items = items_tool(workspace, "run");
-        items.arg("--").arg(json.join(name).with_extension("json")).arg(folder.join(name).with_extension("txt"));
+        let mut items = items_tool(workspace);
+        items.arg(json.join(name).with_extension("json")).arg(folder.join(name).with_extension("txt"));
         succeed(items)?;
     }
     lists(&folder)

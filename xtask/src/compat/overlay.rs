@@ -40,10 +40,10 @@ fn link(original: &Path, link: &Path) -> Outcome<()> {
     symlink(original, link).map_err(|error| format!("cannot create the link {}: {error}", link.display()))
 }
 
-/// The packages in a folder and below it, relative to the root. One with a workspace of its own is left out.
+/// The packages in a folder and below it, relative to the root.
 fn packages_below(root: &Path, folder: &Path) -> Outcome<Vec<PathBuf>> {
-    if let Ok(manifest) = read(&root.join(folder).join("Cargo.toml")) {
-        return Ok(Vec::from_iter((!manifest.contains("\n[workspace]")).then(|| folder.to_owned())));
+    if root.join(folder).join("Cargo.toml").exists() {
+        return Ok(vec![folder.to_owned()]);
     }
     let mut packages = Vec::new();
     for path in entries(&root.join(folder))?.iter().filter(|path| path.is_dir()) {
@@ -75,10 +75,9 @@ mod tests {
     }
 
     #[test]
-    fn every_frozen_package_is_found_but_not_the_tool() {
+    fn every_frozen_package_is_found() {
         let found = packages_below(&crate::workspace::root().unwrap(), Path::new(FOLDER)).unwrap();
         let has = |folder: &str| found.contains(&Path::new(FOLDER).join(folder));
         assert!(has("surface") && has("3d57176/examples/approval") && has("d2470ae/stored"), "{found:?}");
-        assert!(!has("items"), "{found:?}");
     }
 }
