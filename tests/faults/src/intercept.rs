@@ -51,21 +51,20 @@ pub trait Interceptor: Send + Sync + 'static {
 }
 
 /// A store with something before it.
-pub struct InterceptedStore<B> {
+pub struct InterceptedStore {
     store: Arc<dyn Store>,
-    /// What stands before it.
-    pub interceptor: Arc<B>,
+    interceptor: Arc<dyn Interceptor>,
 }
 
-impl<B> std::fmt::Debug for InterceptedStore<B> {
+impl std::fmt::Debug for InterceptedStore {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("InterceptedStore").finish_non_exhaustive()
     }
 }
 
-impl<B: Interceptor> InterceptedStore<B> {
+impl InterceptedStore {
     /// This store with this before it.
-    pub fn new(store: Arc<dyn Store>, interceptor: Arc<B>) -> InterceptedStore<B> {
+    pub fn new(store: Arc<dyn Store>, interceptor: Arc<dyn Interceptor>) -> InterceptedStore {
         InterceptedStore { store, interceptor }
     }
 
@@ -81,7 +80,7 @@ impl<B: Interceptor> InterceptedStore<B> {
     }
 }
 
-impl<B: Interceptor> Store for InterceptedStore<B> {
+impl Store for InterceptedStore {
     fn deduplication(&self) -> Option<&dyn saga_core::store::DeduplicationStore> {
         self.store.deduplication()
     }
@@ -180,7 +179,7 @@ impl<B: Interceptor> Store for InterceptedStore<B> {
     }
 }
 
-impl<B: Interceptor> RegisterStore for InterceptedStore<B> {
+impl RegisterStore for InterceptedStore {
     fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
         let Some(registers) = self.store.registers() else { return Box::pin(async { cut_off() }) };
         registers.registers_from(from, limit)

@@ -78,7 +78,7 @@ impl fmt::Debug for TestStore {
 }
 
 /// Each store, once for each number of workers.
-pub(super) fn test_stores(workers: &[usize], clock: impl Fn() -> TestClock) -> Vec<TestStore> {
+pub(super) fn test_stores(workers: &[usize], clock: &dyn Fn() -> TestClock) -> Vec<TestStore> {
     let mut stores = Vec::new();
     for (store, open) in STORES {
         for &workers in workers {
