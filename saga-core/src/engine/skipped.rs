@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How often a worker looks, and renews when it holds nothing, in time that is skipped.
+/// How often a worker looks, and renews when it holds nothing, in time that is skipped. Its settings may make it rarer.
 const SELDOM: Duration = Duration::from_secs(10);
 
 /// Whether time is skipped here, and when runs that rest are due.
@@ -28,14 +28,15 @@ impl Skipping {
         }
     }
 
-    /// How long to wait in place of `pause`, at the most.
+    /// How long to wait in place of `pause`: until the next run is due, and otherwise no less than `pause`.
     pub(crate) fn instead_of(&self, pause: Duration, now: Timestamp) -> Duration {
         if !self.is_on.load(Ordering::Relaxed) {
             return pause;
         }
         let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
         *due = due.split_off(&now.plus(Duration::from_micros(1)));
-        due.first().map_or(SELDOM, |next| next.since(now).min(SELDOM))
+        let longest = SELDOM.max(pause);
+        due.first().map_or(longest, |next| next.since(now).min(longest))
     }
 }
 
