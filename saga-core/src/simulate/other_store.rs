@@ -13,6 +13,8 @@ use crate::store::{
     Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleRow, ScheduleStore, ScheduleWrite,
     SetAside, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
 };
+use std::convert::Infallible;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -39,9 +41,21 @@ fn wait_for<T: Send + 'static>(
     runtime: &Handle,
     request: impl Future<Output = Result<T, StoreError>> + Send + 'static,
 ) -> Result<T, StoreError> {
-    let (sender, answer) = std::sync::mpsc::channel();
-    runtime.spawn(async move { sender.send(request.await) });
-    answer.recv().map_err(|_| StoreError::Unavailable("the store panicked, or its runtime has stopped".to_owned()))?
+    let (sender, mut answer) = tokio::sync::oneshot::channel();
+    run_to_end(runtime, Box::pin(async move { drop(sender.send(request.await)) }));
+    answer
+        .try_recv()
+        .map_err(|_| StoreError::Unavailable("the store panicked, or its runtime has stopped".to_owned()))?
+}
+
+/// Blocks until the task has ended or is dropped. Not generic, so that the task and the channel are compiled once.
+fn run_to_end(runtime: &Handle, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
+    let (is_running, ended) = std::sync::mpsc::channel::<Infallible>();
+    runtime.spawn(async move {
+        task.await;
+        drop(is_running);
+    });
+    let Err(_disconnected) = ended.recv();
 }
 
 struct Blocking {
