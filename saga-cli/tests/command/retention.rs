@@ -240,7 +240,7 @@ async fn killed_beside_an_engine(store: Arc<dyn Store>, saga: Shell) {
         while !stopped.load(Ordering::Relaxed) {
             let run = worker.start(visit(8)).await.unwrap();
             runs.push(run.run().to_string());
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            tokio::time::sleep(Duration::from_millis(100)).await;
         }
         runs
     });
