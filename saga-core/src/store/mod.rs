@@ -42,7 +42,8 @@ mod walk;
 pub mod working;
 mod writes;
 
-#[cfg(feature = "conformance")]
+// It has no unit tests, and is a fifth of this crate to compile.
+#[cfg(all(feature = "conformance", not(test)))]
 pub mod conformance;
 
 pub(crate) use after::after;
