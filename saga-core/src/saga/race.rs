@@ -52,8 +52,8 @@ macro_rules! first {
         }
         race
     }};
-    // `#[saga]` puts `same_type` at the end of each branch, so that a branch of another type is reported there.
-    (@each_of $saga:ident, $($same_type:ident $branch:block),+) => {{
+    // `#[saga]` gives `$output` and `$checked` the span of the end of each branch, so that a branch of another type is reported there.
+    (@each_of $saga:ident, $($output:ident => $checked:expr => $branch:block),+) => {{
         let mut race = $crate::Race::new($saga);
         $(
             let given = $crate::Given::new(race.handle(), race.output());
@@ -64,15 +64,15 @@ macro_rules! first {
                 #[allow(unused_variables, clippy::diverging_sub_expression)]
                 let ended: ::core::result::Result<_, __SagaError> = $branch;
                 #[allow(unreachable_code)]
-                let $same_type = output.of(ended);
+                let $output = output.of(ended);
                 #[allow(unreachable_code)]
-                $same_type.$same_type()
+                $checked
             });
         )+
         race.first()
     }};
     ($saga:ident, $($branch:block),+ $(,)?) => {
-        $crate::first!(@each_of $saga, $(same_type $branch),+)
+        $crate::first!(@each_of $saga, $(branch => branch.same_type() => $branch),+)
     };
     ($saga:ident, $item:pat in $items:expr => $branch:block) => {
         $crate::first!(@each $saga, $item in $items => $branch).first_if_any()

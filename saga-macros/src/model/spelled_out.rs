@@ -9,7 +9,7 @@
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, called};
 use super::krate::krate_span;
-use quote::quote;
+use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Path, Stmt, parse_quote_spanned};
@@ -73,9 +73,9 @@ impl VisitMut for Writer<'_> {
         branches.blocks_mut().iter_mut().for_each(|block| self.branch(block));
         if let (Branches::Join(blocks), true) = (&branches, is_first(mac)) {
             let end = |block: &Block| block.stmts.last().map_or_else(|| block.span(), Spanned::span);
-            let (handle, places) =
-                (mac.tokens.clone().into_iter().next(), blocks.iter().map(|block| Ident::new("same_type", end(block))));
-            mac.tokens = quote!(@each_of #handle, #(#places #blocks),*);
+            let handle = mac.tokens.clone().into_iter().next();
+            let checks = blocks.iter().map(|block| quote_spanned!(end(block)=> __branch => __branch.same_type() =>));
+            mac.tokens = quote!(@each_of #handle, #(#checks #blocks),*);
             self.wrote = true;
         } else if self.wrote {
             branches.write_into(mac);
