@@ -264,45 +264,63 @@ const _: () = {
         const _: () = __ORDER.at(10usize, "notify");
         #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
         const _: () = {
-            struct __If<const IS: bool>;
-            trait Warning {
-                #[deprecated(
-                    note = "each retry of this loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` that returns an error when the loop has to retry [to allow it: `#[saga(allow(repeated_effect))]`]"
-                )]
-                const repeated_effect: () = ();
+            const __IS: bool = (__ORDER.can_be_undone(5usize)
+                && __ORDER.is_retried_after_completion(5usize, false));
+            {
+                struct __If<const IS: bool>;
+                trait Warning {
+                    #[deprecated(
+                        note = "each retry of this loop calls `check_stock` again although it has completed: call it before the loop, or put it into one `undo_on_error!(cx, { .. })` that returns an error when the loop has to retry [to allow it: `#[saga(allow(repeated_effect))]`]"
+                    )]
+                    const repeated_effect: () = ();
+                }
+                impl Warning for __If<true> {}
+                impl __If<false> {
+                    const repeated_effect: () = ();
+                }
+                __If::<__IS>::repeated_effect
             }
-            impl Warning for __If<true> {}
-            impl __If<false> {
-                const repeated_effect: () = ();
+        };
+        #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
+        const _: () = {
+            const __IS: bool = (__ORDER.stays(5usize)
+                && __ORDER.is_retried_after_completion(5usize, false));
+            {
+                struct __If<const IS: bool>;
+                trait Warning {
+                    #[deprecated(
+                        note = "each retry of this loop repeats `check_stock`, whose effect cannot be undone: move it out of the loop, and retry only the call that can fail [to allow it: `#[saga(allow(repeated_effect))]`]"
+                    )]
+                    const repeated_effect: () = ();
+                }
+                impl Warning for __If<true> {}
+                impl __If<false> {
+                    const repeated_effect: () = ();
+                }
+                __If::<__IS>::repeated_effect
             }
-            __If::<
-                { __ORDER.is_retried_after_completion(5usize, false) },
-            >::repeated_effect
         };
     }
 };
 #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)]
 const _: () = {
-    struct __If<const IS: bool>;
-    trait Warning {
-        #[deprecated(
-            note = "the answer of `check_stock` is dropped, so the saga continues whatever it is: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
-        )]
-        const dropped_answer: () = ();
+    const __IS: bool = {
+        #[allow(unused_imports)]
+        use ::saga_core::generated::IsNot as _;
+        <::saga_core::generated::Is<<check_stock as ::saga_core::Step>::Output>>::BOOL
+    };
+    {
+        struct __If<const IS: bool>;
+        trait Warning {
+            #[deprecated(
+                note = "the answer of `check_stock` is dropped, so the saga continues whatever it is: check it, or write `let _ =` if that is intended [to allow it: `#[saga(allow(dropped_answer))]`]"
+            )]
+            const dropped_answer: () = ();
+        }
+        impl Warning for __If<true> {}
+        impl __If<false> {
+            const dropped_answer: () = ();
+        }
+        __If::<__IS>::dropped_answer
     }
-    impl Warning for __If<true> {}
-    impl __If<false> {
-        const dropped_answer: () = ();
-    }
-    __If::<
-        {
-            {
-                #[allow(unused_imports)]
-                use ::saga_core::generated::IsNot as _;
-                <::saga_core::generated::Is<
-                    <check_stock as ::saga_core::Step>::Output,
-                >>::BOOL
-            }
-        },
-    >::dropped_answer
 };

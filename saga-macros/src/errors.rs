@@ -15,6 +15,8 @@ pub(crate) struct Errors {
     placed: Vec<String>,
     /// Code that only warns.
     warnings: TokenStream,
+    /// The lint and the condition of each of those.
+    warned: Vec<(Lint, TokenStream)>,
     /// The conditions and lint levels of the item.
     levels: Vec<syn::Attribute>,
     /// Warnings whose conditions ask the flow analysis, and so belong beside the generated assertions.
@@ -60,9 +62,15 @@ impl Errors {
     pub(crate) fn warn_if(&mut self, at: Span, condition: &TokenStream, warning: impl Borrow<Warning>) {
         let code = self.warning(at, condition, warning.borrow());
         self.warnings.extend(code);
+        self.warned.push((warning.borrow().lint, condition.clone()));
     }
 
-    /// The same for a condition that uses `__ORDER`, or the alias of an awaited path.
+    /// The conditions of the warnings of this lint that [`Errors::warn_if`] has got.
+    pub(crate) fn conditions_of(&self, lint: Lint) -> Vec<TokenStream> {
+        self.warned.iter().filter(|(of, _)| *of == lint).map(|(_, condition)| condition.clone()).collect()
+    }
+
+    /// As [`Errors::warn_if`], for a condition that uses `__ORDER`, or the alias of an awaited path.
     pub(crate) fn warn_of_flow(&mut self, at: Span, condition: &TokenStream, warning: &Warning) {
         let code = self.warning(at, condition, warning);
         self.flow_warnings.extend(code);
@@ -79,6 +87,9 @@ impl Errors {
         let (name, note) = (Ident::new(lint, at), messages::how_to_allow(&warning.text, self.attribute, lint));
         (!self.is_allowed(warning.lint)).then(|| {
             quote_spanned!(at=> #(#levels)* #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)] const _: () = {
+                // Outside the block, in which `Warning` hides a type of the user's.
+                const __IS: bool = #condition;
+                {
                 struct __If<const IS: bool>;
                 trait Warning {
                     #[deprecated(note = #note)]
@@ -88,7 +99,8 @@ impl Errors {
                 impl __If<false> {
                     const #name: () = ();
                 }
-                __If::<{ #condition }>::#name
+                __If::<__IS>::#name
+                }
             };)
         })
     }

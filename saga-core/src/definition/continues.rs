@@ -5,9 +5,9 @@
 
 use super::check::is_loop;
 use super::marks::{AGAIN, BLOCK, SINCE};
-use super::states::{Follow, States};
+use super::states::{Follow, States, nodes_where};
 use super::text::{Text, same_text, starts_with};
-use super::{Definition, LONGEST_BODY, NodeKind};
+use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 
 /// So many pairs of places are followed.
 const MOST: usize = 4 * LONGEST_BODY;
@@ -21,7 +21,22 @@ enum Way {
     Branch(usize),
 }
 
+/// How a machine fits the open runs of an earlier one.
+enum Comparison<'a> {
+    Fits,
+    /// It fits, and where those runs could have ended, they now have to make an effect or wait for a signal.
+    Appends,
+    /// Two places of the earlier one, one after the other, of which it has only the first.
+    Misfit(&'a NodeKind, &'a NodeKind),
+}
+
 impl Definition {
+    /// Whether the open runs of `old` get a new effect or wait at their end. Used by generated code.
+    #[doc(hidden)]
+    pub const fn appends_to(&self, old: &Definition) -> bool {
+        matches!(self.compare(old), Comparison::Appends)
+    }
+
     /// Ends the compilation unless the open runs of `old` can go on in this machine. Used by generated code.
     #[doc(hidden)]
     #[track_caller]
@@ -34,7 +49,7 @@ impl Definition {
             old.version < self.version,
             "a saga continues an earlier version of itself: give this one a higher `version`"
         );
-        let Some((from, to)) = self.first_misfit(old) else { return };
+        let Comparison::Misfit(from, to) = self.compare(old) else { return };
         if self.has_a_namesake_of(to) {
             let rest = " is another function than in the earlier version, whose open runs may have its inputs and output \
                         in their journals: call the same step in both versions, or give the new one another name";
@@ -73,8 +88,7 @@ impl Definition {
         false
     }
 
-    /// Two places of `old`, one after the other, of which this machine has only the first.
-    const fn first_misfit<'a>(&self, old: &'a Definition) -> Option<(&'a NodeKind, &'a NodeKind)> {
+    const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
         let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
         let (theirs_with_items, alike) = (Traces::of(old, false), self.alike(old, ours.calls, theirs.calls));
         // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that place.
@@ -83,7 +97,7 @@ impl Definition {
         // The arms of a `match` in a loop all lead to the same places.
         let mut compared = [(States::NONE, States::NONE); 2];
         let mut followed = [(States::NONE, States::NONE); 2];
-        let (mut known, mut done) = (1, 0);
+        let (mut known, mut done, mut appends) = (1, 0, false);
         while done < known {
             let (from, places, _) = pairs[done];
             let kind = &old.nodes[from].kind;
@@ -108,7 +122,11 @@ impl Definition {
                 }
                 // Where both versions have a loop, a replay has to tell whether both skip it for the same values.
                 let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
-                let mut targets = traces.after(old, States::one(from), way).and(theirs.calls);
+                let mut targets = traces.after(old, States::one(from), way);
+                if targets.meets(theirs.ends) && !next.meets(ours.ends) {
+                    appends |= self.leads_to_work(next.and(ours.calls));
+                }
+                targets = targets.and(theirs.calls);
                 if compared[side].0.is(targets) && compared[side].1.is(next) {
                     continue;
                 }
@@ -116,7 +134,7 @@ impl Definition {
                 while let Some(to) = targets.pop() {
                     let (fitting, mut seen) = (next.and(alike[to]), latest[to]);
                     if fitting.is_empty() {
-                        return Some((kind, &old.nodes[to].kind));
+                        return Comparison::Misfit(kind, &old.nodes[to].kind);
                     }
                     while seen != NONE && !pairs[seen].1.is(fitting) {
                         seen = pairs[seen].2;
@@ -133,7 +151,13 @@ impl Definition {
             }
             done += 1;
         }
-        None
+        if appends { Comparison::Appends } else { Comparison::Fits }
+    }
+
+    /// Whether an effect or a wait for a signal is among these places, or after them.
+    const fn leads_to_work(&self, places: States) -> bool {
+        let effects = nodes_where!(self, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
+        self.reach(places, States::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
     }
 
     /// For each of `theirs`, those of `ours` that a journal cannot tell from it.
@@ -178,7 +202,9 @@ struct Traces {
     calls: States,
     /// The heads of `for` and `while` loops.
     loops: States,
-    /// The calls that come first from each node on, and the heads of the loops on the way there.
+    /// Where the body returns `Ok`, or its turn ends.
+    ends: States,
+    /// The calls and ends that come first from each node on, and the heads of the loops on the way there.
     next: [States; LONGEST_BODY],
     /// The same for a transition that enters a loop.
     entering: [States; LONGEST_BODY],
@@ -188,13 +214,18 @@ impl Traces {
     /// Unless `may_skip_loops`, a loop that is entered has at least one iteration.
     const fn of(definition: &Definition, may_skip_loops: bool) -> Traces {
         let none = [States::NONE; LONGEST_BODY];
-        let mut traces = Traces { calls: States::NONE, loops: States::NONE, next: none, entering: none };
+        let mut traces =
+            Traces { calls: States::NONE, loops: States::NONE, ends: States::NONE, next: none, entering: none };
         let (mut silent, mut silent_count, mut node) = ([0; LONGEST_BODY], 0, definition.nodes.len());
         while node > 0 {
             node -= 1;
             let is_silent = match &definition.nodes[node].kind {
-                NodeKind::Return(_) => continue,
-                kind @ NodeKind::Value(_) if kind.is_mark(AGAIN) => continue,
+                NodeKind::Return(Returned::Err) => continue,
+                kind if matches!(kind, NodeKind::Return(_)) || kind.is_mark(AGAIN) => {
+                    (traces.ends, traces.next[node]) = (traces.ends.with(node), States::one(node));
+                    traces.entering[node] = traces.next[node];
+                    continue;
+                }
                 kind @ NodeKind::Value(_) => kind.is_mark(SINCE) || kind.is_mark(BLOCK),
                 NodeKind::Branch(label) if is_loop(label) && !starts_with(label, "loop") => {
                     (traces.loops, traces.next[node]) = (traces.loops.with(node), States::one(node));

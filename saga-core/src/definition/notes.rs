@@ -14,6 +14,12 @@ pub enum Note {
     Chooses(u16),
     /// The wait at this node takes a request.
     Request(u16),
+    /// The wait at this node takes only a signal with a given value.
+    Matches(u16),
+    /// The wait at this node has no limit.
+    Forever(u16),
+    /// The body reports a failure here, without an error. For the call of a part: its result is that of its caller.
+    GivesUp(u16),
     /// The `undo` at this node gets evidence that has entered or left a part.
     Undoes(u16, Evidence),
     /// The race at this fork is `fail fast`, and not `first!`.
@@ -23,6 +29,21 @@ pub enum Note {
     /// The body has a mistake that has been reported, so its definition says too little to be checked.
     Incomplete,
 }
+
+/// The nodes that have a note of one kind.
+macro_rules! noted {
+    ($notes:expr, $kind:path) => {{
+        let (mut found, mut notes) = ($crate::definition::states::States::NONE, $notes);
+        while let [note, others @ ..] = notes {
+            if let $kind(node) = note {
+                found = found.with(*node as usize);
+            }
+            notes = others;
+        }
+        found
+    }};
+}
+pub(super) use noted;
 
 /// What the type of a piece of evidence says.
 #[derive(Debug, Clone, Copy)]
@@ -47,13 +68,15 @@ pub enum Calls {
 pub struct SinceCalls {
     /// One for each call in the body itself.
     pub own: &'static [u32],
+    /// Those of `if !since(..)` without an `else`: their calls were removed.
+    pub removing: &'static [u32],
     /// One for each part that it names.
     pub parts: &'static [SinceCalls],
 }
 
 impl SinceCalls {
     /// Those of a body that never calls `since`.
-    pub const NONE: SinceCalls = SinceCalls { own: &[], parts: &[] };
+    pub const NONE: SinceCalls = SinceCalls { own: &[], removing: &[], parts: &[] };
 
     const fn count(&self, version: u32) -> usize {
         let (mut count, mut own, mut parts) = (0, self.own, self.parts);
@@ -64,6 +87,18 @@ impl SinceCalls {
             (count, parts) = (count + part.count(version), others);
         }
         count
+    }
+
+    /// Whether calls were removed in this version.
+    pub const fn removes_in(&self, version: u32) -> bool {
+        let (mut removes, mut own, mut parts) = (false, self.removing, self.parts);
+        while let [number, others @ ..] = own {
+            (removes, own) = (removes || *number == version, others);
+        }
+        while let [part, others @ ..] = parts {
+            (removes, parts) = (removes || part.removes_in(version), others);
+        }
+        removes
     }
 
     /// Whether one of these calls is new in a saga with the calls `all`, and is true for the runs of the version that

@@ -2,7 +2,7 @@
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
-use super::notes::{Calls, Note};
+use super::notes::{Calls, Note, noted};
 use super::states::{Follow, States, nodes_where};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
@@ -165,9 +165,10 @@ impl SplicedNotes {
         let offsets = Offsets::of(written);
         // The calls whose evidence each part returns.
         let (mut returned, mut index) = ([States::NONE; LONGEST_BODY], 0);
+        let giving_up = noted!(own, Note::GivesUp);
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
-                returned[index] = spliced.add_of_part(notes, offsets.0[index]);
+                returned[index] = spliced.add_of_part(notes, offsets.0[index], giving_up.has(index));
                 of_parts = others;
             }
             index += 1;
@@ -200,6 +201,10 @@ impl SplicedNotes {
                     }
                 }
                 Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
+                Note::Matches(wait) => spliced.add(Note::Matches(offsets.0[wait as usize])),
+                Note::Forever(wait) => spliced.add(Note::Forever(offsets.0[wait as usize])),
+                Note::GivesUp(call) if written.part_at(call as usize).is_some() => {}
+                Note::GivesUp(place) => spliced.add(Note::GivesUp(offsets.0[place as usize])),
                 Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
                 Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
                 Note::Undoes(undo, evidence) => spliced.add(Note::Undoes(offsets.0[undo as usize], evidence)),
@@ -215,7 +220,8 @@ impl SplicedNotes {
     }
 
     /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
-    const fn add_of_part(&mut self, mut notes: &[Note], first: u16) -> States {
+    /// `is_tail` says that its result is that of its caller.
+    const fn add_of_part(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> States {
         let mut returned = States::NONE;
         while let [note, others @ ..] = notes {
             match *note {
@@ -227,11 +233,14 @@ impl SplicedNotes {
                     returned = returned.with((first + call) as usize);
                 }
                 Note::Chooses(wait) => self.add(Note::Chooses(first + wait)),
+                Note::Matches(wait) => self.add(Note::Matches(first + wait)),
+                Note::Forever(wait) => self.add(Note::Forever(first + wait)),
+                Note::GivesUp(place) if is_tail => self.add(Note::GivesUp(first + place)),
                 Note::Request(wait) => self.add(Note::Request(first + wait)),
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, evidence) => self.add(Note::Undoes(first + undo, evidence)),
                 Note::Incomplete => self.add(Note::Incomplete),
-                Note::Returns(_) | Note::Keeps(_) => {}
+                Note::Returns(_) | Note::Keeps(_) | Note::GivesUp(_) => {}
             }
             notes = others;
         }

@@ -88,6 +88,7 @@ pub trait IsNot {
     const BOOL: bool = false;
     const FAILURE: bool = false;
     const SIGNAL: bool = false;
+    const MAY_SAY_NO: bool = false;
     const REQUEST: bool = false;
     const GIVES_A_BOOL: bool = false;
     const GIVES_A_SIGNAL: bool = false;
@@ -108,6 +109,7 @@ impl<T: Failure> Is<T> {
 #[allow(missing_docs)]
 impl<T: Signal> Is<T> {
     pub const SIGNAL: bool = true;
+    pub const MAY_SAY_NO: bool = T::MAY_SAY_NO;
 }
 
 #[allow(missing_docs)]

@@ -119,24 +119,37 @@ impl Order {
 
 /// Passes the conditions of warnings on to [`Checked`].
 macro_rules! conditions {
-    ($($name:ident($($flag:ident)?);)*) => {
+    ($($name:ident($($more:ident: $type:ty)?);)*) => {
         #[allow(missing_docs, reason = "`Checked` documents them")]
         impl Order {$(
-            pub const fn $name(self, index: usize $(, $flag: bool)?) -> bool {
-                matches!(self, Order(Some(checked)) if checked.may_warn() && checked.$name(index $(, $flag)?))
+            pub const fn $name(self, index: usize $(, $more: $type)?) -> bool {
+                matches!(self, Order(Some(checked)) if checked.may_warn() && checked.$name(index $(, $more)?))
             }
         )*}
     };
 }
 
 conditions! {
-    is_half_done(repeats);
+    is_half_done(repeats: bool);
+    stays();
+    can_be_undone();
     never_undoes();
+    undoes_an_outer_effect();
+    is_kept_by_a_search();
+    matches_a_value();
+    waits_after_a_rejection();
+    repeats_all_items();
     never_joins();
-    is_retried_after_completion(is_a_retry);
-    retries_a_pivot(has_same_input);
+    waits_after_a_failure();
+    gives_up(names_a_failure: bool);
+    declines_a_request();
+    falls_back_after_completion();
+    detaches_in_each_turn();
+    repeats_the_turn(other: usize);
+    is_retried_after_completion(is_a_retry: bool);
+    retries_a_pivot(has_same_input: bool);
     detaches_too_early();
-    spins(has_same_input);
+    spins(has_same_input: bool);
     shares_a_signal();
     may_lose_a_signal();
     never_answers();

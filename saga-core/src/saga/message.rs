@@ -17,6 +17,10 @@ pub trait Signal: Journaled + Send + 'static {
     #[doc(hidden)]
     const FORM: SignalForm = SignalForm::NONE;
 
+    /// Whether it may be a rejection. Written by the derive.
+    #[doc(hidden)]
+    const MAY_SAY_NO: bool = false;
+
     /// The value by which waits choose, as JSON. Written by the derive.
     #[doc(hidden)]
     fn chosen_by(&self) -> Option<String> {

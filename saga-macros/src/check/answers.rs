@@ -8,7 +8,7 @@ use super::passed::Passed;
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Branches, PartFacts, answers_with_a_result, mentions, names, step_called};
-use proc_macro2::TokenStream;
+use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use std::collections::HashMap;
 use syn::spanned::Spanned;
@@ -144,6 +144,16 @@ impl Finder<'_> {
         matches!(Branches::of(&all.mac, &self.handle.to_string()), Some(Ok(Branches::All { branch, .. })) if gives_an_answer(&branch))
     }
 
+    /// A wait of whose value the body only asks whether there is one.
+    fn only_arrival(&mut self, value: &Expr, at: Span) {
+        if let Expr::Await(wait) = value
+            && let Expr::MethodCall(limit) = &*wait.base
+            && is_signal(&limit.receiver)
+        {
+            self.errors.warn_if(at, &self.callees.may_say_no(limit), messages::SIGNAL_UNREAD);
+        }
+    }
+
     /// An error of a step that is picked out, although a `retriable` step gives none.
     fn never_fails(&mut self, wait: &Expr, pat: &Pat) {
         if let Expr::Await(wait) = wait
@@ -161,10 +171,13 @@ impl Visit<'_> for Finder<'_> {
     fn visit_stmt(&mut self, statement: &Stmt) {
         if let Stmt::Expr(Expr::Await(wait), Some(_)) = statement
             && let Expr::MethodCall(limit) = &*wait.base
-            && (limit.method == "within" || limit.method == "until")
             && is_signal(&limit.receiver)
         {
-            self.errors.warn(limit.method.span(), messages::ANSWER_DROPPED);
+            self.errors.warn_if(
+                limit.method.span(),
+                &self.callees.wait_gives_an_answer(limit),
+                messages::ANSWER_DROPPED,
+            );
         }
         if let Stmt::Expr(Expr::Await(wait), Some(_)) = statement
             && let Some(step) = answers_with_a_result(wait, self.handle)
@@ -183,7 +196,17 @@ impl Visit<'_> for Finder<'_> {
         visit::visit_stmt(self, statement);
     }
 
+    fn visit_expr_let(&mut self, form: &syn::ExprLet) {
+        if ignores_the_value(&form.pat) {
+            self.only_arrival(&form.expr, form.pat.span());
+        }
+        visit::visit_expr_let(self, form);
+    }
+
     fn visit_local(&mut self, local: &syn::Local) {
+        if let Some(init) = local.init.as_ref().filter(|_| ignores_the_value(&local.pat)) {
+            self.only_arrival(&init.expr, local.pat.span());
+        }
         visit::visit_local(self, local);
         let awaited = local.init.as_ref().and_then(|init| base_of(&init.expr));
         let answer =
@@ -259,6 +282,9 @@ impl Visit<'_> for Finder<'_> {
             && let Some(span) = call.args.first()
         {
             self.lasts(span);
+        }
+        if call.method == "is_some" || call.method == "is_none" {
+            self.only_arrival(&call.receiver, call.method.span());
         }
         if ["or", "and", "unwrap_or", "map_or", "ok_or"].iter().any(|name| call.method == name)
             && call.args.iter().any(|argument| mentions(argument.to_token_stream(), "await"))
@@ -366,6 +392,15 @@ fn base_of(expr: &Expr) -> Option<&ExprAwait> {
         Expr::Await(wait) => Some(wait),
         Expr::MethodCall(call) if ["map", "map_err"].iter().any(|name| call.method == name) => base_of(&call.receiver),
         _ => None,
+    }
+}
+
+/// `None` or `Some(_)`.
+fn ignores_the_value(pat: &Pat) -> bool {
+    match pat {
+        Pat::Ident(name) => name.ident == "None",
+        Pat::TupleStruct(some) => some.path.is_ident("Some") && matches!(some.elems.first(), Some(Pat::Wild(_))),
+        _ => false,
     }
 }
 

@@ -5,7 +5,7 @@ use crate::model::alias;
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::spanned::Spanned;
-use syn::{Ident, Path};
+use syn::{Expr, ExprMethodCall, Ident, Path, PathArguments};
 
 #[derive(Clone, Copy)]
 pub(super) struct Callees<'a> {
@@ -87,6 +87,24 @@ impl Callees<'_> {
         let [is_bool, is_signal] =
             [quote!(GIVES_A_BOOL), quote!(GIVES_A_SIGNAL)].map(|what| is(self.krate, &saga, &what));
         Some(quote!((#is_bool) || (#is_signal)))
+    }
+
+    /// Whether dropping the value of this wait, such as `signal::<Vote>(cx).forever()`, loses an answer.
+    pub(super) fn wait_gives_an_answer(self, wait: &ExprMethodCall) -> TokenStream {
+        if wait.method == "forever" { self.may_say_no(wait) } else { quote!(true) }
+    }
+
+    /// Whether the signal of this wait may be a rejection.
+    pub(super) fn may_say_no(self, wait: &ExprMethodCall) -> TokenStream {
+        let function = match &*wait.receiver {
+            Expr::MethodCall(earlier) => return self.may_say_no(earlier),
+            Expr::Call(call) if let Expr::Path(function) = &*call.func => function.path.segments.last(),
+            _ => None,
+        };
+        match function.map(|function| &function.arguments) {
+            Some(PathArguments::AngleBracketed(signal)) => is(self.krate, &signal.args, &quote!(MAY_SAY_NO)),
+            _ => quote!(false),
+        }
     }
 
     /// Whether its value is an answer that the body has to look at; `None` if it certainly is not.

@@ -62,18 +62,23 @@ pub(super) fn check_since(saga: &SagaModel, errors: &mut Errors) {
     else {
         return;
     };
-    let Some(_) = saga.settings.path("continues") else {
+    let Some(earlier) = saga.settings.path("continues") else {
         if !saga.settings.mentioned("continues") {
             saga.graph.since.iter().for_each(|(_, at)| errors.warn(*at, messages::SINCE_ALWAYS_TRUE));
         }
         return;
     };
+    if !saga.graph.removing.is_empty() || !saga.parts().is_empty() {
+        let saga = quote!(<#name as #krate::SagaType>);
+        let is_moved = quote!(#saga::SINCE.removes_in(#version) && #saga::DEFINITION.appends_to(__EARLIER.0));
+        errors.warn_of_flow(earlier.span(), &is_moved, &messages::moved_to_the_end(version));
+    }
     let is_stale = |calls: TokenStream| quote!(#calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
     for &(since, at) in &saga.graph.since {
         if !(2..=version).contains(&since) {
             errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
         } else if since < version {
-            let own = quote!((#krate::definition::notes::SinceCalls { own: &[#since], parts: &[] }));
+            let own = quote!((#krate::definition::notes::SinceCalls { own: &[#since], removing: &[], parts: &[] }));
             errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
         }
     }

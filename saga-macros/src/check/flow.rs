@@ -1,10 +1,12 @@
 //! The warnings whose conditions the flow analysis of `saga-core` decides, on the definition with its parts in place.
-//! This file chooses the places at which to ask, because each question costs the user's compiler time.
+//! This file chooses the places at which to ask, because each condition costs the user's compiler time.
 
 use crate::errors::Errors;
-use crate::lint::Warning;
+use crate::lint::{Lint, Warning};
 use crate::messages;
-use crate::model::{Fork, Graph, GraphNode, Kind, On, Returned, SagaModel, Site, place_of};
+use crate::model::{
+    Fork, GivingUp, Graph, GraphEdge, GraphNode, Kind, NextInput, On, Report, Returned, SagaModel, Site, place_of,
+};
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use std::ops::RangeInclusive;
@@ -15,19 +17,22 @@ use syn::spanned::Spanned;
 pub(super) fn check(saga: &SagaModel, handle: &Ident, asks_for_answers: bool, errors: &mut Errors) {
     // One call may have several nodes, and gets one warning.
     let mut places: Vec<(String, Span, Warning, Vec<TokenStream>)> = Vec::new();
-    questions(saga, handle, asks_for_answers, |at, question, warning| {
+    conditions(saga, handle, asks_for_answers, |at, condition, warning| {
         let place = place_of(at) + &warning.text;
         match places.iter_mut().find(|(known, ..)| *known == place) {
-            Some((.., questions)) => questions.push(question),
-            None => places.push((place, at.span(), warning.clone(), vec![question])),
+            Some((.., conditions)) => conditions.push(condition),
+            None => places.push((place, at.span(), warning.clone(), vec![condition])),
         }
     });
-    for (_, at, warning, questions) in places {
-        errors.warn_of_flow(at, &quote!(#(__ORDER.#questions)||*), &warning);
+    for (_, at, warning, conditions) in places {
+        // A warning about evidence can name its variable, and so says more about the same mistake.
+        let others =
+            if warning.lint == Lint::EffectLeftBehind { errors.conditions_of(warning.lint) } else { Vec::new() };
+        errors.warn_of_flow(at, &quote!((#(__ORDER.#conditions)||*) #(&& !(#others))*), &warning);
     }
 }
 
-fn questions(
+fn conditions(
     saga: &SagaModel,
     handle: &Ident,
     asks_for_answers: bool,
@@ -36,40 +41,78 @@ fn questions(
     let graph = saga.checked();
     for compound in graph.compounds.iter().filter(|compound| !compound.is_propagated) {
         let (node, repeats) = (compound.node, compound.repeats);
-        ask(&compound.at, quote!(is_half_done(#node, #repeats)), &messages::half_done(&compound.name, handle));
+        let is_half_done = quote!(__ORDER.is_half_done(#node, #repeats));
+        ask(&compound.at, quote!(can_be_undone(#node) && #is_half_done), &messages::half_done(&compound.name, handle));
+        ask(&compound.at, quote!(stays(#node) && #is_half_done), &messages::half_done_for_good(&compound.name));
     }
     for join in graph.compounds.iter().filter(|compound| may_never_join(graph, compound.node)) {
         let node = join.node;
         ask(&join.at, quote!(never_joins(#node)), &messages::NEVER_JOINS);
     }
+    for GivingUp { node, at, report } in &graph.giving_up {
+        let names_a_failure = *report == Report::Returned;
+        match report {
+            Report::Answered => ask(at, quote!(declines_a_request(#node)), &messages::declines_a_request(handle)),
+            _ => ask(at, quote!(gives_up(#node, #names_a_failure)), &messages::gives_up(handle)),
+        }
+    }
+    // Only a saga knows whether a deadline or a race ends the wait.
+    let has_no_end = !saga.is_part && saga.settings.get("deadline").is_none();
+    for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
+        let node = compound.node;
+        ask(&compound.at, quote!(waits_after_a_failure(#node)), &messages::WAITS_AFTER_A_FAILURE);
+        ask(&compound.at, quote!(waits_after_a_rejection(#node)), &messages::WAITS_AFTER_A_REJECTION);
+    }
     // A part does not know what follows it.
     let returns_an_error = graph.nodes.iter().any(|node| matches!(node.kind, Kind::Return(Returned::Err)));
     let can_fail = !saga.is_part && (returns_an_error || saga.settings.get("deadline").is_some());
-    let answers =
-        graph.paths.iter().any(|path| path.segments.last().is_some_and(|last| last.ident == "answer_request"));
-    let retries = loops_with_an_early_exit(graph);
+    let answers = graph
+        .nodes
+        .iter()
+        .any(|node| matches!(&node.kind, Kind::Site(site) if graph.is_call_of(site, "answer_request")));
+    let may_undo = graph
+        .nodes
+        .iter()
+        .any(|node| matches!(&node.kind, Kind::Site(site) if site.is_part || graph.is_call_of(site, "undo")));
+    let (retries, is_endless) = (loops_with_an_early_exit(graph), graph.is_endless());
     for (index, node) in graph.nodes.iter().enumerate() {
         let site = match &node.kind {
             Kind::Site(site) => site,
-            Kind::Again { has_same_input } => {
+            Kind::Again { inputs } => {
+                let has_same_input = inputs.iter().all(|input| *input == NextInput::Same);
+                for other in ends_that_advance(graph, inputs) {
+                    ask(&node.at, quote!(repeats_the_turn(#index, #other)), &messages::TURN_REPEATED);
+                }
                 ask(&node.at, quote!(spins(#index, #has_same_input)), &messages::SPINS);
                 ask(&node.at, quote!(retries_a_pivot(#index, #has_same_input)), &messages::PIVOT_RETRIED);
+                if has_same_input && (graph.forks.iter().any(|fork| fork.is_per_item) || !saga.parts().is_empty()) {
+                    ask(&node.at, quote!(repeats_all_items(#index)), &messages::ITEMS_REPEATED);
+                }
                 continue;
             }
             Kind::Block => {
                 ask(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
+                if may_undo {
+                    ask(&node.at, quote!(undoes_an_outer_effect(#index)), &messages::UNDONE_FOR_GOOD);
+                }
                 continue;
             }
             _ => continue,
         };
-        if retries.iter().any(|nodes| nodes.contains(&index)) && site.generics.is_none() && site.undone.is_none() {
-            let mut around = retries.iter().filter(|nodes| nodes.contains(&index));
-            let is_a_retry = site.repeats && around.any(|nodes| fails_when_exhausted(graph, *nodes.start()));
-            let warning = messages::completed_and_retried(&node.at, handle, graph.is_call_of(site, "start_detached"));
-            ask(&node.at, quote!(is_retried_after_completion(#index, #is_a_retry)), &warning);
+        if site.generics.is_none() && site.undone.is_none() {
+            retried(graph, &retries, index, site, handle, &mut ask);
         }
         if can_fail && (site.is_part || site.child.is_some() && !node.next.is_empty()) {
             ask(&node.at, quote!(detaches_too_early(#index)), &messages::DETACHED_PIVOT);
+        }
+        if site.generics.is_none() && site.undone.is_none() && may_fall_back(graph, index) {
+            ask(&node.at, quote!(falls_back_after_completion(#index)), &messages::falls_back(&node.at, handle));
+        }
+        if site.is_alike_for_all_items && (site.is_part || site.matches) {
+            ask(&node.at, quote!(matches_a_value(#index)), &messages::SAME_MATCH_FOR_EACH_ITEM);
+        }
+        if is_endless && (site.is_part || graph.is_call_of(site, "start_detached")) {
+            ask(&node.at, quote!(detaches_in_each_turn(#index)), &messages::DETACHED_IN_EACH_TURN);
         }
         if !saga.is_part && asks_for_answers && (site.is_part || graph.is_request(site) && !answers) {
             ask(&node.at, quote!(never_answers(#index)), &messages::NEVER_ANSWERED);
@@ -91,6 +134,49 @@ fn questions(
     }
 }
 
+/// The conditions for a call in one of the loops that may be `retries`.
+fn retried(
+    graph: &Graph,
+    retries: &[RangeInclusive<usize>],
+    index: usize,
+    site: &Site,
+    handle: &Ident,
+    ask: &mut impl FnMut(&TokenStream, TokenStream, &Warning),
+) {
+    let heads: Vec<usize> = retries.iter().filter(|nodes| nodes.contains(&index)).map(|nodes| *nodes.start()).collect();
+    if heads.is_empty() {
+        return;
+    }
+    let at = &graph.nodes[index].at;
+    let mut failing = heads.iter().filter(|head| fails_when_exhausted(graph, **head));
+    let is_a_retry = site.repeats && failing.clone().next().is_some();
+    let is_retried = quote!(is_retried_after_completion(#index, #is_a_retry));
+    let is_in_the_loop = |fork: &Fork| heads.iter().any(|head| *head < fork.nodes.start);
+    if graph.forks.iter().any(|fork| fork.is_per_item && fork.nodes.contains(&index) && is_in_the_loop(fork)) {
+        return ask(at, is_retried, &messages::items_retried(at));
+    }
+    ask(at, quote!(can_be_undone(#index) && __ORDER.#is_retried), &messages::completed_and_retried(at, handle));
+    ask(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::retried_for_good(at));
+    // A search makes one effect, whichever item it finds.
+    if !site.repeats && failing.any(|head| graph.stateless_loops.contains(head)) {
+        ask(at, quote!(is_kept_by_a_search(#index)), &messages::kept_by_a_search(at, handle));
+    }
+}
+
+/// The ends of turns that advance a counter which is passed on unchanged with these inputs, if those advance none.
+fn ends_that_advance<'a>(graph: &'a Graph, inputs: &'a [NextInput]) -> impl Iterator<Item = usize> + 'a {
+    let is_left_out = |pair: (&NextInput, &NextInput)| pair == (&NextInput::Same, &NextInput::Advanced);
+    let advances = move |node: &usize| matches!(&graph.nodes[*node].kind, Kind::Again { inputs: other } if inputs.iter().zip(other).any(is_left_out));
+    (0..graph.nodes.len()).filter(|_| !inputs.contains(&NextInput::Advanced)).filter(advances)
+}
+
+/// Whether the body may go on to another call when the one at `index` is refused.
+fn may_fall_back(graph: &Graph, index: usize) -> bool {
+    let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(graph.nodes[edge.to].kind, Kind::Return(_));
+    let next = &graph.nodes[index].next;
+    next.len() > 1 && next.iter().any(is_handled) && (index + 1..graph.nodes.len()).any(|later| graph.is_site(later))
+}
+
 /// The nodes of each loop that can be left, other than by its head or with an error. Only such a loop can be a retry.
 fn loops_with_an_early_exit(graph: &Graph) -> Vec<RangeInclusive<usize>> {
     let edges =
@@ -104,13 +190,15 @@ fn loops_with_an_early_exit(graph: &Graph) -> Vec<RangeInclusive<usize>> {
     back.map(|(last, head)| head..=last).filter(has_an_exit).collect()
 }
 
-/// Whether the body returns an error as soon as the `for` loop at `head` has run out of items.
+/// Whether the body returns an error, or gives up, as soon as the `for` loop at `head` has run out of items.
 fn fails_when_exhausted(graph: &Graph, head: usize) -> bool {
+    let fails = |node: usize| match graph.nodes[node].kind {
+        Kind::Branch(_) => graph.giving_up.iter().any(|place| place.node == node && place.report == Report::Returned),
+        ref kind => matches!(kind, Kind::Return(Returned::Err)),
+    };
     graph.loop_ends.iter().filter(|(of, _)| *of == head).any(|(_, end)| {
         let mut next = graph.nodes[end.from].next.iter().filter(|edge| edge.to != head && edge.label == end.label);
-        next.any(|edge| {
-            [end.on, On::Any].contains(&edge.on) && matches!(graph.nodes[edge.to].kind, Kind::Return(Returned::Err))
-        })
+        next.any(|edge| [end.on, On::Any].contains(&edge.on) && fails(edge.to))
     })
 }
 
@@ -123,6 +211,13 @@ fn may_never_join(graph: &Graph, node: usize) -> bool {
         Kind::BranchEnd => !is_reached(inner),
         _ => false,
     })
+}
+
+/// Whether the node calls a part, or is the fork of a `join!` or an `all!` with a part or a wait without a limit.
+fn may_wait_forever(graph: &Graph, node: usize) -> bool {
+    let joins = graph.forks.iter().filter(|fork| fork.nodes.start == node + 1 && !fork.is_first);
+    let mut nodes = joins.flat_map(|fork| fork.nodes.clone()).chain([node]);
+    nodes.any(|node| matches!(&graph.nodes[node].kind, Kind::Site(site) if site.is_part || site.is_forever))
 }
 
 fn may_wait(site: &Site) -> bool {

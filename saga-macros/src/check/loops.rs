@@ -6,7 +6,7 @@ use super::answered::is_one_answer_of_several;
 use super::callees::Callees;
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, called, child_called, mentions, names, step_called};
+use crate::model::{Branches, child_called, is_first, mentions, names, since_number, step_called};
 use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::spanned::Spanned;
@@ -193,9 +193,13 @@ impl Finder<'_> {
     }
 
     /// `let paid = charge(cx, 900).await?; .. charge(cx, 900).await?;`: a line that was moved, and stands in its old place as well.
-    fn left_over(&mut self, block: &Block, is_new_run: bool) {
-        let mut before: Vec<String> = Vec::new();
-        for statement in block.stmts.iter().flat_map(|statement| executed(statement, is_new_run)) {
+    /// The branches of a `join!` are compared with each other.
+    fn left_over(&mut self, blocks: &[Block]) {
+        let mut before: Vec<(usize, String)> = Vec::new();
+        let statements = blocks.iter().enumerate().flat_map(|(number, block)| {
+            block.stmts.iter().flat_map(executed).map(move |statement| (number, statement))
+        });
+        for (number, statement) in statements {
             // After an undo, the same call may replace the first.
             if !before.is_empty() && mentions(statement.to_token_stream(), "undo") {
                 before.clear();
@@ -210,22 +214,19 @@ impl Finder<'_> {
             let Some((path, call)) = step_called(wait, self.handle) else { continue };
             let text = call.to_token_stream().to_string();
             if !is_kept
-                && before.contains(&text)
+                && before.iter().any(|(block, known)| *known == text && (blocks.len() == 1 || *block != number))
                 && let Some(step) = path.segments.last().map(|last| &last.ident)
             {
                 self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::called_again(step));
             }
-            before.push(text);
+            before.push((number, text));
         }
     }
 }
 
 impl Visit<'_> for Finder<'_> {
     fn visit_block(&mut self, block: &Block) {
-        self.left_over(block, true);
-        if block.stmts.iter().any(|statement| guarded_by_since(statement).is_some()) {
-            self.left_over(block, false);
-        }
+        self.left_over(std::slice::from_ref(block));
         for (number, statement) in block.stmts.iter().enumerate() {
             if let Stmt::Expr(turns, _) = statement {
                 self.ends_refused(turns, &block.stmts[number + 1..]);
@@ -271,6 +272,9 @@ impl Visit<'_> for Finder<'_> {
 
     fn visit_macro(&mut self, mac: &Macro) {
         if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
+            if branches.blocks().len() > 1 && !is_first(mac) {
+                self.left_over(branches.blocks());
+            }
             branches.blocks().iter().for_each(|block| self.visit_block(block));
         }
     }
@@ -278,21 +282,10 @@ impl Visit<'_> for Finder<'_> {
     fn visit_item(&mut self, _: &syn::Item) {}
 }
 
-/// The block of `if since(..).await` or `if !since(..).await`, and whether it is for new runs.
-fn guarded_by_since(statement: &Stmt) -> Option<(&Block, bool)> {
-    let Stmt::Expr(Expr::If(choice), _) = statement else { return None };
-    let (condition, is_for_new_runs) = match &*choice.cond {
-        Expr::Unary(not) if matches!(not.op, syn::UnOp::Not(_)) => (&*not.expr, false),
-        condition => (condition, true),
-    };
-    let Expr::Await(wait) = condition else { return None };
-    (called(wait)?.0.segments.last()?.ident == "since").then_some((&choice.then_branch, is_for_new_runs))
-}
-
-/// The statement itself, or those in it that every new run, or every run of an earlier version, executes.
-fn executed(statement: &Stmt, is_new_run: bool) -> &[Stmt] {
-    match guarded_by_since(statement) {
-        Some((block, is_for_new_runs)) if is_for_new_runs == is_new_run => &block.stmts,
+/// The statement itself, or those in its `if since(..).await`, which every new run executes.
+fn executed(statement: &Stmt) -> &[Stmt] {
+    match statement {
+        Stmt::Expr(Expr::If(choice), _) if since_number(&choice.cond).is_some() => &choice.then_branch.stmts,
         _ => std::slice::from_ref(statement),
     }
 }

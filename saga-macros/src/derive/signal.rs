@@ -4,7 +4,7 @@ use super::{allowed, field, krate, text};
 use crate::errors::Errors;
 use crate::library::Library;
 use crate::messages;
-use crate::model::mentions;
+use crate::model::{mentions, names_a_failure, names_a_verdict};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
@@ -81,14 +81,33 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         .map(|(_, ty)| quote!(impl #generics #krate::Matching for #name #types #clause { type Field = #ty; }));
     let request =
         answer.map(|ty| quote!(impl #generics #krate::Request for #name #types #clause { type Answer = #ty; }));
+    let may_say_no = may_say_no(&input.data).then(|| {
+        quote!(
+            const MAY_SAY_NO: bool = true;
+        )
+    });
     quote! {
         #request
         impl #generics #krate::Signal for #name #types #clause {
             const NAME: &'static str = #called;
+            #may_say_no
             #form
             #chosen_by
         }
         #matching
+    }
+}
+
+/// Whether the signal may be a rejection: one of its variants names a failure, or a `bool` in it is a verdict.
+fn may_say_no(data: &Data) -> bool {
+    match data {
+        Data::Enum(data) => {
+            data.variants.len() > 1 && data.variants.iter().any(|variant| names_a_failure(&variant.ident.to_string()))
+        }
+        Data::Struct(data) => data.fields.iter().any(|field| {
+            field.ty == parse_quote!(bool) && field.ident.as_ref().is_none_or(|name| names_a_verdict(&name.to_string()))
+        }),
+        Data::Union(_) => false,
     }
 }
 

@@ -21,12 +21,15 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
         }
         if let Kind::Site(site) = &node.kind {
             notes.extend(site.chooses.then(|| format!("Chooses({from})")));
+            notes.extend(site.matches.then(|| format!("Matches({from})")));
+            notes.extend(site.is_forever.then(|| format!("Forever({from})")));
             notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
         }
     }
     let forks = graph.forks.iter().filter(|fork| !fork.is_first).map(|fork| fork.nodes.start - 1);
     let failing_fast = forks.filter(|fork| matches!(graph.nodes[fork - 1].kind, Kind::Race));
     notes.extend(failing_fast.map(|fork| format!("FailsFast({fork})")));
+    notes.extend(graph.giving_up.iter().map(|place| format!("GivesUp({})", place.node)));
     notes.extend(graph.returned.iter().map(|call| format!("Returns({call})")));
     let kept = saga.settings.paths("keeps").into_iter().flatten().filter_map(|step| step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
@@ -70,11 +73,12 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
 pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, graph) = (&saga.krate, &saga.graph);
     let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());
+    let removing = &graph.removing;
     let aliases = parts.iter().map(|path| alias(*path, graph.paths[*path].span()));
     (!graph.since.is_empty() || !parts.is_empty()).then(|| {
         quote! {
             const SINCE: #krate::definition::notes::SinceCalls =
-                #krate::definition::notes::SinceCalls { own: &[#(#own),*], parts: &[#(<#aliases as #krate::Part>::SINCE),*] };
+                #krate::definition::notes::SinceCalls { own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::Part>::SINCE),*] };
         }
     })
 }

@@ -19,6 +19,23 @@ pub(crate) fn half_done(compound: &str, handle: &Ident) -> Warning {
     ))
 }
 
+pub(crate) fn half_done_for_good(compound: &str) -> Warning {
+    HalfDone.with(format!(
+        "`{compound}` can fail after a step that cannot be undone, and the saga then continues as if nothing had happened: \
+         handle the refusal of each later step inside it, or declare those steps `retriable`"
+    ))
+}
+
+pub(crate) const UNDONE_FOR_GOOD: Warning = OutlivesBranch.says(
+    "this block undoes an effect from before it, and its own later error does not bring that back: call `undo` after the \
+     block has succeeded",
+);
+
+pub(crate) const WAITS_AFTER_A_REJECTION: Warning = EndlessBranch.says(
+    "after one branch has failed on its signal, `all!` still waits without a limit for the signals of the others: add \
+     `fail fast`, or wait with `.within(..)`",
+);
+
 pub(crate) const NEVER_UNDOES: Warning = HalfDone.says(
     "this block returns `Ok` also if a step is refused after another one has completed, so nothing is undone: return that \
      error from the block with `?`",
@@ -27,6 +44,55 @@ pub(crate) const NEVER_UNDOES: Warning = HalfDone.says(
 pub(crate) const NEVER_JOINS: Warning = EndlessBranch.says(
     "one of these branches never returns `Ok`, and `join!` waits for all of them, so the calls after it never run: use \
      `first!`, which stops the other branches when one ends",
+);
+
+pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.says(
+    "if one branch of this `join!` fails, nothing is undone until the `.forever()` in another one gets its signal: call the \
+     step before the `join!`, or wait with `.within(..)`",
+);
+
+pub(crate) fn gives_up(handle: &Ident) -> Warning {
+    EffectLeftBehind.with(format!(
+        "this gives up with `Ok`, and only an error undoes the steps before it, so their effects stay: return an error, or \
+         write `undo({handle}, ..).await?` for them first"
+    ))
+}
+
+pub(crate) fn declines_a_request(handle: &Ident) -> Warning {
+    EffectLeftBehind.with(format!(
+        "this tells the caller that its request has failed, but the effects of the earlier steps for it stay: call the steps \
+         in one `undo_on_error!({handle}, {{ .. }})`, and answer with its result"
+    ))
+}
+
+pub(crate) fn falls_back(callee: &impl ToTokens, handle: &Ident) -> Warning {
+    let callee = written(callee);
+    EffectLeftBehind.with(format!(
+        "the fallback for `{callee}` can also run when `{callee}` has completed, and both effects then stay: put the call \
+         and its conditions into one `undo_on_error!({handle}, {{ .. }})` that returns an error for the fallback"
+    ))
+}
+
+pub(crate) const TURN_REPEATED: Warning = RepeatedEffect.says(
+    "this does not advance the counter as another `again` does, so the next turn repeats an effect of this one: advance \
+     it here too, or handle this case in a loop within the turn",
+);
+
+pub(crate) fn moved_to_the_end(version: u32) -> Warning {
+    RepeatedEffect.with(format!(
+        "open runs of this earlier version make the calls inside `if !since(..)`, and also the new ones at the end of the \
+         body: if those replace them, put the new calls inside `if since(cx, {version}).await`"
+    ))
+}
+
+pub(crate) const SAME_MATCH_FOR_EACH_ITEM: Warning = SharedSignal.says(
+    "this waits for a signal with the same value for all items, so a branch may take the signal of another: match a value \
+     of the item, or write `.any()` if any will do",
+);
+
+pub(crate) const DETACHED_IN_EACH_TURN: Warning = RepeatedEffect.says(
+    "each turn starts this endless saga again, and the earlier ones go on: start it only in the first turn, or from the \
+     program that starts this saga",
 );
 
 pub(crate) fn shared_signal(signal: &impl ToTokens) -> Warning {
@@ -144,6 +210,9 @@ pub(crate) fn answer_unread(callee: &Ident, method: &Ident) -> Warning {
     ))
 }
 
+pub(crate) const SIGNAL_UNREAD: Warning = DroppedAnswer
+    .says("this only tests whether the signal has arrived, so a rejection counts as approval: `match` on what it says");
+
 // ---- refusals
 
 pub(crate) const RETRIABLE_DROPPED: Warning = DroppedRefusal.says(
@@ -183,16 +252,41 @@ pub(crate) const PIVOT_RETRIED: Warning = RepeatedEffect.says(
      retry only the refused call, or declare it `retriable`",
 );
 
-pub(crate) fn completed_and_retried(callee: &impl ToTokens, handle: &Ident, is_detached: bool) -> Warning {
+pub(crate) const ITEMS_REPEATED: Warning = RepeatedEffect.says(
+    "the next turn gets the same input, so it repeats the irreversible step for the items that have completed: pass on only \
+     the items that are left",
+);
+
+pub(crate) fn completed_and_retried(callee: &impl ToTokens, handle: &Ident) -> Warning {
     let callee = written(callee);
-    RepeatedEffect.with(if is_detached {
-        format!("each retry of this loop starts `{callee}` again: start it before or after the loop")
-    } else {
-        format!(
-            "each retry of this loop calls `{callee}` again although it has completed: call it before the loop, or put it \
-             into one `undo_on_error!({handle}, {{ .. }})` that returns an error when the loop has to retry"
-        )
-    })
+    RepeatedEffect.with(format!(
+        "each retry of this loop calls `{callee}` again although it has completed: call it before the loop, or put it \
+         into one `undo_on_error!({handle}, {{ .. }})` that returns an error when the loop has to retry"
+    ))
+}
+
+pub(crate) fn retried_for_good(callee: &impl ToTokens) -> Warning {
+    let callee = written(callee);
+    RepeatedEffect.with(format!(
+        "each retry of this loop repeats `{callee}`, whose effect cannot be undone: move it out of the loop, and retry only \
+         the call that can fail"
+    ))
+}
+
+pub(crate) fn items_retried(callee: &impl ToTokens) -> Warning {
+    let callee = written(callee);
+    RepeatedEffect.with(format!(
+        "each retry of this loop calls `{callee}` again, also for the items that have completed: retry inside the branch, \
+         or only the items that have failed"
+    ))
+}
+
+pub(crate) fn kept_by_a_search(callee: &impl ToTokens, handle: &Ident) -> Warning {
+    let callee = written(callee);
+    RepeatedEffect.with(format!(
+        "when this loop goes on to its next item, the effect of `{callee}` for this one stays: `undo` it first, or put it into \
+         one `undo_on_error!({handle}, {{ .. }})` that returns an error if the item is not chosen"
+    ))
 }
 
 pub(crate) fn called_again(callee: &Ident) -> Warning {
@@ -307,6 +401,13 @@ pub(crate) fn left_after_refusal(name: &str, callee: &Ident) -> Warning {
     ))
 }
 
+pub(crate) fn left_after_failure(name: &str) -> Warning {
+    EffectLeftBehind.with(format!(
+        "if the block or branch that takes `{name}` fails, nothing consumes it, and the saga completes with that effect in \
+         place: return the error, or make `{name}` inside the same `undo_on_error!`"
+    ))
+}
+
 pub(crate) fn evidence_dropped(name: &Ident, handle: &Ident) -> Warning {
     EffectLeftBehind.with(format!("this drops `{name}`, but its effect stays: write `undo({handle}, {name}).await?`"))
 }
@@ -323,6 +424,12 @@ pub(crate) fn evidence_replaced(holder: &syn::Expr, method: &Ident, handle: &Ide
     EffectLeftBehind.with(format!(
         "this drops the evidence that `{holder}` held, but its effect stays: write \
          `if let Some(old) = {holder}.{method}(..) {{ undo({handle}, old).await?; }}`"
+    ))
+}
+
+pub(crate) fn evidence_removed(method: &Ident, handle: &Ident) -> Warning {
+    EffectLeftBehind.with(format!(
+        "this drops the evidence that `.{method}(..)` returns, but its effect stays: pass it to `undo({handle}, ..).await?`"
     ))
 }
 

@@ -8,6 +8,7 @@ use super::calls::is_handle;
 use super::placed::Placed;
 use crate::errors::Errors;
 use crate::messages;
+use proc_macro2::{TokenStream, TokenTree};
 use std::collections::{HashMap, HashSet};
 use syn::visit::{self, Visit};
 use syn::{
@@ -109,6 +110,17 @@ pub(crate) fn all_names(body: &Block) -> Vec<String> {
     let mut names = Names::default();
     names.visit_block(body);
     names.0
+}
+
+/// The names that follow a `mut`, also inside macros.
+pub(super) fn changeable(tokens: TokenStream) -> Vec<String> {
+    let trees: Vec<TokenTree> = tokens.into_iter().collect();
+    let found = trees.iter().enumerate().flat_map(|(index, tree)| match (tree, trees.get(index + 1)) {
+        (TokenTree::Group(group), _) => changeable(group.stream()),
+        (TokenTree::Ident(word), Some(TokenTree::Ident(name))) if word == "mut" => vec![name.to_string()],
+        _ => Vec::new(),
+    });
+    found.collect()
 }
 
 #[derive(Default)]

@@ -128,3 +128,13 @@ pub(super) fn result_variant(function: &Expr) -> Option<bool> {
         None
     }
 }
+
+/// The number in `since(cx, 2).await`.
+pub(crate) fn since_number(condition: &Expr) -> Option<u32> {
+    let Expr::Await(wait) = plain(condition) else { return None };
+    let (_, call) = called(wait).filter(|(path, _)| path.segments.last().is_some_and(|last| last.ident == "since"))?;
+    match call.args.get(1)? {
+        Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }) => number.base10_parse().ok(),
+        _ => None,
+    }
+}

@@ -17,12 +17,18 @@ pub(crate) struct Graph {
     pub(crate) forks: Vec<Fork>,
     /// The head of each `for` loop, and where the flow stands when its items have run out.
     pub(crate) loop_ends: Vec<(usize, Exit)>,
+    /// The heads of the `for` loops over a list that use no `mut` variable, and so add nothing up.
+    pub(crate) stateless_loops: Vec<usize>,
+    /// The places at which it may report a failure without an error, and the calls of parts whose result is returned.
+    pub(crate) giving_up: Vec<GivingUp>,
     /// The calls whose evidence a part returns.
     pub(crate) returned: Vec<usize>,
     /// Each `undo` of a parameter of the part, and the step in that parameter's type.
     pub(crate) undone_parameters: Vec<(usize, syn::Type)>,
     /// The number of each call of `since`, and its place.
     pub(crate) since: Vec<(u32, Span)>,
+    /// The number of each `if !since(..)` without an `else`.
+    pub(crate) removing: Vec<u32>,
     /// Whether it stands in for a body that has a mistake.
     pub(crate) is_incomplete: bool,
 }
@@ -37,6 +43,24 @@ pub(crate) struct Compound {
     pub(crate) is_propagated: bool,
     /// Whether it does the same work in each iteration of the loops around it.
     pub(crate) repeats: bool,
+}
+
+/// A place at which the body may report a failure without an error.
+pub(crate) struct GivingUp {
+    pub(crate) node: usize,
+    pub(crate) at: TokenStream,
+    pub(crate) report: Report,
+}
+
+/// How a body says that it gives up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Report {
+    /// With a failure in `Ok`.
+    Returned,
+    /// With a constant in `Ok` that says nothing, such as `()`.
+    Neutral,
+    /// With a failure in the answer to a request.
+    Answered,
 }
 
 /// The branches of one macro.
@@ -99,7 +123,8 @@ pub(crate) enum Kind {
     Joined,
     /// The turn ends, and the next one begins.
     Again {
-        has_same_input: bool,
+        /// For each parameter: what the next turn gets.
+        inputs: Vec<NextInput>,
     },
     /// An `undo_on_error!` block begins.
     Block,
@@ -108,6 +133,15 @@ pub(crate) enum Kind {
     /// The branches that begin next can lose.
     Race,
     Return(Returned),
+}
+
+/// What `again` passes for a parameter.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NextInput {
+    Same,
+    /// The parameter plus or minus something.
+    Advanced,
+    Other,
 }
 
 /// An awaited call.
@@ -123,6 +157,12 @@ pub(crate) struct Site {
     pub(crate) bounded: bool,
     /// A wait that says which signal it is for: `.matching(..)`, or `.any()`.
     pub(crate) chooses: bool,
+    /// A wait with `.matching(..)`.
+    pub(crate) matches: bool,
+    /// Whether it is in a branch for each item, and its arguments, or the value that it matches, use nothing of the item.
+    pub(crate) is_alike_for_all_items: bool,
+    /// A wait with `.forever()`.
+    pub(crate) is_forever: bool,
     /// The call of a part.
     pub(crate) is_part: bool,
     /// Whether its arguments use no variable of the loops around it.
@@ -311,6 +351,9 @@ impl Graph {
             undone: None,
             bounded: true,
             chooses: false,
+            matches: false,
+            is_alike_for_all_items: false,
+            is_forever: false,
             is_part: false,
             repeats: false,
         };

@@ -15,3 +15,10 @@ pub(crate) fn mentions(tokens: TokenStream, word: &str) -> bool {
 pub(crate) fn place_of(tokens: &TokenStream) -> String {
     format!("{:?} {tokens}", syn::spanned::Spanned::span(tokens))
 }
+
+/// As [`mentions`], also if a format string captures the name.
+pub(crate) fn uses(tokens: &impl quote::ToTokens, name: &str) -> bool {
+    let tokens = tokens.to_token_stream();
+    let text = tokens.to_string();
+    mentions(tokens, name) || ["}", ":"].iter().any(|end| text.contains(&format!("{{{name}{end}")))
+}

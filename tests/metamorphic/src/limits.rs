@@ -37,8 +37,8 @@ const LIMITS: &[Limit] = &[
             "effect_left_out_of_a_pattern",
             "effect_of_the_other_pattern",
             "effect_without_a_name",
+            "same_call_in_two_branches",
             "sent_again_after_an_error",
-            "since_call_moved_to_the_end",
             "step_called_again",
             "step_left_in_its_old_place",
             "two_results_where_one_is_meant",
@@ -47,6 +47,11 @@ const LIMITS: &[Limit] = &[
         ],
         after: "accept",
         reason: "the warning compares two expressions, and the part separates them",
+    },
+    Limit {
+        cases: &["gives_up_in_an_answer"],
+        after: "this exits before the request is answered",
+        reason: "a part returns a `Result`, so the `?` after its call is a way out between a request and its answer",
     },
     Limit {
         cases: &[],

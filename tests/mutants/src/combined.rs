@@ -46,7 +46,7 @@ pub async fn payout(cx: &mut Saga) -> Result<u64, Unhappy> {
 }
 
 /// A signal that arrives while the branches begin makes the store refuse the first write of the transfer's attempt.
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", allow(dropped_answer))]
 pub async fn timed_payout(cx: &mut Saga) -> Result<u64, Unhappy> {
     sleep(cx, hours(1)).await;
     let (paid, _) = join!(cx, { Ok::<_, Unhappy>(*transfer(cx).await?) }, {
@@ -57,7 +57,7 @@ pub async fn timed_payout(cx: &mut Saga) -> Result<u64, Unhappy> {
 }
 
 /// After a rewind to `pack`, the body could use a reservation that it has released.
-#[saga(version = 1, owner = "shop")]
+#[saga(version = 1, owner = "shop", allow(dropped_answer))]
 pub async fn released(cx: &mut Saga) -> Result<u64, Unhappy> {
     let slot = reserve(cx).await?;
     pack(cx).await?;

@@ -16,6 +16,12 @@ macro_rules! sagas {
             again(cx, endless(turn + 1)).await
         }
 
+        #[saga(version = 1, owner = "me")]
+        pub async fn pages(cx: &mut Saga, page: u64) -> Result<Option<u64>, Refusal> {
+            $(reserve(cx, $number).await?;)*
+            if page == 0 { Ok(None) } else { Ok(Some(page - 1)) }
+        }
+
         pub mod v1 {
             use saga_tests::prelude::*;
 

@@ -25,6 +25,7 @@ pub mod endless;
 pub mod every_input_form;
 pub mod evidence;
 mod evidence_across_parts;
+pub mod failures_in_ok;
 pub mod if_let_on_a_step;
 pub mod labelled_blocks;
 pub mod largest;

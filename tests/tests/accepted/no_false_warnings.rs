@@ -171,3 +171,14 @@ pub async fn retries_only_the_rest(cx: &mut Saga, is_published: bool) -> Result<
     }
     Ok(())
 }
+
+/// The variable is empty when it is assigned, although the same call has filled it before.
+#[saga(version = 1, owner = "me")]
+pub async fn undone_and_made_again(cx: &mut Saga) -> Result<u64, Refusal> {
+    let mut slot = reserve(cx, 1).await?;
+    while signal::<Feedback>(cx).within(days(1)).await.is_some() {
+        undo(cx, slot).await?;
+        slot = reserve(cx, 2).await?;
+    }
+    Ok(*slot)
+}

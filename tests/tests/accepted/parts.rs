@@ -14,7 +14,7 @@ async fn book_if_approved(cx: &mut Saga, id: u64) -> Result<u64, Refusal> {
     Ok(book(cx, &[id]).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "me", parts(book, book_if_approved), after_undo = reservation(id))]
+#[saga(version = 1, owner = "me", parts(book, book_if_approved), after_undo = reservation(id), allow(lost_signal))]
 pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     for other in 0..id {
         let slot = book(cx, &[other]).await?;

@@ -21,7 +21,8 @@ pub async fn either_refused(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "me")]
+/// The flow analysis does not know that one of the two `?` always returns.
+#[saga(version = 1, owner = "me", allow(effect_left_behind))]
 pub async fn matched_together(cx: &mut Saga) -> Result<bool, Refusal> {
     let (first, second) = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(look(cx).await) }).await?;
     match (first, second) {

@@ -74,7 +74,7 @@ pub async fn journey(cx: &mut Saga, guest: u32) -> Result<(), Off> {
     .await?;
     for cents in [5, 6] {
         hold(cx, cents).await?;
-        signal::<Confirmed>(cx).forever().await;
+        let _ = signal::<Confirmed>(cx).forever().await;
     }
     ship(cx).await?;
     Ok(())

@@ -14,7 +14,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
             answer_request(cx, reply, is_free).await;
         }
     }, {
-        signal::<Decision>(cx).forever().await;
+        let _ = signal::<Decision>(cx).forever().await;
         Ok(())
     })
     .await

@@ -6,7 +6,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     first!(cx, {
         let slot = reserve(cx, 1).await?.into_inner();
         show_state::<u64>(cx, slot).await;
-        signal::<Decision>(cx).forever().await;
+        let _ = signal::<Decision>(cx).forever().await;
         Ok(())
     }, { Err(Refusal::No) })
     .await

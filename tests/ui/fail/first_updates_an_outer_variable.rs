@@ -7,7 +7,7 @@ pub async fn order(cx: &mut Saga) -> Result<u64, Refusal> {
     let mut total = 0;
     first!(cx, {
         total += *reserve(cx, 1).await?;
-        signal::<Decision>(cx).forever().await;
+        let _ = signal::<Decision>(cx).forever().await;
         Ok(())
     }, { Ok(sleep(cx, days(1)).await) })
     .await?;

@@ -9,7 +9,7 @@ pub struct IsFree(u64);
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     let (_, reply) = request::<IsFree>(cx).forever().await;
     first!(cx, {
-        signal::<Decision>(cx).forever().await;
+        let _ = signal::<Decision>(cx).forever().await;
         answer_request(cx, reply, true).await;
         Ok(())
     }, { Ok(()) })

@@ -10,7 +10,8 @@ pub async fn mail(_cx: &StepCx<Gateway>, _text: &str) -> Result<(), Refused> {
 #[saga(version = 1, owner = "me")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     match signal::<Decision>(cx).within(days(2)).await {
-        Some(_) => {}
+        Some(Decision::Approve) => {}
+        Some(Decision::Reject) => return Err(Refusal::No),
         None => {
             mail(cx, "please answer").await?;
         }

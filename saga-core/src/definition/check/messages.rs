@@ -5,7 +5,7 @@ use super::Checked;
 use super::required::{Cause, Missing};
 use super::rules::Violation;
 use crate::contract::StepName;
-use crate::definition::notes::Note;
+use crate::definition::notes::{Note, noted};
 use crate::definition::states::{Follow, States};
 use crate::definition::text::{Text, same_text};
 use crate::definition::{Lasting, NodeKind};
@@ -85,15 +85,8 @@ impl Checked {
         }
     }
 
-    const fn fails_fast(&self, fork: usize) -> bool {
-        let mut notes = self.notes;
-        while let [note, others @ ..] = notes {
-            if matches!(note, Note::FailsFast(noted) if *noted as usize == fork) {
-                return true;
-            }
-            notes = others;
-        }
-        false
+    pub(super) const fn fails_fast(&self, fork: usize) -> bool {
+        noted!(self.notes, Note::FailsFast).has(fork)
     }
 
     const fn is_beside(&self, node: usize, pivot: usize) -> bool {

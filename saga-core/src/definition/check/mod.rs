@@ -4,6 +4,7 @@
 //! the nodes, with sets of nodes as its values. `rules` finds errors, `warnings` what may be right and seldom is, and
 //! `messages` has the texts of the errors.
 
+mod giving_up;
 mod layout;
 mod messages;
 mod open;
@@ -67,7 +68,7 @@ impl Checked {
         if !turns.is_empty() {
             let search = Search::of_turn(definition, &analysis.layout, notes);
             while let Some(end) = turns.pop() {
-                if search.open_undo(end).is_some() {
+                if !search.open_undos(end).is_empty() {
                     open_turns = open_turns.with(end);
                 }
             }
@@ -154,7 +155,8 @@ impl Checked {
     pub(crate) const fn turn_ends(&self, index: usize) {
         let end = self.span(index).0;
         if self.open_turns.has(end)
-            && let Some(call) = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undo(end)
+            && let Some(call) =
+                Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(end).first()
         {
             self.open_undo_message(call).report()
         }

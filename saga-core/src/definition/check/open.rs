@@ -90,8 +90,13 @@ impl<'a> Search<'a> {
         search
     }
 
-    /// A call whose undo may be open when the turn ends at `end`, and whose step the saga does not keep.
-    pub(super) const fn open_undo(&self, end: usize) -> Option<usize> {
+    /// The calls whose effects may be there at a node.
+    pub(super) const fn open_effects(&self, node: usize) -> States {
+        self.open[node].any
+    }
+
+    /// The calls whose undo may be open at `end`, and whose steps the saga does not keep.
+    pub(super) const fn open_undos(&self, end: usize) -> States {
         let (mut kept, mut notes, open) = (States::NONE, self.notes, self.open[end].any);
         while let [note, others @ ..] = notes {
             if let Note::Keeps(name) = note {
@@ -99,7 +104,7 @@ impl<'a> Search<'a> {
             }
             notes = others;
         }
-        open.without(self.layout.calls_of(kept, open)).first()
+        open.without(self.layout.calls_of(kept, open))
     }
 
     /// Whether the body may keep or repeat an effect of a compound that has failed. An effect without an undo is meant
@@ -134,21 +139,21 @@ impl<'a> Search<'a> {
         after.does_harm(compound.first, repeats)
     }
 
-    /// Whether the effect of a call may still be there when the loop around it begins again at `head`.
-    pub(super) const fn lasts_until(
+    /// The nodes from `first` on at which the effect of a call that has completed may still be there.
+    pub(super) const fn lasting(
         definition: &'a Definition,
         layout: &'a Layout,
         notes: &'a [Note],
         call: usize,
-        head: usize,
-    ) -> bool {
+        first: usize,
+    ) -> States {
         let mut search = Search::new(definition, layout, notes, Mode::AfterFailure(call));
         let mut next = definition.successors(call, Follow::Done);
         while let Some(node) = next.pop() {
             search.add(node, Open { any: States::one(call), several: States::NONE });
         }
-        search.run(head, definition.nodes.len() - 1);
-        search.open[head].any.has(call)
+        search.run(first, definition.nodes.len() - 1);
+        search.reached
     }
 
     const fn does_harm(&self, compound: usize, repeats: bool) -> bool {

@@ -2,11 +2,12 @@
 //! macro can emit a warning. Each takes a node as it was written, so the call of a part stands for all nodes of the part.
 
 use super::Checked;
+use super::giving_up::latest;
 use super::open::{Compound, Search};
 use super::required::is_loop;
 use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
 use crate::definition::marks::{AGAIN, ANSWERS};
-use crate::definition::notes::Note;
+use crate::definition::notes::{Note, noted};
 use crate::definition::states::{Follow, States, nodes_where};
 use crate::definition::text::same_text;
 use crate::definition::{Definition, NodeKind, Returned};
@@ -21,6 +22,35 @@ impl Checked {
     pub(crate) const fn is_half_done(&self, index: usize, repeats: bool) -> bool {
         let Some(compound) = self.compound(index) else { return false };
         Search::is_half_done(self.definition, &self.analysis.layout, self.notes, &compound, repeats)
+    }
+
+    /// Whether the call, the part or the branches at `index` have an effect that no undo removes.
+    pub(crate) const fn stays(&self, index: usize) -> bool {
+        let (first, last) = match self.compound(index) {
+            Some(compound) => (compound.first, compound.last),
+            None => self.span(index),
+        };
+        nodes_where!(self.definition, kind if kind.family().lasting.is_some()).meets(States::range(first, last))
+    }
+
+    /// Whether `undo_on_error!` is a remedy there.
+    pub(crate) const fn can_be_undone(&self, index: usize) -> bool {
+        !self.stays(index)
+    }
+
+    /// Whether the block at `index` undoes an effect before it has made one, and the saga may go on after it has failed.
+    pub(crate) const fn undoes_an_outer_effect(&self, index: usize) -> bool {
+        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);
+        let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));
+        let own = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
+        let after_its_own = definition.reach(own, States::ALL.without(inside), Follow::Possible);
+        let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_its_own);
+        while let Some(undo) = undos.pop() {
+            if layout.can_fail_after(definition, block, undo) {
+                return definition.after(States::one(layout.last_of(block)), Follow::Possible).meets(ends);
+            }
+        }
+        false
     }
 
     /// Whether a compound that has failed may leave the effect of this call.
@@ -73,7 +103,11 @@ impl Checked {
     /// Whether a step of the `undo_on_error!` block at `index` can be refused after another one has completed, and the
     /// block never fails then.
     pub(crate) const fn never_undoes(&self, index: usize) -> bool {
-        let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);
+        self.hides_a_refusal(self.span(index).0)
+    }
+
+    pub(super) const fn hides_a_refusal(&self, block: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
         let inside = layout.inside(block);
         let refusable = nodes_where!(definition, kind if kind.can_be_refused() && kind.has_an_undo()).and(inside);
         let (mut calls, mut has_a_later_one) =
@@ -92,13 +126,73 @@ impl Checked {
 
     /// Whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
     pub(crate) const fn never_joins(&self, index: usize) -> bool {
-        let (definition, layout, fork) = (self.definition, &self.analysis.layout, self.span(index).0);
+        self.has_an_endless_branch(self.span(index).0)
+    }
+
+    const fn has_an_endless_branch(&self, fork: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
         let ends = layout.ends_of(fork);
         let joins = self.successors_of(ends);
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
         let unreached = ends.without(definition.reach(States::one(fork), ends, Follow::Possible));
         self.successors_of(unreached).covers(joins)
             && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
+    }
+
+    /// Whether a branch of a `join!` here can fail before it has waited for anything, while another one waits without a limit.
+    pub(crate) const fn waits_after_a_failure(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let mut joins = layout.forks.without(layout.races).without(layout.per_item).and(self.nodes(index));
+        while let Some(join) = joins.pop() {
+            let mut waits = noted!(self.notes, Note::Forever).and(layout.inside(join));
+            while let Some(wait) = waits.pop() {
+                let (others, outside) = (layout.other_branches(join, wait), States::ALL.without(layout.inside(join)));
+                let first = definition.successors(join, Follow::Possible).and(others);
+                let stop = outside.or(signals).or(layout.ends_of(join));
+                // A race around the wait may end it.
+                if layout.concurrent_with(wait, layout.races).is_empty()
+                    && definition.reach(first, stop, Follow::Possible).meets(outside)
+                    && !self.has_an_endless_branch(join)
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a branch of an `all!` here can fail on the signal for which each of them waits without a limit.
+    pub(crate) const fn waits_after_a_rejection(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
+        let mut forks = layout.per_item.without(layout.races).and(self.nodes(index));
+        while let Some(fork) = forks.pop() {
+            let (waits, outside) =
+                (noted!(self.notes, Note::Forever).and(layout.inside(fork)), States::ALL.without(layout.inside(fork)));
+            if layout.concurrent_with(fork, layout.races).is_empty()
+                && definition.reach(waits, outside.or(calls).or(layout.ends_of(fork)), Follow::Possible).meets(outside)
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether every turn starts an endless saga here, before it has learned anything new.
+    pub(crate) const fn detaches_in_each_turn(&self, index: usize) -> bool {
+        let (definition, start) = (self.definition, States::one(0));
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let news = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
+        let endless = nodes_where!(definition, kind @ NodeKind::Child { definition: saga, .. } if kind.is_detached() && saga.is_endless());
+        let mut starts = endless.and(self.nodes(index)).and(definition.reach(start, news, Follow::Done));
+        while let Some(node) = starts.pop() {
+            if !definition.reach(start, States::one(node), Follow::Possible).meets(ends) {
+                return true;
+            }
+        }
+        false
     }
 
     const fn successors_of(&self, mut nodes: States) -> States {
@@ -121,9 +215,31 @@ impl Checked {
     /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round only
     /// after a refusal, or if the macro says that it `is_a_retry`.
     pub(crate) const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
-        let (definition, happy) = (self.definition, self.without_refusals());
         let effects =
-            nodes_where!(definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
+            nodes_where!(self.definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
+        self.outlasts_an_iteration(effects, index, is_a_retry)
+    }
+
+    /// Whether a compensable step here stays when a search goes on to its next item. The flow cannot tell what a child or
+    /// a race has found, nor on which path a part has returned, so only a step counts that is always called.
+    pub(crate) const fn is_kept_by_a_search(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let (first, outside) = (States::one(self.span(index).0), States::ALL.without(nodes));
+        let mut steps = latest(nodes_where!(definition, NodeKind::Step(step) if step.is_compensable()).and(nodes));
+        let mut certain = States::NONE;
+        while let Some(step) = steps.pop() {
+            if layout.concurrent_with(step, layout.races).is_empty()
+                && !definition.reach(first, outside.with(step), Follow::Done).meets(outside)
+            {
+                certain = certain.with(step);
+            }
+        }
+        // Such a retry has a warning of its own.
+        self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
+    }
+
+    const fn outlasts_an_iteration(&self, effects: States, index: usize, is_a_retry: bool) -> bool {
+        let (definition, happy) = (self.definition, self.without_refusals());
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
         // A part reports its own loops, and its own failure has another warning.
         let heads = if self.is_half_done(index, true) { States::NONE } else { heads.without(self.nodes(index)) };
@@ -133,7 +249,7 @@ impl Checked {
             while let Some(head) = heads.pop() {
                 let stop = States::range(0, head).or(States::ALL.without(happy));
                 if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
-                    && Search::lasts_until(definition, &self.analysis.layout, self.notes, call, head)
+                    && Search::lasting(definition, &self.analysis.layout, self.notes, call, head).has(head)
                 {
                     return true;
                 }
@@ -161,6 +277,43 @@ impl Checked {
         false
     }
 
+    /// Whether a pivot is called for each item, and the turn ends at `index` whatever its results are, unless the saga does.
+    pub(crate) const fn repeats_all_items(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. });
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
+        let mut pivots = latest(layout.pivots.and(nodes_where!(definition, kind if kind.can_be_refused())));
+        while let Some(pivot) = pivots.pop() {
+            if !layout.concurrent_with(pivot, layout.per_item).is_empty()
+                && definition.after(States::one(pivot), Follow::Refused).meets(self.nodes(index))
+                && definition
+                    .reach(definition.successors(pivot, Follow::Done), calls.or(again), Follow::Done)
+                    .meets(ends)
+            {
+                return !self.retries_a_pivot(index, true);
+            }
+        }
+        false
+    }
+
+    /// Whether every path to the end of the turn at `index` has completed an effect that stays, and that another end of
+    /// the turn follows too. The macro asks this where only that other end advances a counter.
+    pub(crate) const fn repeats_the_turn(&self, index: usize, other: usize) -> bool {
+        let (definition, end) = (self.definition, self.span(index).0);
+        let kept = Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(end);
+        let effects = nodes_where!(definition, kind if kind.is_detached()).or(self.analysis.layout.pivots).or(kept);
+        let mut effects = latest(effects.and(States::range(0, end)));
+        while let Some(effect) = effects.pop() {
+            if self.has_completed_at(effect, end)
+                && definition.after(States::one(effect), Follow::Done).meets(self.nodes(other))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Whether a detached saga with a final effect is started here, and this saga may still be refused or time out.
     pub(crate) const fn detaches_too_early(&self, index: usize) -> bool {
         let (definition, pivots) = (self.definition, self.analysis.layout.pivots);
@@ -171,7 +324,12 @@ impl Checked {
         let mut nodes = self.nodes(index);
         while let Some(node) = nodes.pop() {
             if definition.nodes[node].kind.family().starts_a_final_effect {
-                let later = definition.after(States::one(node), Follow::Done);
+                let beside = self.analysis.layout.concurrent_with(node, self.analysis.layout.forks);
+                let later = definition.after(States::one(node), Follow::Done).or(definition.reach(
+                    beside,
+                    States::NONE,
+                    Follow::Possible,
+                ));
                 let may_time_out = definition.deadline.is_some()
                     && later.meets(waits)
                     && !stakes.is_empty()
@@ -213,7 +371,7 @@ impl Checked {
     /// Whether a wait here could take a signal that is meant for another branch.
     pub(crate) const fn shares_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
-        let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), self.noted(false));
+        let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), noted!(self.notes, Note::Chooses));
         let mut own = waits.and(nodes);
         while let Some(wait) = own.pop() {
             // A part reports its own branches. Of two waits, the later one is reported.
@@ -232,7 +390,19 @@ impl Checked {
         false
     }
 
-    /// Whether a branch of a repeated race takes a signal here, and may still lose while it handles it.
+    /// Whether a wait here matches a value that can only come from its arguments, or from those of its part.
+    pub(crate) const fn matches_a_value(&self, index: usize) -> bool {
+        let (definition, nodes) = (self.definition, self.nodes(index));
+        let sources = nodes_where!(
+            definition,
+            NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_) | NodeKind::Fork
+        );
+        let first =
+            definition.reach(States::one(self.span(index).0), sources.or(States::ALL.without(nodes)), Follow::Done);
+        first.and(nodes).meets(noted!(self.notes, Note::Matches))
+    }
+
+    /// Whether a branch of a race takes a signal here and may still lose, and the saga then waits for that signal again.
     pub(crate) const fn may_lose_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
         let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
@@ -249,8 +419,11 @@ impl Checked {
                     let outside = States::ALL.without(layout.inside(race));
                     let work = definition.reach(States::one(wait), outside, Follow::Done).without(outside);
                     let later = definition.after(States::one(layout.last_of(race)), Follow::Possible);
-                    if work.meets(effects)
-                        && (later.has(race) || later.meets(nodes_where!(definition, kind if kind.is_mark(AGAIN))))
+                    let signals = nodes_where!(definition, NodeKind::Signal { .. });
+                    let same =
+                        nodes_where!(definition, NodeKind::Signal { name, .. } if same_text(name, self.signal(wait)));
+                    if work.without(States::one(wait)).meets(effects.or(signals))
+                        && later.meets(same.or(nodes_where!(definition, kind if kind.is_mark(AGAIN))))
                     {
                         return true;
                     }
@@ -262,7 +435,7 @@ impl Checked {
 
     /// Whether a request is taken here, and no path answers one afterwards.
     pub(crate) const fn never_answers(&self, index: usize) -> bool {
-        let mut requests = self.noted(true).and(self.nodes(index));
+        let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
         while let Some(request) = requests.pop() {
             let answers = nodes_where!(self.definition, kind if kind.is_mark(ANSWERS));
             if !self.definition.after(States::one(request), Follow::Possible).meets(answers) {
@@ -270,18 +443,6 @@ impl Checked {
             }
         }
         false
-    }
-
-    /// The waits that take a request, or else those that say which signal they are for.
-    const fn noted(&self, requests: bool) -> States {
-        let (mut waits, mut notes) = (States::NONE, self.notes);
-        while let [note, others @ ..] = notes {
-            if let (Note::Request(wait), true) | (Note::Chooses(wait), false) = (note, requests) {
-                waits = waits.with(*wait as usize);
-            }
-            notes = others;
-        }
-        waits
     }
 }
 

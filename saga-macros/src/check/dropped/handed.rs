@@ -13,7 +13,7 @@ use syn::visit;
 use syn::{Expr, ExprAssign, ExprAwait, ExprCall, ExprMethodCall, Ident, Macro, Pat};
 
 /// Methods of a list that take one out of it.
-const ONE_OF_A_LIST: &[&str] = &["pop", "pop_back", "pop_front", "remove", "swap_remove"];
+pub(super) const ONE_OF_A_LIST: &[&str] = &["pop", "pop_back", "pop_front", "remove", "swap_remove"];
 
 /// Methods of a list or an iterator that give some of it, and drop the others.
 const SOME_OF_A_LIST: &[&str] = &[
@@ -70,7 +70,8 @@ impl Walk<'_> {
             && let Expr::Call(signal) = &*limit.receiver
             && ends_in(&signal.func, &["signal"])
         {
-            let answer = self.call(wait, Call { hears: Some(limit.method.span()), ..Call::default() });
+            let hears = Some((limit.method.span(), self.callees.wait_gives_an_answer(limit)));
+            let answer = self.call(wait, Call { hears, ..Call::default() });
             return Value { evidence: BTreeSet::from([answer]), ..Value::default() };
         }
         let Some((step, call)) = called(wait).filter(|(_, call)| is(call.args.first(), self.handle)) else {
@@ -185,7 +186,7 @@ impl Walk<'_> {
             Some(_) => Value { is_list: true, ..parts.pop().unwrap_or_default() },
             None => Value { parts, ..Value::default() },
         };
-        let call = Call { holds: Some(holds), ..Call::default() };
+        let call = Call { holds: Some(holds), left: settled, ..Call::default() };
         Value { answers: BTreeSet::from([self.call(mac, call)]), ..Value::default() }
     }
 
@@ -306,8 +307,7 @@ impl Walk<'_> {
             return Value::default();
         }
         if of(&["is_ok", "is_err", "is_some", "is_none"]) {
-            let hides = if holder.is_none() || on.collected.is_some() { on.answers } else { BTreeSet::new() };
-            return Value { hides, collected: on.collected, ..Value::default() };
+            return Value { hides: on.answers, collected: on.collected, ..Value::default() };
         }
         match holder {
             Some(name) if of(&["take", "replace"]) => {
@@ -353,6 +353,8 @@ impl Walk<'_> {
     }
 
     pub(super) fn assign(&mut self, assign: &ExprAssign) {
+        // In a loop, the right side may be the very call whose earlier effect has been undone.
+        let earlier = self.state.there.clone();
         let value = self.value(&assign.right);
         let right = assign.right.to_token_stream();
         let Expr::Path(path) = &*assign.left else { return self.state.settle(&value) };
@@ -363,7 +365,7 @@ impl Walk<'_> {
             self.state.names.remove(&moved.to_string());
         }
         let before = self.state.names.insert(name.to_string(), value.clone()).unwrap_or_default();
-        let lost = self.state.still_there(&before);
+        let lost = self.state.still_there(&before).filter(|call| earlier.contains_key(call));
         let is_none = right.to_string() == "None";
         if let Some(lost) = lost.filter(|_| {
             (!value.evidence.is_empty() || is_none)

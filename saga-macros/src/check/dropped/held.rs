@@ -5,7 +5,7 @@
 use super::sides::Sides;
 use crate::lint::Warning;
 use crate::messages;
-use proc_macro2::Span;
+use proc_macro2::{Span, TokenStream};
 use std::collections::{BTreeMap, BTreeSet};
 use syn::{Expr, Ident, Pat, PatTuple, Path};
 
@@ -29,8 +29,8 @@ pub(super) struct Call {
     pub(super) chosen_by: Option<Ident>,
     /// Whether a condition in the same `if` may drop its evidence.
     pub(super) under_a_condition: bool,
-    /// Where it waits for a message: it is no step, and what it gives is the answer.
-    pub(super) hears: Option<Span>,
+    /// For a wait: its place, and the condition under which its value is an answer.
+    pub(super) hears: Option<(Span, TokenStream)>,
 }
 
 /// What an expression may be.
@@ -192,6 +192,8 @@ impl State {
             None => Value { evidence: BTreeSet::from([*call]), ..Value::default() },
         };
         let new = answers.iter().map(of).fold(Value::default(), Value::and);
+        // An earlier test of the same result may have followed its refusal.
+        self.there.retain(|_, refused| refused.is_none_or(|call| !answers.contains(&call)));
         self.there.extend(new.all().into_iter().map(|call| (call, None)));
         self.standing.extend(new.all().into_iter().filter(|call| !calls[*call].on.is_empty()));
         Value { answers: BTreeSet::new(), ..answer }.and(new)
@@ -287,12 +289,12 @@ impl State {
 
     /// The value has another form than the pattern.
     pub(super) fn bind_not(&mut self, calls: &[Call], pat: &Pat, value: &Value) {
-        if !value.parts.is_empty() {
+        if variant(pat).is_some_and(|name| name == "Ok" || name == "Some") {
+            self.is_none(calls, value);
+        } else if !value.parts.is_empty() {
             let mut sides = Sides::of(value.parts.len());
             sides.take(pat);
             self.unnamed(calls, value, &sides);
-        } else if variant(pat).is_some_and(|name| name == "Ok" || name == "Some") {
-            self.is_none(calls, value);
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a statement drops or a name hides: evidence, refusals, and the answers of people and of questions.
 
+use super::handed::ONE_OF_A_LIST;
 use super::held::{CallId, Value};
 use super::sides::Sides;
 use super::syntax::{ends_in, gives_a_result};
@@ -7,24 +8,25 @@ use super::{Reading, Walk};
 use crate::messages;
 use crate::model::{Branches, child_called, is_first, mentions};
 use proc_macro2::TokenStream;
-use quote::ToTokens;
+use quote::{ToTokens, quote};
 use std::collections::BTreeMap;
 use syn::spanned::Spanned;
 use syn::{Block, Expr, Ident, Pat, Stmt};
 
 impl Walk<'_> {
-    /// Warns of evidence that a variable held, and gives to nobody: `best.replace(slot);`.
+    /// Warns of evidence that a variable held, and gives to nobody: `best.replace(slot);`, `slots.remove(0);`.
     pub(super) fn replaced(&mut self, expr: &Expr, dropped: &Value) {
         let Expr::MethodCall(call) = expr else { return };
-        if let Some(effect) = self.state.still_there(dropped)
-            && (call.method == "replace" || call.method == "take")
+        if let Some(effect) = dropped.all().into_iter().find(|call| self.state.there.contains_key(call))
+            && ONE_OF_A_LIST.iter().chain(&["replace", "take"]).any(|name| call.method == name)
             && self.reading == Reading::First
         {
-            self.warn(
-                call.method.span(),
-                effect,
-                messages::evidence_replaced(&call.receiver, &call.method, self.handle),
-            );
+            let warning = if call.method == "remove" || call.method == "swap_remove" {
+                messages::evidence_removed(&call.method, self.handle)
+            } else {
+                messages::evidence_replaced(&call.receiver, &call.method, self.handle)
+            };
+            self.warn(call.method.span(), effect, warning);
         }
     }
 
@@ -59,8 +61,14 @@ impl Walk<'_> {
             self.errors.warn(fork.mac.path.span(), messages::ANSWERS_DROPPED);
         } else if let Some(at) = dropped.decided {
             self.errors.warn(at, messages::RACE_RESULT_DROPPED);
-        } else if let Some(at) = given.iter().find_map(|call| self.calls[*call].hears) {
-            self.errors.warn(at, messages::ANSWER_DROPPED);
+        } else if let waits @ [_, ..] =
+            &given.iter().filter_map(|call| self.calls[*call].hears.clone()).collect::<Vec<_>>()[..]
+        {
+            // One warning, at the first wait that gives an answer.
+            for (number, (at, is_answer)) in waits.iter().enumerate() {
+                let earlier = waits[..number].iter().map(|(_, is_answer)| is_answer);
+                self.errors.warn_if(*at, &quote!((#is_answer) #(&& !(#earlier))*), messages::ANSWER_DROPPED);
+            }
         } else {
             for (is_answer, name) in given.iter().filter_map(|call| self.asks(*call)).collect::<Vec<_>>() {
                 self.errors.warn_if(name.span(), &is_answer, messages::answer_dropped(&name));

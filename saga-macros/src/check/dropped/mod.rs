@@ -374,6 +374,17 @@ impl Walk<'_> {
                 let warning = messages::left_after_refusal(name, &step.segments[step.segments.len() - 1].ident);
                 return self.errors.warn_if(at, &quote!(#is_evidence && #can_fail), warning);
             }
+            (Some(None), _, Some(name))
+                if let Some(made_by) = &self.calls[call].step
+                    && let Some(taker) = self
+                        .calls
+                        .iter()
+                        .filter(|taker| taker.left.contains(&call))
+                        .find_map(|taker| taker.step.as_ref()) =>
+            {
+                let (is_evidence, can_fail) = (self.callees.gives_evidence(made_by), self.callees.can_fail(taker));
+                return self.errors.warn_if(at, &quote!(#is_evidence && #can_fail), messages::left_after_failure(name));
+            }
             _ => return,
         };
         self.warn(at, call, &words);

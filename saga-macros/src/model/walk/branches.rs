@@ -103,8 +103,13 @@ impl Walk<'_> {
                     bindings::names(item).iter().for_each(|name| _ = walk.holding.remove(name));
                     walk.bind_evidence(item, list.item());
                     let outer = walk.loop_names.len();
-                    walk.loop_names.extend(bindings::names(item));
+                    // Each iteration of a loop around the same items does the same work.
+                    if walk.scopes.is_empty() || !walk.repeats(items) || walk.uses_a_changeable(items) {
+                        walk.loop_names.extend(bindings::names(item));
+                    }
+                    let around = walk.item_names.replace([bindings::names(item), bindings::all_names(branch)].concat());
                     let end = walk.branch_of(branch, fork, none, &mut failed, &mut values);
+                    walk.item_names = around;
                     walk.loop_names.truncate(outer);
                     end
                 });
@@ -195,7 +200,10 @@ impl Walk<'_> {
         let scopes = std::mem::take(&mut self.scopes);
         self.branch_ends.push(Outcome::default());
         let mark = self.values.len();
+        let outer = std::mem::replace(&mut self.scope_start, self.graph.nodes.len());
         let tail = self.block(block, vec![exit(fork)]);
+        self.scope_start = outer;
+        self.returns_a_part(&tail);
         let ended = self.branch_ends.pop().unwrap_or_default();
         // A branch that returns early may leave out what it has made.
         let holds =

@@ -3,6 +3,7 @@
 use super::evidence::{Holds, settle};
 use super::{Reading, Scope, Walk, exit, label_all};
 use crate::model::bindings::{all_names, names};
+use crate::model::calls::since_number;
 use crate::model::conditional;
 use crate::model::graph::{Exit, Frontier, Kind, Outcome, label};
 use crate::model::jumps;
@@ -17,6 +18,9 @@ use syn::{
 
 impl Walk<'_> {
     pub(super) fn branch(&mut self, branch: &ExprIf, from: Frontier) -> Outcome {
+        if let (Expr::Unary(not), None) = (&*branch.cond, &branch.else_branch) {
+            self.graph.removing.extend(since_number(&not.expr));
+        }
         let known = self.graph.nodes.len();
         let leaves = jumps::in_block(&branch.then_branch, 0)
             || branch.else_branch.as_ref().is_some_and(|(_, otherwise)| jumps::in_expr(otherwise));
@@ -231,6 +235,9 @@ impl Walk<'_> {
         let mut ends = if sure && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
         self.graph.connect(end, head);
         settle(&mut ends, &self.drained(&list, head, head));
+        if !matches!(*cycle.expr, Expr::Range(_)) && !self.uses_a_changeable(&cycle.body) {
+            self.graph.stateless_loops.push(head);
+        }
         self.graph.loop_ends.extend(ends.iter().map(|end| (head, end.clone())));
         let mut outcome = self.exit_scope();
         outcome.other.extend(ends);

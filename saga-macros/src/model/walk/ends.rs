@@ -4,9 +4,9 @@ use super::evidence::Holds;
 use super::{Walk, exit};
 use crate::messages;
 use crate::model::calls::{called, is_handle, plain};
-use crate::model::graph::{Exit, Frontier, Kind, On, Outcome, Returned, Source};
+use crate::model::graph::{Exit, Frontier, Kind, NextInput, On, Outcome, Returned, Source};
 use quote::{ToTokens, quote};
-use syn::Expr;
+use syn::{BinOp, Expr};
 
 impl Walk<'_> {
     pub(super) fn question(&mut self, attempt: &syn::ExprTry, from: Frontier) -> Outcome {
@@ -28,15 +28,22 @@ impl Walk<'_> {
         if !self.branch_ends.is_empty() {
             self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
         }
-        let is_passed_on = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
-            let value = match plain(argument) {
-                Expr::MethodCall(call) if call.method == "clone" => &*call.receiver,
-                value => value,
-            };
-            matches!((value, parameter), (Expr::Path(value), Some(parameter)) if value.path.is_ident(parameter))
+        let next_input = |(argument, parameter): (&Expr, &Option<syn::Ident>)| {
+            let is_parameter = |value: &Expr| matches!((plain(value), parameter), (Expr::Path(value), Some(parameter)) if value.path.is_ident(parameter));
+            match plain(argument) {
+                Expr::MethodCall(call) if call.method == "clone" && is_parameter(&call.receiver) => NextInput::Same,
+                Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_) | BinOp::Sub(_)) && is_parameter(&sum.left) => {
+                    NextInput::Advanced
+                }
+                value if is_parameter(value) => NextInput::Same,
+                _ => NextInput::Other,
+            }
         };
-        let has_same_input = matches!(start.map(plain), Some(Expr::Call(start)) if start.args.iter().zip(&self.parameters).all(is_passed_on));
-        let node = self.graph.place(Kind::Again { has_same_input }, at.to_token_stream(), from);
+        let inputs = match start.map(plain) {
+            Some(Expr::Call(start)) => start.args.iter().zip(&self.parameters).map(next_input).collect(),
+            _ => vec![NextInput::Other],
+        };
+        let node = self.graph.place(Kind::Again { inputs }, at.to_token_stream(), from);
         self.leave(Returned::Ok, quote!(), vec![exit(node)]);
         Outcome::default()
     }
@@ -70,6 +77,7 @@ impl Walk<'_> {
 
     /// The body returns this value.
     pub(super) fn returns(&mut self, value: Outcome, at: &proc_macro2::TokenStream) {
+        self.returns_a_part(&value);
         let Outcome { ok, err, other } = value;
         self.leave(Returned::Ok, at.clone(), ok);
         self.leave(Returned::Err, at.clone(), err);

@@ -218,7 +218,7 @@ fn is_ok_or_some(function: &Expr) -> bool {
     result_variant(function) == Some(true) || matches!(function, Expr::Path(path) if path.path.is_ident("Some"))
 }
 
-fn address(expr: &Expr) -> usize {
+pub(super) fn address(expr: &Expr) -> usize {
     std::ptr::from_ref(expr).addr()
 }
 

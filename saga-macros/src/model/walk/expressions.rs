@@ -117,7 +117,7 @@ impl Walk<'_> {
     }
 
     fn evaluated(&mut self, expr: &Expr, from: Frontier) -> Outcome {
-        if let Some(outcome) = self.precisely(expr, &from) {
+        if let Some(outcome) = self.giving_up(expr, &from).or_else(|| self.precisely(expr, &from)) {
             return outcome;
         }
         match expr {

@@ -11,6 +11,7 @@ mod control;
 mod ends;
 mod evidence;
 mod expressions;
+mod giving_up;
 mod macros;
 mod races;
 mod sides;
@@ -56,7 +57,7 @@ pub(super) struct Around<'a> {
 /// What a body was read into.
 pub(super) struct Read {
     pub(super) graph: Graph,
-    /// The precise reading, where it differs.
+    /// The second reading, where it differs.
     pub(super) precise: Option<Graph>,
     pub(super) placed: Placed,
     /// Whether it means something that it does not say: see `spelled_out`.
@@ -71,6 +72,10 @@ pub(super) struct Walk<'a> {
     pub(super) reading: Reading,
     /// Whether the precise reading may tell more.
     pub(super) tells_more: bool,
+    /// Whether this reading has a node at each place where the body may give up without an error.
+    pub(super) marks_giving_up: bool,
+    /// Whether there is such a place.
+    pub(super) may_give_up: bool,
     pub(super) errors: &'a mut Errors,
     /// The name of the saga itself.
     pub(super) saga: Ident,
@@ -82,6 +87,10 @@ pub(super) struct Walk<'a> {
     pub(super) scopes: Vec<Scope>,
     /// Where the branches around this place end by `?` and `return`, the innermost last.
     pub(super) branch_ends: Vec<Outcome>,
+    /// The first node of the innermost branch, or else of the body.
+    pub(super) scope_start: usize,
+    /// The addresses of the expressions that name a failure in the value that is being read. They are on the side of `Err`.
+    pub(super) failures: Vec<usize>,
     /// Variables that hold the result of a call, by the nodes of these calls.
     pub(super) results: HashMap<String, Vec<usize>>,
     /// For the precise reading: on which side the value of a variable is, on the way that is being read.
@@ -101,6 +110,8 @@ pub(super) struct Walk<'a> {
     pub(super) rebound: Vec<String>,
     /// The names that a macro may bind in a way that the walk does not see.
     opaque: Vec<String>,
+    /// The variables that are declared `mut`.
+    pub(super) changeable: Vec<String>,
     has_a_break: bool,
     /// The parameters of a part that are evidence, each with its step.
     given_evidence: HashMap<String, syn::Type>,
@@ -121,6 +132,8 @@ pub(super) struct Walk<'a> {
     pub(super) krate: &'a syn::Path,
     /// The parameters after the handle; `None` for one that the body may change.
     pub(super) parameters: Vec<Option<Ident>>,
+    /// The names that the innermost branch for each item binds, if this place is in one.
+    pub(super) item_names: Option<Vec<String>>,
     /// The names that the loops around this place bind.
     pub(super) loop_names: Vec<String>,
     /// Variables that are evidence if a condition holds: they come from a part, or are a parameter of this one.
@@ -157,16 +170,20 @@ impl<'a> Walk<'a> {
         let mut walk = Walk::new(Reading::Recorded, around, body, errors);
         walk.placed = placed;
         walk.whole(body);
-        let Walk { graph, placed, tells_more, leaves_out, is_half_typed, .. } = walk;
-        let precise = tells_more.then(|| {
+        let Walk { graph, placed, tells_more, may_give_up, leaves_out, is_half_typed, .. } = walk;
+        let read_again = |marks_giving_up: bool| {
             // The mistakes have been reported.
             let mut errors = Errors::default();
-            let mut walk = Walk::new(Reading::Precise, around, body, &mut errors);
+            // The marks alone must not make the rules for errors stricter.
+            let reading = if tells_more { Reading::Precise } else { Reading::Recorded };
+            let mut walk = Walk { marks_giving_up, ..Walk::new(reading, around, body, &mut errors) };
             walk.graph.paths.clone_from(&graph.paths);
             walk.whole(body);
-            walk.graph
-        });
-        let precise = precise.filter(|precise| precise.nodes.len() <= MOST_STATES && !precise.is_like(&graph));
+            Some(walk.graph).filter(|graph| graph.nodes.len() <= MOST_STATES)
+        };
+        let marked = (tells_more || may_give_up).then(|| read_again(true)).flatten();
+        let precise = marked.or_else(|| tells_more.then(|| read_again(false)).flatten());
+        let precise = precise.filter(|precise| !precise.is_like(&graph));
         Read { graph, precise, placed, leaves_out, is_half_typed }
     }
 
@@ -187,6 +204,8 @@ impl<'a> Walk<'a> {
             graph: Graph::default(),
             reading,
             tells_more: false,
+            marks_giving_up: false,
+            may_give_up: false,
             errors,
             saga: around.signature.ident.clone(),
             handle: around.handle.to_owned(),
@@ -194,6 +213,8 @@ impl<'a> Walk<'a> {
             is_part: around.is_part,
             scopes: Vec::new(),
             branch_ends: Vec::new(),
+            scope_start: 0,
+            failures: Vec::new(),
             results: HashMap::new(),
             sides: HashMap::new(),
             given: HashMap::new(),
@@ -203,6 +224,9 @@ impl<'a> Walk<'a> {
             done: std::collections::HashSet::new(),
             rebound: not_followed(reading, body),
             opaque: bindings::bound_out_of_sight(body, around.handle),
+            changeable: bindings::changeable(
+                [around.signature.to_token_stream(), body.to_token_stream()].into_iter().collect(),
+            ),
             has_a_break: follows_evidence && mentions(body.to_token_stream(), "break"),
             given_evidence: HashMap::new(),
             declared: bindings::declared(body),
@@ -215,6 +239,7 @@ impl<'a> Walk<'a> {
             awaited_a_compound: false,
             krate: around.krate,
             parameters: around.signature.inputs.iter().skip(1).map(unchanged).collect(),
+            item_names: None,
             loop_names: Vec::new(),
             perhaps_done: HashMap::new(),
             follows_evidence,

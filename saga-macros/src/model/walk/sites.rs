@@ -7,9 +7,9 @@ use crate::model::branches::{Branches, is_block, is_half_typed};
 use crate::model::calls::{
     WAITS, base_of, has_closure_with, is_handle, makes_a_value, plain, result_variant, saga_of, takes_handle,
 };
-use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Site};
+use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site};
 use crate::model::jumps;
-use crate::model::tokens::mentions;
+use crate::model::tokens::{mentions, uses};
 use crate::source;
 use proc_macro2::TokenStream;
 use quote::ToTokens;
@@ -84,8 +84,13 @@ impl Walk<'_> {
     }
 
     /// Whether a call uses no variable of the loops around it.
-    fn repeats(&self, call: &impl ToTokens) -> bool {
-        !self.loop_names.iter().any(|name| mentions(call.to_token_stream(), name))
+    pub(super) fn repeats(&self, call: &impl ToTokens) -> bool {
+        !self.loop_names.iter().any(|name| uses(call, name))
+    }
+
+    /// Whether these tokens use a variable that is declared `mut`.
+    pub(super) fn uses_a_changeable(&self, tokens: &impl ToTokens) -> bool {
+        self.changeable.iter().any(|name| uses(tokens, name))
     }
 
     /// Sets `placed` to the node of a call whose value is a `Result`.
@@ -124,8 +129,13 @@ impl Walk<'_> {
             self.errors.at(function, messages::CALLED_BY_VALUE);
             return Outcome::unknown(from);
         }
-        for argument in call.args.iter().skip(1).chain(chained.iter().rev().flat_map(|call| &call.args)) {
-            from = self.expr(argument, from).all();
+        let answers = function.path.segments.last().is_some_and(|last| last.ident == "answer_request");
+        for (number, argument) in
+            call.args.iter().chain(chained.iter().rev().flat_map(|call| &call.args)).enumerate().skip(1)
+        {
+            let reported =
+                if answers && number == 2 { self.reported(argument, &from, argument, Report::Answered) } else { None };
+            from = reported.unwrap_or_else(|| self.expr(argument, from).all());
         }
         let mut path = function.path.clone();
         let mut generics = path.segments.last_mut().and_then(|last| match std::mem::take(&mut last.arguments) {
@@ -167,6 +177,11 @@ impl Walk<'_> {
         let at = child.map_or_else(|| function.to_token_stream(), ToTokens::to_token_stream);
         let child = child.map(|saga| self.graph.path(saga));
         let chooses = chained.iter().any(|call| call.method == "matching" || call.method == "any");
+        let is_forever = chained.iter().any(|call| call.method == "forever");
+        let matching = chained.iter().find(|call| call.method == "matching");
+        let (matches, values) = (matching.is_some(), matching.map_or(&call.args, |matching| &matching.args));
+        let is_alike_for_all_items =
+            self.item_names.as_ref().is_some_and(|names| !names.iter().any(|name| uses(values, name)));
         let bounded = generics.is_none() || chained.len() > usize::from(chooses);
         let undone = match (is(&["undo"]), call.args.get(1).map(plain)) {
             (true, Some(Expr::Path(evidence))) => evidence
@@ -190,8 +205,19 @@ impl Walk<'_> {
         let undone: Vec<Option<usize>> =
             undone.iter().map(|step| step.as_ref().map(|step| self.graph.path(step))).collect();
         let repeats = self.repeats(call);
-        let site =
-            |undone| Site { path, bounded, chooses, generics: generics.clone(), child, undone, is_part, repeats };
+        let site = |undone| Site {
+            path,
+            bounded,
+            chooses,
+            matches,
+            is_alike_for_all_items,
+            is_forever,
+            generics: generics.clone(),
+            child,
+            undone,
+            is_part,
+            repeats,
+        };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
         *placed = (!value_is_plain).then_some(node);
         self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));

@@ -1,0 +1,182 @@
+//! Marks the places where a body, a part or a branch may report a failure without an error: in `Ok(None)`,
+//! `Ok(Declined)`, or the answer to a request.
+//!
+//! Each becomes a node of the second reading, so that the flow analysis can tell which effects are open there.
+
+use super::evidence::address;
+use super::sides::certain;
+use super::{Walk, exit};
+use crate::model::calls::{plain, result_variant};
+use crate::model::failures::names_a_failure;
+use crate::model::graph::{Exit, Frontier, GivingUp, Kind, On, Outcome, Report};
+use crate::model::jumps;
+
+use crate::model::tokens::mentions;
+use quote::{ToTokens, quote};
+use syn::{Expr, Lit};
+
+impl Walk<'_> {
+    /// Walks `Ok(value)` if the value may report a failure, and such a failure inside that value.
+    pub(super) fn giving_up(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
+        if self.failures.contains(&address(expr)) && !jumps::in_expr(expr) {
+            return Some(Outcome { err: from.clone(), ..Outcome::default() });
+        }
+        let Expr::Call(call) = expr else { return None };
+        let value = call.args.first().filter(|_| result_variant(&call.func) == Some(true))?;
+        Some(Outcome { ok: self.reported(value, from, expr, Report::Returned)?, ..Outcome::default() })
+    }
+
+    /// Walks a value that is returned in `Ok`, or answers a request, if it may report a failure.
+    pub(super) fn reported(&mut self, value: &Expr, from: &Frontier, at: &Expr, how: Report) -> Option<Frontier> {
+        let has_calls = (self.scope_start..self.graph.nodes.len()).any(|node| self.graph.is_site(node));
+        if !has_calls || from.is_empty() {
+            return None;
+        }
+        let failures: Vec<usize> =
+            tails(value).into_iter().filter(|tail| self.reports_a_failure(tail)).map(address).collect();
+        let is_named = !failures.is_empty();
+        let is_neutral =
+            how == Report::Returned && !is_named && is_constant(value) && from.iter().all(|exit| self.is_setback(exit));
+        let may_fail = is_named || is_neutral || tails(value).into_iter().any(is_status);
+        self.may_give_up |= may_fail;
+        // Otherwise such a value is not walked, and its `unwrap` is no way out of the body.
+        let unwraps =
+            !jumps::in_expr(value) && ["unwrap", "expect"].iter().any(|name| mentions(value.to_token_stream(), name));
+        if !self.marks_giving_up || unwraps && !self.reports_a_failure(value) {
+            return None;
+        }
+        let Outcome { ok, err, other } = match plain(value) {
+            _ if is_neutral || self.reports_a_failure(value) && !jumps::in_expr(value) => {
+                Outcome { err: from.clone(), ..Outcome::default() }
+            }
+            Expr::Path(path) => self.variable(path.path.get_ident()?, from.clone()),
+            _ if may_fail => {
+                let outer = std::mem::replace(&mut self.failures, failures);
+                let outcome = self.expr(value, from.clone());
+                self.failures = outer;
+                outcome
+            }
+            _ => return None,
+        };
+        // A result that was looked at long ago has been handled.
+        let (mut failed, handled): (Frontier, Frontier) =
+            err.into_iter().partition(|exit| is_named || self.is_setback(exit));
+        if is_status(value) {
+            failed.extend(other.iter().filter(|exit| self.is_wait(exit.from)).cloned());
+        }
+        let mut ends = [ok, other, handled].concat();
+        if !failed.is_empty() {
+            let node = self.graph.place(Kind::Branch("gives up".to_owned()), quote!(), failed);
+            let report = if is_neutral { Report::Neutral } else { how };
+            self.graph.giving_up.push(GivingUp { node, at: at.to_token_stream(), report });
+            ends.push(exit(node));
+        }
+        Some(ends)
+    }
+
+    /// A value that names evidence tells the caller of its effect, and so does not count.
+    fn reports_a_failure(&self, value: &Expr) -> bool {
+        is_failure(value) && !self.done.iter().any(|name| mentions(value.to_token_stream(), name))
+    }
+
+    /// Marks the calls of parts whose result is returned as it is: where such a part gives up, its caller does.
+    pub(super) fn returns_a_part(&mut self, value: &Outcome) {
+        for exit in value.ok.iter().filter(|exit| value.err.iter().any(|failed| failed.from == exit.from)) {
+            let node = &self.graph.nodes[exit.from];
+            if matches!(&node.kind, Kind::Site(site) if site.is_part) {
+                self.graph.giving_up.push(GivingUp { node: exit.from, at: node.at.clone(), report: Report::Returned });
+            }
+        }
+    }
+
+    /// Whether the flow gets here because a call was refused, or by one of the outcomes of a wait.
+    fn is_setback(&self, exit: &Exit) -> bool {
+        exit.on == On::Refused || self.is_wait(exit.from) && !exit.label.is_empty()
+    }
+
+    fn is_wait(&self, node: usize) -> bool {
+        matches!(&self.graph.nodes[node].kind, Kind::Site(site) if site.generics.is_some())
+    }
+}
+
+/// The expressions that may give the value of this one.
+fn tails(value: &Expr) -> Vec<&Expr> {
+    fn of_block(block: &syn::Block) -> Vec<&Expr> {
+        match block.stmts.last() {
+            Some(syn::Stmt::Expr(last, None)) => tails(last),
+            _ => Vec::new(),
+        }
+    }
+    match plain(value) {
+        Expr::Block(block) => of_block(&block.block),
+        Expr::If(choice) => {
+            let otherwise = choice.else_branch.iter().flat_map(|(_, otherwise)| tails(otherwise));
+            of_block(&choice.then_branch).into_iter().chain(otherwise).collect()
+        }
+        Expr::Match(choice) => choice.arms.iter().flat_map(|arm| tails(&arm.body)).collect(),
+        value => vec![value],
+    }
+}
+
+/// `None`, `false`, `Err(..)`, or a variant or a text that names a failure.
+fn is_failure(value: &Expr) -> bool {
+    let last_name = |path: &syn::Path| path.segments.last().map(|last| last.ident.to_string());
+    let variant = |path: &syn::Path| last_name(path).filter(|name| name.starts_with(char::is_uppercase));
+    let name = match plain(value) {
+        Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
+        Expr::Lit(_) | Expr::Path(_) if let Some(side) = certain(value) => return !side,
+        Expr::Path(path) => variant(&path.path),
+        Expr::Struct(literal) => variant(&literal.path),
+        Expr::Call(call) => return is_failure(&call.func),
+        Expr::MethodCall(call) if is_conversion(call) => return is_failure(&call.receiver),
+        _ => None,
+    };
+    name.is_some_and(|name| names_a_failure(&name))
+}
+
+fn is_conversion(call: &syn::ExprMethodCall) -> bool {
+    ["into", "to_owned", "to_string"].iter().any(|name| call.method == name)
+}
+
+/// Whether the value only says whether a step or a wait has succeeded.
+fn is_status(value: &Expr) -> bool {
+    matches!(plain(value), Expr::MethodCall(call) if ["is_ok", "is_some", "ok"].iter().any(|name| call.method == name))
+}
+
+/// Whether the value says nothing about the run.
+fn is_constant(value: &Expr) -> bool {
+    match plain(value) {
+        Expr::Lit(_) => certain(value).is_none(),
+        Expr::Tuple(unit) => unit.elems.is_empty(),
+        Expr::Macro(list) => list.mac.tokens.is_empty(),
+        Expr::Call(call) => call.args.is_empty(),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_recognized_by_whole_words() {
+        let is = |text: &str| is_failure(&syn::parse_str(text).unwrap());
+        let failures = [
+            "None",
+            "false",
+            "Err(why)",
+            "Status::SoldOut",
+            "NoDriver",
+            "End::PaymentFailed { why }",
+            "\"timed out\".into()",
+        ];
+        for text in failures {
+            assert!(is(text), "{text}");
+        }
+        for text in
+            ["true", "Some(1)", "Status::Notified", "CheckedOut", "cancelled", "cancel(order)", "Terraform", "()"]
+        {
+            assert!(!is(text), "{text}");
+        }
+    }
+}

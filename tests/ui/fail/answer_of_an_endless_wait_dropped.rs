@@ -1,0 +1,11 @@
+#![deny(deprecated)]
+use saga_tests::prelude::*;
+
+#[saga(version = 1, owner = "me")]
+pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
+    signal::<Decision>(cx).forever().await;
+    publish(cx, 1).await?;
+    Ok(())
+}
+
+fn main() {}
