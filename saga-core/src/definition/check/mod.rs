@@ -4,7 +4,6 @@
 //! the nodes, with sets of nodes as its values. `rules` finds errors, `warnings` what may be right and seldom is, and
 //! `messages` has the texts of the errors.
 
-mod giving_up;
 mod layout;
 mod messages;
 mod open;

@@ -3,9 +3,10 @@
 //!
 //! The flow does not know which values lead to which paths, so these rules rely only on what holds on every path.
 
-use super::Checked;
-use super::open::Search;
+use super::latest;
 use crate::contract::Reversibility;
+use crate::definition::check::Checked;
+use crate::definition::check::open::Search;
 use crate::definition::notes::{Note, noted};
 use crate::definition::states::{Follow, States, nodes_where};
 use crate::definition::{NodeKind, Returned};
@@ -191,12 +192,4 @@ impl Checked {
         }
         setbacks
     }
-}
-
-/// The last few of these calls. Each costs a pass over the definition, and one is enough for a warning.
-pub(super) const fn latest(mut calls: States) -> States {
-    while calls.len() > 8 {
-        calls.pop();
-    }
-    calls
 }
