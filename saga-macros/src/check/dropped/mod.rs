@@ -4,6 +4,7 @@
 
 mod handed;
 mod held;
+mod loops;
 mod lost;
 mod sides;
 mod syntax;
@@ -14,6 +15,7 @@ use crate::lint::Warning;
 use crate::messages;
 use crate::model::{Branches, arguments, cover, evidence_in, mentions};
 use held::{Call, CallId, State, Value};
+use loops::Jumps;
 use proc_macro2::Span;
 use quote::{ToTokens, quote};
 use sides::Sides;
@@ -21,7 +23,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Block, Expr, Ident, Lifetime, Local, Pat, Path, Stmt};
+use syn::{Block, Expr, Ident, Local, Pat, Path, Stmt};
 use syntax::{bound_in, cases, declared, ends_in, says_no, without_calls};
 
 /// Warns of effects that a body leaves behind. `part` is its signature, if it is that of a part.
@@ -65,22 +67,6 @@ enum Reading {
     Second,
     /// The first turn of a loop: the next one begins with what it leaves.
     Quiet,
-}
-
-/// A loop, or a block with a name: where `break` and `continue` lead.
-struct Jumps {
-    label: Option<Lifetime>,
-    before: State,
-    /// Behind it, and what it gives.
-    broken: Option<(State, Value)>,
-    /// At the next turn.
-    again: Option<State>,
-    /// What the loop goes through: the rest of it stays where the loop is left early.
-    items: BTreeSet<CallId>,
-    /// The list that each turn takes one out of, `while let Some(slot) = slots.pop()`: the others are still in it.
-    rest: BTreeSet<CallId>,
-    /// What a turn gives away that was made before the loop.
-    given: BTreeSet<CallId>,
 }
 
 struct Walk<'a> {
@@ -426,70 +412,11 @@ impl Walk<'_> {
             Expr::Call(call) => return self.called(call),
             Expr::MethodCall(call) => return self.method(call),
             Expr::Assign(assign) => self.assign(assign),
-            Expr::Loop(turns) => {
-                self.turns(turns.label.as_ref().map(|label| &label.name), |walk| {
-                    walk.turn(&turns.body);
-                    None
-                });
-                return self.leave(Value::default());
-            }
-            Expr::While(turns) => {
-                self.turns(turns.label.as_ref().map(|label| &label.name), |walk| {
-                    let rest = walk.list_that_shrinks(&turns.cond);
-                    let otherwise = walk.condition(&turns.cond);
-                    if let Some(jumps) = walk.jumps.last_mut() {
-                        jumps.rest = rest;
-                    }
-                    walk.turn(&turns.body);
-                    Some(otherwise)
-                });
-                self.leave(Value::default());
-            }
-            Expr::ForLoop(turns) => {
-                let list = self.value(&turns.expr);
-                let items = Value { is_list: false, ..list.clone() };
-                self.turns(turns.label.as_ref().map(|label| &label.name), |walk| {
-                    let mut otherwise = walk.state.clone();
-                    if let Some(jumps) = walk.jumps.last_mut().filter(|_| list.is_list) {
-                        jumps.items = list.all();
-                    }
-                    walk.state.bind(&mut walk.calls, &turns.pat, items.clone());
-                    walk.turn(&turns.body);
-                    crate::model::names(&turns.pat).iter().for_each(|name| _ = walk.state.names.remove(name));
-                    // Where there is no turn, there is no such effect.
-                    let settled = |call: &CallId| !walk.state.over && !walk.state.there.contains_key(call);
-                    for call in items.all().iter().filter(|call| settled(call)) {
-                        otherwise.there.remove(call);
-                        otherwise.standing.remove(call);
-                    }
-                    Some(otherwise)
-                });
-                self.leave(Value::default());
-            }
-            Expr::Break(jump) => {
-                let value = jump.expr.as_ref().map(|value| self.value(value)).unwrap_or_default();
-                let rest = self.target(jump.label.as_ref()).map(|target| target.rest.clone()).unwrap_or_default();
-                self.state.there.extend(rest.into_iter().map(|call| (call, None)));
-                let mut state = std::mem::replace(&mut self.state, State { over: true, ..State::default() });
-                if let Some(target) = self.target(jump.label.as_ref()) {
-                    state.passed_over.extend(&target.items);
-                    target.broken = Some(match target.broken.take() {
-                        None => (state, value),
-                        Some((before, other)) => (before.or(state), other.and(value)),
-                    });
-                }
-            }
-            Expr::Continue(jump) => {
-                if let Some(before) = self.target(jump.label.as_ref()).map(|target| target.before.clone()) {
-                    let gone = self.gone_with_the_turn(&before);
-                    self.stays(jump.span(), |_, call| gone.contains(&call));
-                    gone.iter().for_each(|call| _ = self.state.there.remove(call));
-                }
-                let state = std::mem::replace(&mut self.state, State { over: true, ..State::default() });
-                if let Some(target) = self.target(jump.label.as_ref()) {
-                    target.again = Some(target.again.take().map_or(state.clone(), |before| before.or(state)));
-                }
-            }
+            Expr::Loop(turns) => return self.endless_loop(turns),
+            Expr::While(turns) => self.while_loop(turns),
+            Expr::ForLoop(turns) => self.for_loop(turns),
+            Expr::Break(jump) => self.leave_early(jump),
+            Expr::Continue(jump) => self.next_turn(jump),
             Expr::Return(end) => {
                 let rest: Vec<CallId> = self.jumps.iter().flat_map(|jumps| &jumps.rest).copied().collect();
                 self.state.there.extend(rest.into_iter().map(|call| (call, None)));
@@ -509,84 +436,6 @@ impl Walk<'_> {
             _ => visit::visit_expr(&mut Inside(self), expr),
         }
         Value::default()
-    }
-
-    /// The effects of a turn whose evidence no variable outside of the loop holds.
-    fn gone_with_the_turn(&self, before: &State) -> Vec<CallId> {
-        let kept = |call: &CallId| {
-            let holds = |name: &String| self.state.names.get(name).is_some_and(|value| value.all().contains(call));
-            before.there.contains_key(call) || before.names.keys().any(holds)
-        };
-        self.state.there.keys().copied().filter(|call| !kept(call)).collect()
-    }
-
-    /// Reads a turn of a loop to its end, and warns of evidence that ends with it, although a step takes it over on another path.
-    fn turn(&mut self, body: &Block) {
-        self.block(body, false);
-        let Some(jumps) = self.jumps.last() else { return };
-        let before = jumps.before.clone();
-        if !self.state.over {
-            self.in_each_turn.extend(jumps.given.iter().filter(|call| !self.state.there.contains_key(call)));
-        }
-        if self.reading != Reading::Second || self.state.over {
-            return;
-        }
-        let gone = self.gone_with_the_turn(&before);
-        let lost = gone.iter().find(|call| self.handed_on.contains(call) && !self.outside.contains(call)).copied();
-        if let Some(call) = lost
-            && let (Some(name), Some(step)) = (self.calls[call].name.clone(), self.calls[call].step.clone())
-            && let Some(last) = body.stmts.last()
-        {
-            self.warn(last.span(), call, messages::ends_with_the_turn(&name, &step, self.handle));
-            self.state.there.remove(&call);
-        }
-    }
-
-    fn target(&mut self, label: Option<&Lifetime>) -> Option<&mut Jumps> {
-        self.jumps.iter_mut().rev().find(|jumps| label.is_none() || jumps.label.as_ref() == label)
-    }
-
-    fn enter(&mut self, label: Option<&Lifetime>) {
-        let before = self.state.clone();
-        self.jumps.push(Jumps {
-            label: label.cloned(),
-            before,
-            broken: None,
-            again: None,
-            items: BTreeSet::new(),
-            rest: BTreeSet::new(),
-            given: BTreeSet::new(),
-        });
-    }
-
-    /// Goes on behind a loop or a block with a name.
-    fn leave(&mut self, value: Value) -> Value {
-        let state = std::mem::take(&mut self.state);
-        match self.jumps.pop().and_then(|jumps| jumps.broken) {
-            None => {
-                self.state = state;
-                value
-            }
-            Some((broken, other)) => {
-                self.state = state.or(broken);
-                value.and(other)
-            }
-        }
-    }
-
-    /// Reads two turns of a loop. `turn` answers with the state in which there is no further one, if there is such a state.
-    fn turns(&mut self, label: Option<&Lifetime>, turn: impl Fn(&mut Self) -> Option<State>) {
-        let reading = std::mem::replace(&mut self.reading, Reading::Quiet);
-        self.enter(label);
-        for last in [false, true] {
-            if last {
-                self.reading = reading;
-            }
-            let otherwise = turn(self).unwrap_or(State { over: true, ..State::default() });
-            let again = self.jumps.last_mut().and_then(|jumps| jumps.again.take());
-            let next = std::mem::take(&mut self.state).or(again.unwrap_or(State { over: true, ..State::default() }));
-            self.state = if last && otherwise.over { otherwise } else { next.or(otherwise) };
-        }
     }
 }
 

@@ -10,7 +10,6 @@ use crate::model::calls::{plain, result_variant};
 use crate::model::failures::names_a_failure;
 use crate::model::graph::{Exit, Frontier, GivingUp, Kind, On, Outcome, Report};
 use crate::model::jumps;
-
 use crate::model::tokens::mentions;
 use quote::{ToTokens, quote};
 use syn::{Expr, Lit};
