@@ -6,6 +6,7 @@ use crate::Outcome;
 use crate::background::Background;
 use crate::workspace::Workspace;
 use std::fmt;
+use std::panic::resume_unwind;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -33,6 +34,8 @@ pub(crate) enum Overlap {
     Waits,
     /// These commands build for it in the background. They must not overwrite a program that an earlier stage runs.
     Prebuild(fn(&Workspace) -> Vec<Command>),
+    /// It uses one processor, so it runs at the same time as the stage before it. It must not print.
+    Beside,
 }
 
 /// How many checks of a stage passed and failed. A stage that is no test run counts as one check.
@@ -82,6 +85,7 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
     let mut failure = None;
     let mut background: Option<Background> = None;
     let began = Instant::now();
+    let mut finished_early = None;
     for (index, stage) in stages.iter().enumerate() {
         match (&background, &stage.overlap) {
             // On a busy machine, waiting for a build of the lowest priority could take very long.
@@ -91,7 +95,15 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
         }
         println!("\n[{}/{}] {}: {}", index + 1, stages.len(), stage.name, stage.about);
         let started = Instant::now();
-        let result = (stage.run)(workspace);
+        let result = finished_early.take().unwrap_or_else(|| {
+            let beside = stages.get(index + 1).filter(|next| matches!(next.overlap, Overlap::Beside));
+            std::thread::scope(|scope| {
+                let other = beside.map(|next| scope.spawn(|| (next.run)(workspace)));
+                let result = (stage.run)(workspace);
+                finished_early = other.map(|other| other.join().unwrap_or_else(|panic| resume_unwind(panic)));
+                result
+            })
+        });
         let took = minutes(started.elapsed());
         println!("  {} took {took}", stage.name);
         match result {
@@ -160,6 +172,7 @@ fn minutes(duration: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::sync::atomic::{AtomicUsize, Ordering};
 
     fn workspace() -> Workspace {
         Workspace { root: "root".into(), target: "target".into(), members: Vec::new(), only: None, incremental: false }
@@ -175,6 +188,25 @@ mod tests {
         let must_not_run = stage(|_| unreachable!("a stage after the failed one ran"));
         assert!(run_all(&workspace(), &[stage(|_| Ok(Count::ONE)), fails, must_not_run], &[]).is_err());
         assert!(run_all(&workspace(), &[stage(|_| Ok(Count::ONE))], &[]).is_ok());
+    }
+
+    #[test]
+    fn a_stage_beside_another_runs_at_the_same_time_and_can_fail_the_check() {
+        static STARTED: AtomicUsize = AtomicUsize::new(0);
+        let first = stage(|_| {
+            let deadline = Instant::now() + Duration::from_secs(60);
+            while STARTED.load(Ordering::SeqCst) == 0 && Instant::now() < deadline {
+                std::thread::sleep(Duration::from_millis(1));
+            }
+            if STARTED.load(Ordering::SeqCst) == 1 { Ok(Count::ONE) } else { Err(String::from("alone").into()) }
+        });
+        let fails = stage(|_| {
+            STARTED.fetch_add(1, Ordering::SeqCst);
+            Err(String::from("why").into())
+        });
+        let second = Stage { name: "second", overlap: Overlap::Beside, ..fails };
+        assert_eq!(run_all(&workspace(), &[first, second], &[]), Err("stage `second` failed".to_owned()));
+        assert_eq!(STARTED.load(Ordering::SeqCst), 1);
     }
 
     #[test]

@@ -17,7 +17,6 @@ use crate::mutants;
 use crate::stage::{Count, Failed, Overlap, Stage, run_all, shown, succeed};
 use crate::tools;
 use crate::workspace::{Workspace, metadata, packages, targets};
-use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
 /// The quick check runs only the unit tests of these: their other tests compile, kill processes or wait for servers.
@@ -116,7 +115,7 @@ const DOCTESTS: Stage = Stage {
     name: "doctests",
     about: "the examples in the documentation compile and run",
     remedy: "run one crate alone: `cargo test --doc -p <crate>`",
-    overlap: Overlap::None,
+    overlap: Overlap::Beside,
     run: doctests,
 };
 
@@ -322,20 +321,13 @@ fn doctests(workspace: &Workspace) -> Result<Count, Failed> {
     let mut command = reusing_the_build(workspace, &["test", "--doc", "--all-features", "--no-fail-fast"])?;
     command.args(workspace.selected());
     let shown = shown(&command);
-    println!("  $ {shown}");
-    let cannot = |error: std::io::Error| format!("`{shown}` cannot be run: {error}");
-    let mut child = command.stdout(Stdio::piped()).spawn().map_err(cannot)?;
-    let mut count = Count::default();
-    for line in child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines()) {
-        let line = line.map_err(cannot)?;
-        count = count.plus(junit::of_line(&line).unwrap_or_default());
-        println!("{line}");
-    }
-    let status = child.wait().map_err(cannot)?;
-    if status.success() {
+    let output = command.output().map_err(|error| format!("`{shown}` cannot be run: {error}"))?;
+    let [results, errors] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    let count = results.lines().filter_map(junit::of_line).fold(Count::default(), Count::plus);
+    if output.status.success() {
         at_least(workspace, FEWEST_DOCTESTS, count)
     } else {
-        Err(Failed { why: format!("`{shown}` ended with {status}"), count })
+        Err(Failed { why: format!("`{shown}` ended with {}:\n{results}\n{errors}", output.status), count })
     }
 }
 
