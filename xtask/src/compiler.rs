@@ -6,13 +6,16 @@
 
 use crate::Outcome;
 use crate::stage::succeed;
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, metadata, packages, targets};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::OnceLock;
 
 /// The programs of earlier releases, from the root of the workspace.
 pub(crate) const FROZEN_PROGRAMS: &str = "tests/compat";
+
+/// The program that lists the public items of a crate.
+pub(crate) const ITEMS_TOOL: &str = "saga-items";
 
 /// The folder for rustdoc's JSON, beside the one for the compiler's output.
 const DOCUMENTATION: &str = "doc";
@@ -41,7 +44,11 @@ pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Outcome<Comman
 pub(crate) fn build(workspace: &Workspace) -> Outcome<()> {
     let mut build = cargo(workspace, &["build", "--profile", "test", "--workspace", "--all-features"])?;
     // `--all-targets` would also build each target with `test = false` a second time, as a benchmark.
-    build.args(["--lib", "--bins", "--tests", "--examples", "--keep-going"]);
+    build.args(["--lib", "--tests", "--examples", "--keep-going", "--bin", ITEMS_TOOL]);
+    // The test build of a program already compiles, lints and documents it.
+    let metadata = metadata(&workspace.root, &["--no-deps"])?;
+    let untested = packages(&metadata).flat_map(targets).filter(|it| it["kind"][0] == "bin" && it["test"] == false);
+    build.args(untested.filter_map(|program| program["name"].as_str()).flat_map(|name| ["--bin", name]));
     succeed(build)
 }
 
@@ -107,23 +114,31 @@ fn is_hot(arguments: &[String]) -> bool {
     !is_unit_test && arguments.windows(2).any(|pair| pair[0] == "--crate-name" && HOT_CRATES.contains(&&*pair[1]))
 }
 
-/// Turns the arguments of rustc into those of rustdoc. `None` for tests, build scripts and cargo's questions about the compiler.
+/// Turns the arguments of rustc into those of rustdoc. `None` for build scripts, cargo's questions about the compiler, and
+/// tests other than the unit tests of a program.
 fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
     let position = |option: &str| arguments.iter().position(|argument| argument == option);
     let value = |option: &str| arguments.get(position(option)? + 1);
-    if position("--test").is_some() || value("--crate-name")?.starts_with("build_script_") {
+    let is_test = position("--test").is_some();
+    let is_tested_program = is_test && arguments.iter().any(|argument| Path::new(argument).ends_with("src/main.rs"));
+    if (is_test && !is_tested_program) || value("--crate-name")?.starts_with("build_script_") {
         return None;
     }
     let mut folder = Path::new(value("--out-dir")?).with_file_name(DOCUMENTATION);
     let mut options = vec!["-Zunstable-options", "--output-format=json", "-Dwarnings"];
-    if value("--crate-type")? == "bin" {
+    if is_tested_program {
+        options.push("--crate-type=bin");
+    }
+    if is_tested_program || value("--crate-type")? == "bin" {
         // A program may have the name of its library.
         folder.push("programs");
         options.extend(["--document-private-items", "-Arustdoc::private-intra-doc-links"]);
     }
     let mut kept = arguments.to_vec();
     kept[position("--out-dir")? + 1] = folder.display().to_string();
-    kept.retain(|argument| !argument.starts_with("--emit=") && !argument.starts_with("--json="));
+    kept.retain(|argument| {
+        argument != "--test" && !argument.starts_with("--emit=") && !argument.starts_with("--json=")
+    });
     kept.extend(options.into_iter().map(str::to_owned));
     Some(kept)
 }
@@ -161,9 +176,16 @@ mod tests {
     }
 
     #[test]
+    fn a_program_is_documented_with_its_unit_tests() {
+        let line = for_rustdoc("--crate-name a a/src/main.rs --test --out-dir t/deps").unwrap();
+        assert!(line.contains("--crate-type=bin --document-private-items") && !line.contains("--test"), "{line}");
+    }
+
+    #[test]
     fn tests_build_scripts_and_questions_are_not_documented() {
         for line in [
             "--crate-name a lib.rs --crate-type lib --test --out-dir t/deps",
+            "--crate-name a tests/a/main.rs --test --out-dir t/deps",
             "--crate-name build_script_build build.rs --crate-type bin --out-dir t/build",
             "- --crate-name ___ --print=file-names --crate-type bin",
             "-vV",

@@ -6,7 +6,7 @@ mod items;
 mod overlay;
 
 use crate::Outcome;
-use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER};
+use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER, ITEMS_TOOL};
 use crate::junit::counted;
 use crate::stage::{Count, Failed, succeed};
 use crate::tools;
@@ -71,9 +71,9 @@ fn lists(folder: &Path) -> Outcome<Lists> {
 /// The program that turns rustdoc's JSON into a list. Outside the incremental checks, the stage `build` has built it.
 fn items_tool(workspace: &Workspace) -> Command {
     if workspace.incremental {
-        workspace.cargo(&["run", "--quiet", "--package", "saga-items", "--"])
+        workspace.cargo(&["run", "--quiet", "--package", ITEMS_TOOL, "--"])
     } else {
-        Command::new(workspace.target.join("debug/saga-items"))
+        Command::new(workspace.target.join("debug").join(ITEMS_TOOL))
     }
 }
 
