@@ -6,7 +6,7 @@
 
 use crate::Outcome;
 use crate::stage::succeed;
-use crate::workspace::{Workspace, metadata, packages, targets};
+use crate::workspace::{SHORT, Workspace, metadata, packages, targets};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::OnceLock;
@@ -93,7 +93,8 @@ fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
     if is_hot(arguments) {
         clippy.args(LIGHT_OPTIMIZATION);
     }
-    let rustdoc = rustdoc_arguments(arguments).map(|arguments| {
+    let is_documented = std::env::var_os(SHORT).is_none() || is_published(arguments);
+    let rustdoc = rustdoc_arguments(arguments).filter(|_| is_documented).map(|arguments| {
         let mut rustdoc = Command::new(rustc.with_file_name("rustdoc"));
         // The JSON output is unstable.
         rustdoc.args(arguments).env("RUSTC_BOOTSTRAP", "1");
@@ -105,6 +106,12 @@ fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
 fn succeeds(mut tool: Command) -> bool {
     let status = tool.status().inspect_err(|error| eprintln!("cannot start {:?}: {error}", tool.get_program()));
     status.is_ok_and(|status| status.success())
+}
+
+/// Whether the arguments build a crate that users install. Cargo names its root file from the root of the workspace.
+fn is_published(arguments: &[String]) -> bool {
+    let root = arguments.iter().find(|argument| argument.ends_with(".rs"));
+    root.is_some_and(|root| root.starts_with("saga-") || root.starts_with("typed-sagas"))
 }
 
 /// Whether the arguments build one of [`HOT_CRATES`]. The unit tests of a library are too short to repay the optimization.
@@ -158,6 +165,12 @@ mod tests {
         let expected = "--crate-name a lib.rs --crate-type lib --cfg x --out-dir t/doc --extern b=b.rmeta \
                         -Zunstable-options --output-format=json -Dwarnings";
         assert_eq!(for_rustdoc(line).unwrap(), expected);
+    }
+
+    #[test]
+    fn the_crates_at_the_top_of_the_workspace_are_published() {
+        let is = |root: &str| is_published(&["--crate-name", "saga_a", root].map(str::to_owned));
+        assert!(is("saga-core/src/lib.rs") && is("typed-sagas/src/lib.rs") && !is("tests/crash/src/lib.rs"));
     }
 
     #[test]

@@ -175,7 +175,14 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     fn workspace() -> Workspace {
-        Workspace { root: "root".into(), target: "target".into(), members: Vec::new(), only: None, incremental: false }
+        Workspace {
+            root: "root".into(),
+            target: "target".into(),
+            members: Vec::new(),
+            only: None,
+            incremental: false,
+            is_short: false,
+        }
     }
 
     fn stage(run: fn(&Workspace) -> Result<Count, Failed>) -> Stage {

@@ -211,6 +211,7 @@ pub(crate) fn run(mut workspace: Workspace, part: &Part) -> Outcome<()> {
         all.iter().map(|stage| stage.name).filter(|name| run.iter().all(|stage| stage.name != *name)).collect()
     };
     workspace.incremental = !matches!(part, Part::All { .. });
+    workspace.is_short = matches!(part, Part::All { full: false, .. });
     match part {
         Part::All { full, from } => {
             let stages = starting_at(if *full { &all } else { DEFAULT }, from.as_deref())?;

@@ -6,6 +6,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+/// With this variable, the largest tests play a sample of their cases, and only the published crates are documented.
+pub(crate) const SHORT: &str = "SAGA_SHORT_TESTS";
+
 /// The workspace, as cargo describes it.
 #[derive(Debug)]
 pub(crate) struct Workspace {
@@ -19,6 +22,8 @@ pub(crate) struct Workspace {
     pub(crate) only: Option<String>,
     /// Whether the compiler keeps incremental state. That slows the first build, so only the checks that follow each edit ask for it.
     pub(crate) incremental: bool,
+    /// Whether the check has to fit into the time limit of CI: see [`SHORT`].
+    pub(crate) is_short: bool,
 }
 
 impl Workspace {
@@ -33,7 +38,7 @@ impl Workspace {
                 Some((package["name"].as_str()?.to_owned(), folder.to_owned()))
             })
             .collect();
-        Ok(Workspace { target: target.into(), root, members, only: None, incremental: false })
+        Ok(Workspace { target: target.into(), root, members, only: None, incremental: false, is_short: false })
     }
 
     /// Whether a member has this name.
@@ -59,6 +64,9 @@ impl Workspace {
         // rustc allocates with jemalloc, and large crates compile faster with huge pages. Many kernels give them only on request.
         if Path::new("/sys/kernel/mm/transparent_hugepage").exists() && std::env::var_os("MALLOC_CONF").is_none() {
             command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+        }
+        if self.is_short {
+            command.env(SHORT, "1");
         }
         if !self.incremental {
             command.env("CARGO_INCREMENTAL", "0");

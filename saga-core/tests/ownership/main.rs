@@ -13,8 +13,6 @@ use stateright::{Checker, HasDiscoveries, Model, Property};
 use std::hash::{Hash, Hasher};
 use world::{Action, LEASE, ModelState, RUNS, Seldom, Truth, Worker, answer, append, body, claim, clock};
 
-/// How often each run is granted: one of them back to whom it was taken from.
-const GRANTS: [u64; 2] = [3, 2];
 /// The entries of each journal, `started` included.
 const ENTRIES: [u64; 2] = [3, 2];
 
@@ -68,7 +66,10 @@ impl Hash for ModelState {
     }
 }
 
-struct Ownership;
+struct Ownership {
+    /// How often each run is granted: one of them back to whom it was taken from.
+    grants: [u64; 2],
+}
 
 impl Model for Ownership {
     type State = ModelState;
@@ -106,16 +107,16 @@ impl Model for Ownership {
 
     fn next_state(&self, world: &ModelState, action: Action) -> Option<ModelState> {
         let after = world.after(action);
-        if (0..2)
-            .all(|run| after.truth[run].epoch == GRANTS[run] && after.truth[run].accepted.len() as u64 == ENTRIES[run])
-        {
+        if (0..2).all(|run| {
+            after.truth[run].epoch == self.grants[run] && after.truth[run].accepted.len() as u64 == ENTRIES[run]
+        }) {
             Seldom::note(Seldom::AllGrantedAndWritten);
         }
         Some(after)
     }
 
     fn within_boundary(&self, world: &ModelState) -> bool {
-        world.truth.iter().zip(GRANTS).all(|(truth, grants)| truth.epoch <= grants)
+        world.truth.iter().zip(self.grants).all(|(truth, grants)| truth.epoch <= grants)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -178,10 +179,12 @@ fn can_be_taken_over(world: &ModelState) -> bool {
 
 #[test]
 fn no_order_of_operations_gives_a_run_two_owners_or_loses_an_entry() {
-    let checker = Ownership.checker().threads(2).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+    let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
+    let (grants, fewest) = if is_short { ([3, 1], 10_000) } else { ([3, 2], 90_000) };
+    let checker = Ownership { grants }.checker().threads(2).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     let (states, steps, depth) = (checker.unique_state_count(), checker.state_count(), checker.max_depth());
     println!("{states} states, {steps} steps between them, {depth} deep");
     checker.assert_properties();
     assert!(Seldom::missed().is_empty(), "the walk never met {:?}", Seldom::missed());
-    assert!(states > 90_000, "only {states} states: the walk is not what it was");
+    assert!(states > fewest, "only {states} states: the walk is not what it was");
 }

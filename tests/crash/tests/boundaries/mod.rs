@@ -26,15 +26,19 @@ struct Case {
     expected: String,
 }
 
-fn cases(table: &Table) -> Vec<Case> {
+/// `is_sample` takes every third diagonal of a large table, which still passes each row and each column.
+fn cases(table: &Table, is_sample: bool) -> Vec<Case> {
+    let rows: Vec<&str> = table.rows.lines().map(str::trim).filter(|row| !row.is_empty()).collect();
+    let stride = if is_sample && rows.len().min(table.columns.len()) >= 3 { 3 } else { 1 };
     let mut cases = Vec::new();
-    for row in table.rows.lines().map(str::trim).filter(|row| !row.is_empty()) {
+    for (number, row) in rows.into_iter().enumerate() {
         let mut cells = row.split_whitespace();
         let name = cells.next().unwrap();
         let (class, step) = *CLASSES.iter().find(|(class, _)| *class == name).unwrap();
         let cells: Vec<&str> = cells.collect();
         assert_eq!(cells.len(), table.columns.len(), "every class has a cell for every boundary: {row}");
-        for ((boundary, deaths), cell) in table.columns.iter().zip(cells).filter(|(_, cell)| *cell != "-") {
+        let chosen = table.columns.iter().zip(cells).skip(number % stride).step_by(stride);
+        for ((boundary, deaths), cell) in chosen.filter(|(_, cell)| *cell != "-") {
             let deaths = deaths.iter().map(|death| death.replace('%', step)).collect();
             // A review says why and who, in every case.
             let expected = cell.replace("ask-", "review/unknown_outcome/").replace("crash_loop-", "review/crash_loop/");
@@ -142,7 +146,7 @@ async fn play_lane(lane: usize, queue: Arc<Mutex<std::vec::IntoIter<Case>>>, ser
 }
 
 async fn play_all(table: &Table, server: Option<String>) {
-    let cases = cases(table);
+    let cases = cases(table, server.is_some() && std::env::var_os("SAGA_SHORT_TESTS").is_some());
     assert!(!cases.is_empty());
     let (count, queue) = (cases.len(), Arc::new(Mutex::new(cases.into_iter())));
     // Most of a case is waiting for a lease to end; more at once would only make the leases of the living end too.
@@ -190,7 +194,7 @@ tables! {
 
 #[test]
 fn every_class_has_its_row() {
-    let rows = [&FORWARD, &WAIT].map(cases).concat();
+    let rows = [&FORWARD, &WAIT].map(|table| cases(table, false)).concat();
     for (class, _) in CLASSES {
         assert!(rows.iter().any(|case| case.class == *class), "{class} is never killed");
     }
