@@ -24,6 +24,12 @@ pub enum Note {
     Undoes(u16, Evidence),
     /// The race at this fork is `fail fast`, and not `first!`.
     FailsFast(u16),
+    /// The inputs of the step or the child at this node. `is_unused` says that nothing takes its value.
+    #[allow(missing_docs)]
+    Call { call: u16, inputs: Inputs, is_unused: bool },
+    /// One argument of the part that is called at this node.
+    #[allow(missing_docs)]
+    Argument { call: u16, position: u16, inputs: Inputs },
     /// The effect of this step may stay at the end of a turn.
     Keeps(&'static str),
     /// The body has a mistake that has been reported, so its definition says too little to be checked.
@@ -44,6 +50,60 @@ macro_rules! noted {
     }};
 }
 pub(super) use noted;
+
+/// A hash of values. It is linear in the parameters of the body, so the caller of a part can substitute its arguments.
+#[derive(Debug, Clone, Copy)]
+pub struct Inputs {
+    /// A constant, a weight for the local variables, and one for each of the first six parameters.
+    pub terms: [u32; 8],
+    /// Whether the values are the same for each item of the innermost loop. Outside a loop: whether the parameters decide
+    /// them.
+    pub is_invariant: bool,
+}
+
+impl Inputs {
+    const LOCALS: usize = 1;
+    const FIRST_PARAMETER: usize = 2;
+
+    pub(super) const fn is(&self, other: &Inputs) -> bool {
+        let mut index = 0;
+        while index < self.terms.len() && self.terms[index] == other.terms[index] {
+            index += 1;
+        }
+        index == self.terms.len()
+    }
+
+    pub(super) const fn has_a_variable(&self) -> bool {
+        !matches!(self.terms, [_, 0, 0, 0, 0, 0, 0, 0])
+    }
+
+    /// The same in the terms of a body that calls the part at node `call`. `None` if `notes` lack an argument.
+    pub(super) const fn in_caller(&self, call: usize, mut notes: &[Note]) -> Option<Inputs> {
+        let (mut result, mut missing) = (Inputs { terms: [0; 8], is_invariant: self.is_invariant }, self.terms);
+        (result.terms[0], result.terms[Inputs::LOCALS]) = (self.terms[0], self.terms[Inputs::LOCALS]);
+        while let [note, others @ ..] = notes {
+            if let Note::Argument { call: at, position, inputs } = note
+                && *at as usize == call
+            {
+                // A local variable of the part may depend on any argument.
+                let mut weight =
+                    self.terms[Inputs::LOCALS].wrapping_mul(0x9E37_79B9_u32.wrapping_pow(*position as u32 + 1));
+                let parameter = Inputs::FIRST_PARAMETER + *position as usize;
+                if parameter < missing.len() && missing[parameter] != 0 {
+                    weight = weight.wrapping_add(missing[parameter]);
+                    (missing[parameter], result.is_invariant) = (0, result.is_invariant && inputs.is_invariant);
+                }
+                let mut index = 0;
+                while index < missing.len() {
+                    result.terms[index] = result.terms[index].wrapping_add(inputs.terms[index].wrapping_mul(weight));
+                    index += 1;
+                }
+            }
+            notes = others;
+        }
+        if matches!(missing, [_, _, 0, 0, 0, 0, 0, 0]) { Some(result) } else { None }
+    }
+}
 
 /// What the type of a piece of evidence says.
 #[derive(Debug, Clone, Copy)]

@@ -2,7 +2,7 @@
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
-use super::notes::{Calls, Note, noted};
+use super::notes::{Calls, Inputs, Note, noted};
 use super::states::{Follow, States, nodes_where};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
@@ -154,14 +154,16 @@ const MOST_NOTES: usize = 2 * LONGEST_BODY;
 
 /// Room for the notes of a machine with its parts in place.
 pub(crate) struct SplicedNotes {
-    notes: [Note; MOST_NOTES],
+    /// Each node may have a [`Note::Call`] on top.
+    notes: [Note; MOST_NOTES + LONGEST_BODY],
     count: usize,
+    calls: usize,
 }
 
 impl SplicedNotes {
     /// `of_parts` has the notes of each call of a part, in the order of the nodes.
     pub(crate) const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
-        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES], count: 0 };
+        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES + LONGEST_BODY], count: 0, calls: 0 };
         let offsets = Offsets::of(written);
         // The calls whose evidence each part returns.
         let (mut returned, mut index) = ([States::NONE; LONGEST_BODY], 0);
@@ -169,6 +171,7 @@ impl SplicedNotes {
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
                 returned[index] = spliced.add_of_part(notes, offsets.0[index], giving_up.has(index));
+                spliced.add_calls_of_part(notes, offsets.0[index], index, own);
                 of_parts = others;
             }
             index += 1;
@@ -208,6 +211,8 @@ impl SplicedNotes {
                 Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
                 Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
                 Note::Undoes(undo, evidence) => spliced.add(Note::Undoes(offsets.0[undo as usize], evidence)),
+                Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
+                Note::Argument { .. } => {}
                 Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
             }
             own = others;
@@ -240,17 +245,37 @@ impl SplicedNotes {
                 Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
                 Note::Undoes(undo, evidence) => self.add(Note::Undoes(first + undo, evidence)),
                 Note::Incomplete => self.add(Note::Incomplete),
-                Note::Returns(_) | Note::Keeps(_) | Note::GivesUp(_) => {}
+                Note::Returns(_) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
             }
             notes = others;
         }
         returned
     }
 
+    /// Adds the inputs of the calls in a part, with the arguments that the written node `index` passes to it.
+    const fn add_calls_of_part(&mut self, mut notes: &[Note], first: u16, index: usize, of_caller: &[Note]) {
+        while let [note, others @ ..] = notes {
+            if let Note::Call { call, inputs, is_unused } = note
+                && let Some(inputs) = inputs.in_caller(index, of_caller)
+            {
+                self.add_call(first + *call, inputs, *is_unused);
+            }
+            notes = others;
+        }
+    }
+
+    const fn add_call(&mut self, call: u16, inputs: Inputs, is_unused: bool) {
+        // A machine that is too long is reported by `Spliced`.
+        if (call as usize) < LONGEST_BODY {
+            self.notes[self.count] = Note::Call { call, inputs, is_unused };
+            (self.count, self.calls) = (self.count + 1, self.calls + 1);
+        }
+    }
+
     /// Without a [`Note::Settles`], an effect only counts as open for longer. So these take at most half of the room.
     const fn add(&mut self, note: Note) {
         let room = if matches!(note, Note::Settles { .. }) { MOST_NOTES / 2 } else { MOST_NOTES };
-        if self.count < room {
+        if self.count - self.calls < room {
             self.notes[self.count] = note;
             self.count += 1;
         }

@@ -139,6 +139,7 @@ conditions! {
     matches_a_value();
     waits_after_a_rejection();
     repeats_all_items();
+    never_advances();
     never_joins();
     waits_after_a_failure();
     gives_up(names_a_failure: bool);
@@ -146,6 +147,10 @@ conditions! {
     falls_back_after_completion();
     detaches_in_each_turn();
     repeats_the_turn(other: usize);
+    repeats_a_call(is_a_copy: bool);
+    repeats_for_each_item();
+    repeats_in_a_child(earlier: usize);
+    may_refund_again();
     is_retried_after_completion(is_a_retry: bool);
     retries_a_pivot(has_same_input: bool);
     detaches_too_early();

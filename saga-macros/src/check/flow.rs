@@ -1,6 +1,7 @@
 //! The warnings whose conditions the flow analysis of `saga-core` decides, on the definition with its parts in place.
 //! This file chooses the places at which to ask, because each condition costs the user's compiler time.
 
+use super::repeated;
 use crate::errors::Errors;
 use crate::lint::{Lint, Warning};
 use crate::messages;
@@ -56,6 +57,7 @@ fn conditions(
             _ => ask(at, quote!(gives_up(#node, #names_a_failure)), &messages::gives_up(handle)),
         }
     }
+    repeated::conditions(saga, handle, &mut ask);
     // Only a saga knows whether a deadline or a race ends the wait.
     let has_no_end = !saga.is_part && saga.settings.get("deadline").is_none();
     for compound in graph.compounds.iter().filter(|compound| has_no_end && may_wait_forever(graph, compound.node)) {
@@ -87,6 +89,9 @@ fn conditions(
                 ask(&node.at, quote!(retries_a_pivot(#index, #has_same_input)), &messages::PIVOT_RETRIED);
                 if has_same_input && (graph.forks.iter().any(|fork| fork.is_per_item) || !saga.parts().is_empty()) {
                     ask(&node.at, quote!(repeats_all_items(#index)), &messages::ITEMS_REPEATED);
+                }
+                if has_same_input && !inputs.is_empty() {
+                    ask(&node.at, quote!(never_advances(#index)), &messages::NEVER_ADVANCES);
                 }
                 continue;
             }
@@ -153,7 +158,12 @@ fn retried(
     let is_retried = quote!(is_retried_after_completion(#index, #is_a_retry));
     let is_in_the_loop = |fork: &Fork| heads.iter().any(|head| *head < fork.nodes.start);
     if graph.forks.iter().any(|fork| fork.is_per_item && fork.nodes.contains(&index) && is_in_the_loop(fork)) {
-        return ask(at, is_retried, &messages::items_retried(at));
+        // Without a signal, only the results can end such a loop.
+        let waits = |node: usize| matches!(&graph.nodes[node].kind, Kind::Site(site) if may_wait(site));
+        let mut around = retries.iter().filter(|nodes| nodes.contains(&index));
+        let is_a_retry = is_a_retry
+            || site.repeats && handles_a_refusal(graph, index) && around.any(|nodes| !nodes.clone().any(waits));
+        return ask(at, quote!(is_retried_after_completion(#index, #is_a_retry)), &messages::items_retried(at));
     }
     ask(at, quote!(can_be_undone(#index) && __ORDER.#is_retried), &messages::completed_and_retried(at, handle));
     ask(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::retried_for_good(at));
@@ -172,9 +182,14 @@ fn ends_that_advance<'a>(graph: &'a Graph, inputs: &'a [NextInput]) -> impl Iter
 
 /// Whether the body may go on to another call when the one at `index` is refused.
 fn may_fall_back(graph: &Graph, index: usize) -> bool {
+    graph.nodes[index].next.len() > 1
+        && handles_a_refusal(graph, index)
+        && (index + 1..graph.nodes.len()).any(|later| graph.is_site(later))
+}
+
+pub(super) fn handles_a_refusal(graph: &Graph, index: usize) -> bool {
     let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(graph.nodes[edge.to].kind, Kind::Return(_));
-    let next = &graph.nodes[index].next;
-    next.len() > 1 && next.iter().any(is_handled) && (index + 1..graph.nodes.len()).any(|later| graph.is_site(later))
+    graph.nodes[index].next.iter().any(is_handled)
 }
 
 /// The nodes of each loop that can be left, other than by its head or with an error. Only such a loop can be a retry.

@@ -6,7 +6,7 @@ use super::answered::is_one_answer_of_several;
 use super::callees::Callees;
 use crate::errors::Errors;
 use crate::messages;
-use crate::model::{Branches, child_called, is_first, mentions, names, since_number, step_called};
+use crate::model::{Branches, child_called, mentions, names, step_called};
 use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::spanned::Spanned;
@@ -191,42 +191,10 @@ impl Finder<'_> {
             self.errors.warn_if(step.span(), &self.callees.may_be_there_twice(path), messages::sent_again(step));
         }
     }
-
-    /// `let paid = charge(cx, 900).await?; .. charge(cx, 900).await?;`: a line that was moved, and stands in its old place as well.
-    /// The branches of a `join!` are compared with each other.
-    fn left_over(&mut self, blocks: &[Block]) {
-        let mut before: Vec<(usize, String)> = Vec::new();
-        let statements = blocks.iter().enumerate().flat_map(|(number, block)| {
-            block.stmts.iter().flat_map(executed).map(move |statement| (number, statement))
-        });
-        for (number, statement) in statements {
-            // After an undo, the same call may replace the first.
-            if !before.is_empty() && mentions(statement.to_token_stream(), "undo") {
-                before.clear();
-            }
-            let (value, is_kept) = match statement {
-                Stmt::Local(local) => (local.init.as_ref().map(|init| &*init.expr), true),
-                Stmt::Expr(expr, Some(_)) => (Some(expr), false),
-                _ => (None, false),
-            };
-            let Some(Expr::Try(attempt)) = value else { continue };
-            let Expr::Await(wait) = &*attempt.expr else { continue };
-            let Some((path, call)) = step_called(wait, self.handle) else { continue };
-            let text = call.to_token_stream().to_string();
-            if !is_kept
-                && before.iter().any(|(block, known)| *known == text && (blocks.len() == 1 || *block != number))
-                && let Some(step) = path.segments.last().map(|last| &last.ident)
-            {
-                self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::called_again(step));
-            }
-            before.push((number, text));
-        }
-    }
 }
 
 impl Visit<'_> for Finder<'_> {
     fn visit_block(&mut self, block: &Block) {
-        self.left_over(std::slice::from_ref(block));
         for (number, statement) in block.stmts.iter().enumerate() {
             if let Stmt::Expr(turns, _) = statement {
                 self.ends_refused(turns, &block.stmts[number + 1..]);
@@ -272,22 +240,11 @@ impl Visit<'_> for Finder<'_> {
 
     fn visit_macro(&mut self, mac: &Macro) {
         if let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) {
-            if branches.blocks().len() > 1 && !is_first(mac) {
-                self.left_over(branches.blocks());
-            }
             branches.blocks().iter().for_each(|block| self.visit_block(block));
         }
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}
-}
-
-/// The statement itself, or those in its `if since(..).await`, which every new run executes.
-fn executed(statement: &Stmt) -> &[Stmt] {
-    match statement {
-        Stmt::Expr(Expr::If(choice), _) if since_number(&choice.cond).is_some() => &choice.then_branch.stmts,
-        _ => std::slice::from_ref(statement),
-    }
 }
 
 /// What a loop counts or sets.

@@ -1,7 +1,7 @@
 //! What the macro knows of a body beyond its machine, as `saga_core::definition::notes` has it.
 
 use super::inputs::journal_name;
-use crate::model::{Extent, Graph, Kind, SagaModel, Site, Source, alias};
+use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Site, Source, alias};
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 use syn::spanned::Spanned;
@@ -24,6 +24,17 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
             notes.extend(site.matches.then(|| format!("Matches({from})")));
             notes.extend(site.is_forever.then(|| format!("Forever({from})")));
             notes.extend(graph.is_request(site).then(|| format!("Request({from})")));
+        }
+    }
+    for (call, CallInputs { inputs, is_unused, .. }) in &graph.inputs {
+        let is_part = matches!(&graph.nodes[*call].kind, Kind::Site(site) if site.is_part);
+        for (position, Inputs { terms, is_invariant }) in inputs.iter().enumerate() {
+            let inputs =
+                format!("::saga_core::definition::notes::Inputs {{ terms: {terms:?}, is_invariant: {is_invariant} }}");
+            notes.push(match is_part {
+                true => format!("Argument {{ call: {call}, position: {position}, inputs: {inputs} }}"),
+                false => format!("Call {{ call: {call}, inputs: {inputs}, is_unused: {is_unused} }}"),
+            });
         }
     }
     let forks = graph.forks.iter().filter(|fork| !fork.is_first).map(|fork| fork.nodes.start - 1);

@@ -130,7 +130,7 @@ pub(super) fn result_variant(function: &Expr) -> Option<bool> {
 }
 
 /// The number in `since(cx, 2).await`.
-pub(crate) fn since_number(condition: &Expr) -> Option<u32> {
+pub(super) fn since_number(condition: &Expr) -> Option<u32> {
     let Expr::Await(wait) = plain(condition) else { return None };
     let (_, call) = called(wait).filter(|(path, _)| path.segments.last().is_some_and(|last| last.ident == "since"))?;
     match call.args.get(1)? {

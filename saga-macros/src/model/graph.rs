@@ -1,5 +1,6 @@
 //! The machine under construction: nodes, transitions, and the loose ends from which the walk goes on.
 
+use super::inputs::CallInputs;
 use proc_macro2::{Span, TokenStream};
 use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
@@ -29,6 +30,8 @@ pub(crate) struct Graph {
     pub(crate) since: Vec<(u32, Span)>,
     /// The number of each `if !since(..)` without an `else`.
     pub(crate) removing: Vec<u32>,
+    /// The inputs of the calls that may repeat another one, by their nodes.
+    pub(crate) inputs: Vec<(usize, CallInputs)>,
     /// Whether it stands in for a body that has a mistake.
     pub(crate) is_incomplete: bool,
 }

@@ -53,6 +53,7 @@ pub mod result_in_a_variable;
 pub mod results_kept_for_later;
 pub mod results_of_branches;
 pub mod saga_in_a_function;
+pub mod same_inputs;
 pub mod seen_to;
 pub mod several_environments;
 pub mod side_by_side;

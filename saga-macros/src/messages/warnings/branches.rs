@@ -43,8 +43,8 @@ pub(crate) const NEVER_JOINS: Warning = EndlessBranch.says(
 );
 
 pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.says(
-    "if one branch of this `join!` fails, nothing is undone until the `.forever()` in another one gets its signal: call the \
-     step before the `join!`, or wait with `.within(..)`",
+    "if one branch of this `join!` fails, nothing is undone until the `.forever()` in another one gets its signal: wait \
+     with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
 );
 
 pub(crate) fn gives_up(handle: &Ident) -> Warning {

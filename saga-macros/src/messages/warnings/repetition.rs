@@ -12,8 +12,13 @@ pub(crate) const ASKS_AT_ONCE: Warning = BusyLoop
     .says("this loop asks again at once, until the run's journal is full: add `sleep(cx, seconds(30)).await` to it");
 
 pub(crate) const PIVOT_RETRIED: Warning = RepeatedEffect.says(
-    "a call was refused after an irreversible step, and the next turn repeats that step: \
+    "a call was refused after a step whose effect stays, and the next turn repeats that step: \
      retry only the refused call, or declare it `retriable`",
+);
+
+pub(crate) const NEVER_ADVANCES: Warning = RepeatedEffect.says(
+    "only the input decides whether this saga completes, and the next turn gets the same one, so the irreversible step repeats \
+     without end: advance the input",
 );
 
 pub(crate) const ITEMS_REPEATED: Warning = RepeatedEffect.says(
@@ -53,10 +58,67 @@ pub(crate) fn kept_by_a_search(callee: &impl ToTokens, handle: &Ident) -> Warnin
     ))
 }
 
-pub(crate) fn called_again(callee: &Ident) -> Warning {
+pub(crate) fn called_again(callee: &impl ToTokens) -> Warning {
+    let callee = written(callee);
     RepeatedEffect.with(format!(
         "`{callee}` was already called with the same inputs, and nothing uses this second result: remove the call, or \
          write `let _ =` if both are intended"
+    ))
+}
+
+pub(crate) fn called_again_by_a_part(part: &impl ToTokens) -> Warning {
+    let part = written(part);
+    RepeatedEffect.with(format!(
+        "`{part}` repeats a call that was already made with the same inputs: remove one of the two, or write \
+         `let _ =` before the call in the part if both are intended"
+    ))
+}
+
+pub(crate) fn called_in_two_versions(callee: &impl ToTokens, handle: &Ident) -> Warning {
+    let callee = written(callee);
+    RepeatedEffect.with(format!(
+        "`{callee}` repeats a call that was already made with the same inputs: if one replaces the other, put the old one \
+         inside `if !since({handle}, VERSION).await`, and the new one inside `if since({handle}, VERSION).await`"
+    ))
+}
+
+pub(crate) fn also_in_a_child(step: &impl ToTokens, child: &impl ToTokens) -> Warning {
+    let (step, child) = (written(step), written(child));
+    RepeatedEffect.with(format!(
+        "this saga calls `{step}`, and passes the same inputs to `{child}`, which also calls it: make the call in only one \
+         of them on each path"
+    ))
+}
+
+pub(crate) fn refunded_again(saga: &impl ToTokens, amount: &str) -> Warning {
+    let saga = written(saga);
+    RepeatedEffect.with(format!(
+        "`{saga}` gets `{amount}` and has an irreversible step, but it starts after the engine has undone every step, also \
+         if none had completed: if it pays `{amount}` back, remove it and leave the refund to the step's undo"
+    ))
+}
+
+pub(crate) fn same_for_each_item(callee: &impl ToTokens, is_part: bool) -> Warning {
+    let (callee, of) = (written(callee), if is_part { "a step of " } else { "" });
+    RepeatedEffect.with(format!(
+        "{of}`{callee}` runs once for each item, and none of its inputs depends on the item: call it once outside the loop, \
+         pass it the item, or write `let _ =` before the step if that is intended"
+    ))
+}
+
+pub(crate) fn search_goes_on(callee: &impl ToTokens, variable: &str) -> Warning {
+    let callee = written(callee);
+    EffectLeftBehind.with(format!(
+        "the loop goes on after `{callee}` has completed, so its effect is made again and `{variable}` keeps only the last \
+         one: leave every loop around it after setting `{variable}`"
+    ))
+}
+
+pub(crate) fn replaced_in_a_loop(callee: &impl ToTokens, variable: &str, handle: &Ident) -> Warning {
+    let callee = written(callee);
+    EffectLeftBehind.with(format!(
+        "this overwrites `{variable}`, and the effect of the earlier `{callee}` stays: keep the evidence of its steps in a \
+         variable, and pass the old one to `undo({handle}, ..)`; a child has no evidence, so make it a part"
     ))
 }
 

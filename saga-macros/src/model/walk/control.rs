@@ -21,6 +21,9 @@ impl Walk<'_> {
         if let (Expr::Unary(not), None) = (&*branch.cond, &branch.else_branch) {
             self.graph.removing.extend(since_number(&not.expr));
         }
+        if let (Expr::Path(flag), None) = (&*branch.cond, &branch.else_branch) {
+            self.flags.extend(flag.path.get_ident().cloned());
+        }
         let known = self.graph.nodes.len();
         let leaves = jumps::in_block(&branch.then_branch, 0)
             || branch.else_branch.as_ref().is_some_and(|(_, otherwise)| jumps::in_expr(otherwise));

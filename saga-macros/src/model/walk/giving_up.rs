@@ -7,7 +7,7 @@ use super::evidence::address;
 use super::sides::certain;
 use super::{Walk, exit};
 use crate::model::calls::{plain, result_variant};
-use crate::model::failures::names_a_failure;
+use crate::model::failures::{names_a_failure, names_a_verdict};
 use crate::model::graph::{Exit, Frontier, GivingUp, Kind, On, Outcome, Report};
 use crate::model::jumps;
 use crate::model::tokens::mentions;
@@ -36,8 +36,13 @@ impl Walk<'_> {
         let is_named = !failures.is_empty();
         let is_neutral =
             how == Report::Returned && !is_named && is_constant(value) && from.iter().all(|exit| self.is_setback(exit));
-        let may_fail = is_named || is_neutral || tails(value).into_iter().any(is_status);
-        self.may_give_up |= may_fail;
+        let is_a_flag = how == Report::Returned
+            && self.is_a_flag(value)
+            && (0..self.graph.nodes.len()).any(|node| self.is_wait(node));
+        let may_fail = is_named || is_neutral || is_a_flag || tails(value).into_iter().any(is_status);
+        let is_a_result =
+            matches!(plain(value), Expr::Path(name) if self.results.keys().any(|known| name.path.is_ident(known)));
+        self.may_give_up |= may_fail || how == Report::Answered && is_a_result;
         // Otherwise such a value is not walked, and its `unwrap` is no way out of the body.
         let unwraps =
             !jumps::in_expr(value) && ["unwrap", "expect"].iter().any(|name| mentions(value.to_token_stream(), name));
@@ -58,19 +63,35 @@ impl Walk<'_> {
             _ => return None,
         };
         // A result that was looked at long ago has been handled.
-        let (mut failed, handled): (Frontier, Frontier) =
-            err.into_iter().partition(|exit| is_named || self.is_setback(exit));
-        if is_status(value) {
-            failed.extend(other.iter().filter(|exit| self.is_wait(exit.from)).cloned());
+        let (mut failed, handled): (Frontier, Frontier) = err
+            .into_iter()
+            .partition(|exit| is_named || self.is_setback(exit) || is_status(value) && self.is_wait(exit.from));
+        let is_skipped = |exit: &Exit| is_a_flag && exit.label == "else";
+        if is_status(value) || is_a_flag {
+            failed.extend(other.iter().filter(|exit| self.is_wait(exit.from) || is_skipped(exit)).cloned());
         }
         let mut ends = [ok, other, handled].concat();
-        if !failed.is_empty() {
-            let node = self.graph.place(Kind::Branch("gives up".to_owned()), quote!(), failed);
+        // The rules rely on what holds on every path to a mark, so an answer gets one for each refusal.
+        let size = if how == Report::Answered && failed.len() <= 4 { 1 } else { failed.len().max(1) };
+        for from in failed.chunks(size) {
+            let node = self.graph.place(Kind::Branch("gives up".to_owned()), quote!(), from.to_vec());
             let report = if is_neutral { Report::Neutral } else { how };
             self.graph.giving_up.push(GivingUp { node, at: at.to_token_stream(), report });
             ends.push(exit(node));
         }
         Some(ends)
+    }
+
+    /// Whether the value is, or has as a verdict, a variable under which an `if` without an `else` has made its calls.
+    fn is_a_flag(&self, value: &Expr) -> bool {
+        let is_tested = |value: &Expr| matches!(plain(value), Expr::Path(name) if self.flags.iter().any(|flag| name.path.is_ident(flag)));
+        match plain(value) {
+            Expr::Struct(literal) => literal
+                .fields
+                .iter()
+                .any(|field| is_tested(&field.expr) && names_a_verdict(&field.member.to_token_stream().to_string())),
+            value => is_tested(value),
+        }
     }
 
     /// A value that names evidence tells the caller of its effect, and so does not count.
@@ -117,7 +138,7 @@ fn tails(value: &Expr) -> Vec<&Expr> {
     }
 }
 
-/// `None`, `false`, `Err(..)`, or a variant or a text that names a failure.
+/// `None`, `false`, `Err(..)`, a variant or a text that names a failure, or a struct with a field that reports one.
 fn is_failure(value: &Expr) -> bool {
     let last_name = |path: &syn::Path| path.segments.last().map(|last| last.ident.to_string());
     let variant = |path: &syn::Path| last_name(path).filter(|name| name.starts_with(char::is_uppercase));
@@ -125,6 +146,7 @@ fn is_failure(value: &Expr) -> bool {
         Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
         Expr::Lit(_) | Expr::Path(_) if let Some(side) = certain(value) => return !side,
         Expr::Path(path) => variant(&path.path),
+        Expr::Struct(literal) if literal.fields.iter().any(is_failed_field) => return true,
         Expr::Struct(literal) => variant(&literal.path),
         Expr::Call(call) => return is_failure(&call.func),
         Expr::MethodCall(call) if is_conversion(call) => return is_failure(&call.receiver),
@@ -133,13 +155,29 @@ fn is_failure(value: &Expr) -> bool {
     name.is_some_and(|name| names_a_failure(&name))
 }
 
+/// `approved: false`, or `status: Status::Declined`.
+fn is_failed_field(field: &syn::FieldValue) -> bool {
+    let syn::Member::Named(name) = &field.member else { return false };
+    let name = name.to_string();
+    match plain(&field.expr) {
+        Expr::Lit(syn::ExprLit { lit: Lit::Bool(value), .. }) => {
+            !value.value && names_a_verdict(&name) && !names_a_failure(&name)
+        }
+        value => ["outcome", "result", "state", "status"].contains(&&*name) && is_failure(value),
+    }
+}
+
 fn is_conversion(call: &syn::ExprMethodCall) -> bool {
     ["into", "to_owned", "to_string"].iter().any(|name| call.method == name)
 }
 
 /// Whether the value only says whether a step or a wait has succeeded.
 fn is_status(value: &Expr) -> bool {
-    matches!(plain(value), Expr::MethodCall(call) if ["is_ok", "is_some", "ok"].iter().any(|name| call.method == name))
+    match plain(value) {
+        Expr::MethodCall(call) => ["is_ok", "is_some", "ok"].iter().any(|name| call.method == name),
+        Expr::Macro(test) => test.mac.path.is_ident("matches"),
+        _ => false,
+    }
 }
 
 /// Whether the value says nothing about the run.
@@ -168,9 +206,14 @@ mod tests {
             "NoDriver",
             "End::PaymentFailed { why }",
             "\"timed out\".into()",
+            "Report { approved: false, id }",
+            "Report { status: Status::Declined }",
         ];
         for text in failures {
             assert!(is(text), "{text}");
+        }
+        for text in ["Report { cancelled: false }", "Report { is_gift: false, note: None }", "Report { approved }"] {
+            assert!(!is(text), "{text}");
         }
         for text in
             ["true", "Some(1)", "Status::Notified", "CheckedOut", "cancelled", "cancel(order)", "Terraform", "()"]

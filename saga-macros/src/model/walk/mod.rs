@@ -21,8 +21,8 @@ mod values;
 
 use super::graph::{Exit, Frontier, Graph, Kind, On, Outcome};
 use super::placed::Placed;
-use super::tokens::mentions;
-use super::{bindings, conditional};
+use super::tokens::{mentions, place_of};
+use super::{bindings, conditional, inputs};
 use crate::errors::Errors;
 use crate::model::arguments;
 use evidence::{Holds, Slot};
@@ -91,6 +91,8 @@ pub(super) struct Walk<'a> {
     pub(super) scope_start: usize,
     /// The addresses of the expressions that name a failure in the value that is being read. They are on the side of `Err`.
     pub(super) failures: Vec<usize>,
+    /// The variables that are the whole condition of an `if` without an `else`.
+    pub(super) flags: Vec<Ident>,
     /// Variables that hold the result of a call, by the nodes of these calls.
     pub(super) results: HashMap<String, Vec<usize>>,
     /// For the precise reading: on which side the value of a variable is, on the way that is being read.
@@ -170,7 +172,7 @@ impl<'a> Walk<'a> {
         let mut walk = Walk::new(Reading::Recorded, around, body, errors);
         walk.placed = placed;
         walk.whole(body);
-        let Walk { graph, placed, tells_more, may_give_up, leaves_out, is_half_typed, .. } = walk;
+        let Walk { mut graph, placed, tells_more, may_give_up, leaves_out, is_half_typed, .. } = walk;
         let read_again = |marks_giving_up: bool| {
             // The mistakes have been reported.
             let mut errors = Errors::default();
@@ -183,7 +185,15 @@ impl<'a> Walk<'a> {
         };
         let marked = (tells_more || may_give_up).then(|| read_again(true)).flatten();
         let precise = marked.or_else(|| tells_more.then(|| read_again(false)).flatten());
-        let precise = precise.filter(|precise| !precise.is_like(&graph));
+        let mut precise = precise.filter(|precise| !precise.is_like(&graph));
+        let inputs = inputs::of(around.signature, body, around.handle, &graph, around.is_part);
+        if !inputs.is_empty() {
+            let checked = precise.as_mut().unwrap_or(&mut graph);
+            let sites = (0..checked.nodes.len()).filter(|node| checked.is_site(*node));
+            checked.inputs = sites
+                .filter_map(|node| Some((node, inputs.get(&place_of(&checked.nodes[node].at))?.clone())))
+                .collect();
+        }
         Read { graph, precise, placed, leaves_out, is_half_typed }
     }
 
@@ -215,6 +225,7 @@ impl<'a> Walk<'a> {
             branch_ends: Vec::new(),
             scope_start: 0,
             failures: Vec::new(),
+            flags: Vec::new(),
             results: HashMap::new(),
             sides: HashMap::new(),
             given: HashMap::new(),

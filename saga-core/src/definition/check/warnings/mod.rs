@@ -4,6 +4,7 @@
 mod failures;
 mod giving_up;
 mod repeats;
+mod same_inputs;
 mod summary;
 mod waits;
 

@@ -55,12 +55,16 @@ impl Checked {
         false
     }
 
-    /// Whether the turn ends here only because of a refusal after an irreversible step, and the next turn repeats that
+    /// Whether the turn ends here only because of a refusal after an irreversible or a kept step, and the next turn repeats that
     /// step: it has the same input, or no input avoids the step.
     pub(crate) const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
-        let (mut pivots, ends) =
-            (self.analysis.layout.pivots.and(happy), nodes_where!(definition, kind if kind.is_mark(AGAIN)));
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let kept = match ends.meets(happy) {
+            true => States::NONE,
+            false => Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.span(index).0),
+        };
+        let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy);
         while let Some(pivot) = pivots.pop() {
             let next = definition.successors(pivot, Follow::Done);
             if definition.reach(next, States::NONE, Follow::Possible).meets(self.nodes(index))
@@ -92,6 +96,23 @@ impl Checked {
             }
         }
         false
+    }
+
+    /// Whether the turn that ends here has passed a pivot, and only its input decides whether the saga completes. The macro
+    /// asks this where the next turn gets the same input.
+    pub(crate) const fn never_advances(&self, index: usize) -> bool {
+        let definition = self.definition;
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either));
+        let news = nodes_where!(
+            definition,
+            NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_)
+        )
+        .without(nodes_where!(definition, kind if kind.is_mark(AGAIN)));
+        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        definition.reach(States::one(0), news.or(again), Follow::Done).meets(ends)
+            && !definition.reach(news, again, Follow::Possible).meets(ends)
+            && !nodes_where!(definition, NodeKind::Signal { .. }).meets(news)
+            && definition.reach(self.analysis.layout.pivots, again, Follow::Done).meets(self.nodes(index))
     }
 
     /// Whether every path to the end of the turn at `index` has completed an effect that stays, and that another end of
