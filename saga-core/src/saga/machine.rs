@@ -139,6 +139,7 @@ conditions! {
     matches_a_value();
     waits_after_a_rejection();
     repeats_all_items();
+    retries_all_items();
     never_advances();
     never_joins();
     waits_after_a_failure();

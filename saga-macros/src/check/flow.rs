@@ -6,7 +6,7 @@ use crate::errors::Errors;
 use crate::lint::{Lint, Warning};
 use crate::messages;
 use crate::model::{
-    Fork, GivingUp, Graph, GraphEdge, GraphNode, Kind, NextInput, On, Report, Returned, SagaModel, Site, place_of,
+    Fork, GivingUp, Graph, GraphNode, Kind, NextInput, On, Report, Returned, SagaModel, Site, place_of,
 };
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
@@ -157,13 +157,13 @@ fn retried(
     let is_a_retry = site.repeats && failing.clone().next().is_some();
     let is_retried = quote!(is_retried_after_completion(#index, #is_a_retry));
     let is_in_the_loop = |fork: &Fork| heads.iter().any(|head| *head < fork.nodes.start);
-    if graph.forks.iter().any(|fork| fork.is_per_item && fork.nodes.contains(&index) && is_in_the_loop(fork)) {
-        // Without a signal, only the results can end such a loop.
-        let waits = |node: usize| matches!(&graph.nodes[node].kind, Kind::Site(site) if may_wait(site));
-        let mut around = retries.iter().filter(|nodes| nodes.contains(&index));
-        let is_a_retry = is_a_retry
-            || site.repeats && handles_a_refusal(graph, index) && around.any(|nodes| !nodes.clone().any(waits));
-        return ask(at, quote!(is_retried_after_completion(#index, #is_a_retry)), &messages::items_retried(at));
+    let is_per_item =
+        graph.forks.iter().any(|fork| fork.is_per_item && fork.nodes.contains(&index) && is_in_the_loop(fork));
+    if site.repeats && (is_per_item || site.is_part) {
+        ask(at, quote!(retries_all_items(#index) && !__ORDER.#is_retried), &messages::items_retried(at));
+    }
+    if is_per_item {
+        return ask(at, is_retried, &messages::items_retried(at));
     }
     ask(at, quote!(can_be_undone(#index) && __ORDER.#is_retried), &messages::completed_and_retried(at, handle));
     ask(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::retried_for_good(at));
@@ -183,13 +183,8 @@ fn ends_that_advance<'a>(graph: &'a Graph, inputs: &'a [NextInput]) -> impl Iter
 /// Whether the body may go on to another call when the one at `index` is refused.
 fn may_fall_back(graph: &Graph, index: usize) -> bool {
     graph.nodes[index].next.len() > 1
-        && handles_a_refusal(graph, index)
+        && graph.handles_a_refusal(index)
         && (index + 1..graph.nodes.len()).any(|later| graph.is_site(later))
-}
-
-pub(super) fn handles_a_refusal(graph: &Graph, index: usize) -> bool {
-    let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(graph.nodes[edge.to].kind, Kind::Return(_));
-    graph.nodes[index].next.iter().any(is_handled)
 }
 
 /// The nodes of each loop that can be left, other than by its head or with an error. Only such a loop can be a retry.

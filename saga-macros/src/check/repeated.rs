@@ -1,10 +1,9 @@
 //! Chooses the places at which `flow` asks whether a call repeats an effect that is already there.
 
-use super::flow::handles_a_refusal;
 use super::overwritten;
 use crate::lint::Warning;
 use crate::messages;
-use crate::model::{CallInputs, Kind, SagaModel, mentions, place_of};
+use crate::model::{CallInputs, Graph, Kind, SagaModel, mentions, place_of};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::Ident;
@@ -14,6 +13,7 @@ const AMOUNTS: &[&str] = &["amount", "cents", "price", "sum", "total"];
 
 pub(super) fn conditions(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
     same_inputs(saga, handle, ask);
+    shared_with_a_child(saga.checked(), ask);
     overwritten_values(saga, handle, ask);
     refund_after_undo(saga, ask);
 }
@@ -28,14 +28,22 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&TokenStre
         };
         let terms = |call: &CallInputs| call.inputs.iter().map(|inputs| inputs.terms).collect::<Vec<_>>();
         let (earlier, is_part) = (&graph.inputs[..number], part_at(*index).is_some());
-        let mut of_this_part =
-            earlier.iter().filter(|(node, _)| is_part && part_at(*node) == part_at(*index)).peekable();
+        // One call may have several nodes.
+        let is_another_call = |other: usize| place_of(&graph.nodes[other].at) != place_of(&node.at);
+        let mut of_this_part = earlier
+            .iter()
+            .filter(|(other, _)| is_part && part_at(*other) == part_at(*index) && is_another_call(*other))
+            .peekable();
         let is_the_first = of_this_part.peek().is_none();
         // With other arguments, a part is meant to do all of its work again.
         let is_a_copy = call.is_unused && of_this_part.any(|(_, earlier)| terms(earlier) == terms(call));
         let may_have_a_twin =
             earlier.iter().any(|(_, earlier)| !saga.parts().is_empty() || terms(earlier) == terms(call));
-        if may_have_a_twin && if is_part { is_the_first || is_a_copy } else { call.is_unused } {
+        // Calls that a version has removed have a warning of their own.
+        if may_have_a_twin
+            && graph.removing.is_empty()
+            && if is_part { is_the_first || is_a_copy } else { call.is_unused }
+        {
             let warning = match (graph.since.is_empty(), is_part && !is_a_copy) {
                 (false, _) => messages::called_in_two_versions(&node.at, handle),
                 (true, true) => messages::called_again_by_a_part(&node.at),
@@ -43,18 +51,29 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&TokenStre
             };
             ask(&node.at, quote!(repeats_a_call(#index, #is_a_copy)), &warning);
         }
-        let is_a_saga = |node: usize| matches!(&graph.nodes[node].kind, Kind::Site(site) if site.child.is_some());
-        for (other, first) in earlier.iter().filter(|(other, _)| !is_part && part_at(*other).is_none()) {
-            let (step, child) = match (is_a_saga(*other), is_a_saga(*index)) {
-                (false, true) if first.is_passed_to(call) => (other, index),
-                (true, false) if call.is_passed_to(first) => (index, other),
-                _ => continue,
-            };
-            let warning = messages::also_in_a_child(&graph.nodes[*step].at, &graph.nodes[*child].at);
-            ask(&node.at, quote!(repeats_in_a_child(#index, #other)), &warning);
-        }
         if call.is_per_item && (is_part || call.is_unused) && call.inputs.iter().any(|inputs| inputs.is_invariant) {
             ask(&node.at, quote!(repeats_for_each_item(#index)), &messages::same_for_each_item(&node.at, is_part));
+        }
+    }
+}
+
+fn shared_with_a_child(graph: &Graph, ask: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
+    let is_a_saga = |node: usize| match &graph.nodes[node].kind {
+        Kind::Site(site) if !site.is_part => Some(site.child.is_some()),
+        _ => None,
+    };
+    for (number, (index, call)) in graph.inputs.iter().enumerate() {
+        let pairs = graph.inputs[..number].iter().rev().filter_map(|(other, first)| {
+            match (is_a_saga(*other)?, is_a_saga(*index)?) {
+                (false, true) if first.is_passed_to(call) => Some((other, other, index)),
+                (true, false) if call.is_passed_to(first) => Some((other, index, other)),
+                _ => None,
+            }
+        });
+        // Each pair costs the user's compiler time.
+        for (other, step, child) in pairs.take(4) {
+            let warning = messages::also_in_a_child(&graph.nodes[*step].at, &graph.nodes[*child].at);
+            ask(&graph.nodes[*index].at, quote!(repeats_in_a_child(#index, #other)), &warning);
         }
     }
 }
@@ -65,7 +84,7 @@ fn overwritten_values(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&To
     for found in saga.body.iter().filter(|_| has_a_loop).flat_map(|body| overwritten::find(handle, body)) {
         for (index, node) in graph.nodes.iter().enumerate().filter(|(_, node)| place_of(&node.at) == found.place) {
             // A loop that neither waits nor handles a refusal is meant to make all of its effects.
-            if !found.waits && !handles_a_refusal(graph, index) {
+            if !found.waits && !graph.handles_a_refusal(index) {
                 continue;
             }
             let can_be_undone = found.replaces.then(|| quote!(&& __ORDER.can_be_undone(#index)));

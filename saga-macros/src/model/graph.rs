@@ -1,6 +1,6 @@
 //! The machine under construction: nodes, transitions, and the loose ends from which the walk goes on.
 
-use super::inputs::CallInputs;
+use super::hashes::CallInputs;
 use proc_macro2::{Span, TokenStream};
 use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
@@ -362,6 +362,12 @@ impl Graph {
         };
         let from = Exit { label: "after an undo".to_owned(), ..Exit::new(0, On::Any) };
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
+    }
+
+    /// Whether the body may go on when the call at this node is refused.
+    pub(crate) fn handles_a_refusal(&self, node: usize) -> bool {
+        let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(self.nodes[edge.to].kind, Kind::Return(_));
+        self.nodes[node].next.iter().any(is_handled)
     }
 
     /// Whether a node is an awaited call.

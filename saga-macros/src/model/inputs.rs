@@ -7,6 +7,7 @@ use super::bindings::names;
 use super::branches::Branches;
 use super::calls::{WAITS, called, is_handle, plain, saga_of};
 use super::graph::{Graph, Kind};
+use super::hashes::{CallInputs, FIRST_PARAMETER, Inputs, LOCALS, Terms};
 use super::tokens::{mentions, place_of, uses};
 use quote::ToTokens;
 use std::collections::HashMap;
@@ -14,42 +15,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, FnArg, Macro, Pat, Signature, Stmt};
 
-/// A constant, a weight for the local variables, and one for each of the first six parameters.
-pub(crate) type Terms = [u32; 8];
-const LOCALS: usize = 1;
-const FIRST_PARAMETER: usize = 2;
-
 /// Methods that return the same value in another form.
 const CONVERSIONS: &[&str] = &["as_ref", "as_str", "clone", "into", "to_owned", "to_string", "to_vec"];
-
-/// The hash of all arguments of a step or a child, or of one argument of a part.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Inputs {
-    pub(crate) terms: Terms,
-    /// Whether the value is the same for each item of the innermost loop. Outside a loop: whether the parameters decide it.
-    pub(crate) is_invariant: bool,
-}
-
-/// What is known of the arguments of one call.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct CallInputs {
-    /// For a part, one for each argument.
-    pub(crate) inputs: Vec<Inputs>,
-    /// The hash of each argument.
-    pub(crate) arguments: Vec<Terms>,
-    /// Whether the call is a statement of its own, followed by `?` unless it starts a detached saga.
-    pub(crate) is_unused: bool,
-    /// Whether it is in a loop over items that skips none of them.
-    pub(crate) is_per_item: bool,
-}
-
-impl CallInputs {
-    /// Whether it takes a variable, and `other` gets each of its arguments too.
-    pub(crate) fn is_passed_to(&self, other: &CallInputs) -> bool {
-        self.arguments.iter().any(|terms| terms[LOCALS..].iter().any(|weight| *weight != 0))
-            && self.arguments.iter().all(|terms| other.arguments.contains(terms))
-    }
-}
 
 /// Returns the inputs of the calls that may repeat another one, by their place.
 pub(super) fn of(

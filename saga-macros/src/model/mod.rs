@@ -7,6 +7,7 @@ mod calls;
 mod conditional;
 mod failures;
 mod graph;
+mod hashes;
 mod inputs;
 mod jumps;
 mod krate;
@@ -26,9 +27,9 @@ pub(crate) use branches::{Branches, is_first};
 pub(crate) use calls::{answers_with_a_result, called, child_called, is_request, starts_a_run, step_called};
 pub(crate) use failures::{names_a_failure, names_a_verdict};
 pub(crate) use graph::{
-    Extent, Fork, GivingUp, Graph, GraphEdge, GraphNode, Kind, NextInput, On, Report, Returned, Site, Source, alias,
+    Extent, Fork, GivingUp, Graph, GraphNode, Kind, NextInput, On, Report, Returned, Site, Source, alias,
 };
-pub(crate) use inputs::{CallInputs, Inputs};
+pub(crate) use hashes::{CallInputs, Inputs};
 pub(crate) use krate::krate_span;
 pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, evidence_in};
 pub(crate) use patterns::{cover, fit};

@@ -35,6 +35,30 @@ impl Checked {
         self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
     }
 
+    /// Whether a loop repeats an `all!` here whose branches handle their own refusals. Without a signal, only those results
+    /// can end the loop early, so it is a retry.
+    pub(crate) const fn retries_all_items(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let effects =
+            nodes_where!(definition, kind if kind.can_be_refused() && (kind.has_an_undo() || kind.family().has_pivot));
+        let (mut calls, mut handled) = (latest(effects.and(self.nodes(index))), States::NONE);
+        while let Some(call) = calls.pop() {
+            let branch = layout.concurrent_with(call, layout.per_item.without(layout.races));
+            let refused = definition.successors(call, Follow::Refused).and(branch);
+            let later_signals = definition.after(States::one(call), Follow::Possible).and(signals);
+            if definition
+                .reach(refused, States::ALL.without(branch), Follow::Done)
+                .and(branch)
+                .meets(layout.branch_ends)
+                && !definition.after(later_signals, Follow::Possible).has(call)
+            {
+                handled = handled.with(call);
+            }
+        }
+        self.outlasts_an_iteration(handled, index, true)
+    }
+
     const fn outlasts_an_iteration(&self, effects: States, index: usize, is_a_retry: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
