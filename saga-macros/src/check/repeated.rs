@@ -20,6 +20,8 @@ pub(super) fn conditions(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(
 
 fn same_inputs(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&TokenStream, TokenStream, &Warning)) {
     let graph = saga.checked();
+    // Each question costs the user's compiler time, most of all where the inputs are the same.
+    let (mut twins, mut others) = (8, 64);
     for (number, (index, call)) in graph.inputs.iter().enumerate() {
         let node = &graph.nodes[*index];
         let part_at = |node: usize| match &graph.nodes[node].kind {
@@ -37,13 +39,16 @@ fn same_inputs(saga: &SagaModel, handle: &Ident, ask: &mut impl FnMut(&TokenStre
         let is_the_first = of_this_part.peek().is_none();
         // With other arguments, a part is meant to do all of its work again.
         let is_a_copy = call.is_unused && of_this_part.any(|(_, earlier)| terms(earlier) == terms(call));
-        let may_have_a_twin =
-            earlier.iter().any(|(_, earlier)| !saga.parts().is_empty() || terms(earlier) == terms(call));
+        let has_a_twin = earlier
+            .iter()
+            .any(|(other, earlier)| graph.calls_the_same(*other, *index) && terms(earlier) == terms(call));
         // Calls that a version has removed have a warning of their own.
-        if may_have_a_twin
+        let is_asked = (has_a_twin || number > 0 && !saga.parts().is_empty())
             && graph.removing.is_empty()
-            && if is_part { is_the_first || is_a_copy } else { call.is_unused }
-        {
+            && if is_part { is_the_first || is_a_copy } else { call.is_unused };
+        let left = if has_a_twin { &mut twins } else { &mut others };
+        if is_asked && *left > 0 {
+            *left -= 1;
             let warning = match (graph.since.is_empty(), is_part && !is_a_copy) {
                 (false, _) => messages::called_in_two_versions(&node.at, handle),
                 (true, true) => messages::called_again_by_a_part(&node.at),

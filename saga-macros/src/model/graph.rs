@@ -370,6 +370,11 @@ impl Graph {
         self.nodes[node].next.iter().any(is_handled)
     }
 
+    /// Whether both nodes call the same step, saga or part.
+    pub(crate) fn calls_the_same(&self, one: usize, other: usize) -> bool {
+        matches!((&self.nodes[one].kind, &self.nodes[other].kind), (Kind::Site(one), Kind::Site(other)) if (one.path, one.child) == (other.path, other.child))
+    }
+
     /// Whether a node is an awaited call.
     pub(crate) fn is_site(&self, node: usize) -> bool {
         matches!(self.nodes[node].kind, Kind::Site(_))

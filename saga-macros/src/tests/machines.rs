@@ -30,14 +30,20 @@ fn machine(body: &str) -> Vec<String> {
         Kind::BlockFailed => "undone".to_owned(),
         Kind::Race => "race".to_owned(),
     };
-    let edge = |edge: &crate::model::GraphEdge| match edge.on {
-        On::Any => name(edge.to),
-        On::Done => format!("+{}", name(edge.to)),
-        On::Refused => format!("-{}", name(edge.to)),
+    let edge = |on: On, to: usize| match on {
+        On::Any => name(to),
+        On::Done => format!("+{}", name(to)),
+        On::Refused => format!("-{}", name(to)),
     };
     let nodes = saga.graph.nodes.iter().enumerate().filter(|(_, node)| !node.next.is_empty());
     nodes
-        .map(|(index, node)| format!("{}: {}", name(index), node.next.iter().map(edge).collect::<Vec<_>>().join(" ")))
+        .map(|(index, node)| {
+            format!(
+                "{}: {}",
+                name(index),
+                node.next.iter().map(|next| edge(next.on, next.to)).collect::<Vec<_>>().join(" ")
+            )
+        })
         .collect()
 }
 
