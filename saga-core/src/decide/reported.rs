@@ -72,6 +72,8 @@ pub(crate) fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idemp
     }
     let is_only_there = match run.undo_began(report.call).and_then(|undo| report.is_after(undo)) {
         Some(is_after_undo) if is_undone => is_after_undo,
+        // The undo may have taken effect without an answer. If the effect is in doubt too, the running attempt comes first.
+        Some(true) if is_confirmed || !step.undo.running => true,
         // Reports come late. One of an effect that the journal knew before its undo says nothing new.
         None if is_undone => !is_confirmed,
         // All its attempts failed, and a person gave the run up.

@@ -191,9 +191,11 @@ impl Run {
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
+                self.note_failed_attempt(*call, *phase, report.class);
                 self.attempt_ended(*call, *phase, (report, error), again_in.map(|span| at.plus(span)), at)
             }
             Entry::AttemptDeferred { call, phase, report, error, again_in } => {
+                self.note_failed_attempt(*call, *phase, report.class);
                 self.attempt_ended(*call, *phase, (report, error), Some(at.plus(*again_in)), at)
             }
             Entry::AttemptLost { call, phase } => {
@@ -254,7 +256,7 @@ impl Run {
             Entry::Undone { call, by } => {
                 self.step_undone(*call, *by)?;
                 if *by == By::Person {
-                    self.rare().undos.push((*call, at));
+                    self.mark_undone(*call, at);
                 }
                 Ok(())
             }

@@ -1,6 +1,8 @@
 //! Folds reports of the other side, and keeps what is needed to tell which attempt a report is about.
 
+use super::Phase;
 use super::state::{Run, StepStatus};
+use crate::contract::Class;
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
@@ -9,9 +11,26 @@ impl Run {
         self.rare.as_ref()?.retries.get(&call).copied()
     }
 
-    /// When the undo of a call was last attempted, or marked as done.
+    /// When the undo of a call was marked as done, or else the start of its first attempt that may have taken effect.
+    /// Later attempts have the same key, so the other side may only repeat its first answer to them.
     pub(crate) fn undo_began(&self, call: CallNumber) -> Option<Timestamp> {
-        self.rare.as_ref()?.undos.iter().rfind(|(of, _)| *of == call).map(|(_, at)| *at)
+        self.rare.as_ref()?.undos.iter().find(|(of, _)| *of == call).map(|(_, at)| *at)
+    }
+
+    pub(super) fn mark_undone(&mut self, call: CallNumber, at: Timestamp) {
+        let undos = &mut self.rare().undos;
+        undos.retain(|(of, _)| *of != call);
+        undos.push((call, at));
+    }
+
+    /// Forgets the latest attempt of an undo if its failure proves that it had no effect.
+    pub(super) fn note_failed_attempt(&mut self, call: CallNumber, phase: Phase, class: Class) {
+        if phase == Phase::Undo && class != Class::Unknown {
+            let undos = &mut self.rare().undos;
+            if let Some(latest) = undos.iter().rposition(|(of, _)| *of == call) {
+                undos.remove(latest);
+            }
+        }
     }
 
     /// Whether the run has taken a report of a failure with this time and evidence before.

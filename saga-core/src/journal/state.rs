@@ -408,7 +408,7 @@ pub(super) struct Rare {
     pub(super) withdrawn: Vec<Range<u32>>,
     /// For each race that is decided: the first call that lost, and the call that says so.
     pub(super) races: Vec<(CallNumber, CallNumber)>,
-    /// When the last attempt to undo a step began, by call.
+    /// The start of each attempt to undo a step that may have taken effect, by call.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,

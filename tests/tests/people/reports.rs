@@ -8,6 +8,7 @@ use saga_core::store::Store;
 use saga_core::time::seconds;
 use saga_core::{Engine, Handle, RunOutcome, Saga, saga, signal};
 use saga_faults::wait_for;
+use std::time::Duration;
 
 #[saga(version = 1, owner = "shop")]
 pub async fn order(cx: &mut Saga, cents: u64) -> Result<u64, Failed> {
@@ -112,6 +113,29 @@ async fn a_late_report_of_an_effect_that_was_undone_agrees_unless_the_effect_is_
     assert_eq!(report(&office, applied()).await, Reported::Agrees);
     assert_eq!(report(&office, applied().at(before)).await, Reported::Agrees);
     assert!(matches!(report(&office, applied().at(before.plus(seconds(60)))).await, Reported::Contradicts { .. }));
+}
+
+/// The refund fails later. Its retry has the same key, so it only gets the first answer again.
+#[tokio::test(start_paused = true)]
+async fn money_that_is_reported_between_two_attempts_of_its_undo_opens_a_review() {
+    for (first_attempt, is_delivered_late, reviews) in
+        [(Act::LoseReply, false, 1), (Act::LoseReply, true, 1), (Act::Busy, false, 0), (Act::Busy, true, 0)]
+    {
+        let office = Office::new();
+        office.remote.script("refund", &[first_attempt]);
+        let (_engine, run, key) = charged(&office, Act::Apply).await;
+        done(office.anna().cancel(run.run(), "x").await.unwrap());
+        wait_for!(office.remote.keys("refund").pop());
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        assert_eq!(office.remote.keys("refund").len(), 1);
+        let event = Report::applied::<charge>(&key, &7).at(office.store.now().await.unwrap());
+        if is_delivered_late {
+            drop(outcome!(run));
+        }
+        report(&office, event).await;
+        drop(outcome!(run));
+        assert_eq!(office.reviews(run.run()).await.len(), reviews, "{first_attempt:?}, late: {is_delivered_late}");
+    }
 }
 
 #[tokio::test(start_paused = true)]
