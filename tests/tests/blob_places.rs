@@ -264,6 +264,61 @@ async fn a_step_that_is_not_idempotent_is_not_sent_again_because_of_the_blob_sto
     assert_eq!((review.reason, review.last.code.as_deref()), (Reason::UnknownOutcome, Some("blob_store_failed")));
 }
 
+/// Books, and then stores the ticket.
+#[step(compensable(undo = unbook), idempotent(key))]
+pub async fn book(cx: &StepCx<FakeRemote>) -> Result<Blob, BlobError> {
+    cx.env().act("book", cx.key(), 1).await.unwrap();
+    cx.write_blob()?.finish().await
+}
+
+pub async fn unbook(cx: &saga_core::UndoCx<FakeRemote>, _made: Option<&Blob>) -> Result<(), BlobError> {
+    cx.env().act("unbook", cx.effect_key(), -1).await.unwrap();
+    Ok(())
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn booking(cx: &mut Saga) -> Result<Blob, PlainFailure> {
+    Ok(book(cx).await?.into_inner())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cancelled_run_undoes_a_step_that_waits_for_the_blob_store() {
+    let site = Site::new();
+    let bucket = site.bucket();
+    bucket.rejects_writes.store(true, Ordering::SeqCst);
+    let worker = Engine::builder(site.store(), site.remote.clone()).saga::<booking>().blobs(Blobs::new(bucket));
+    let worker = worker.start().await.unwrap();
+    let run = worker.start(booking()).await.unwrap();
+    sleep(minutes(1)).await;
+    let _ = run.cancel("anna", "not wanted").await.unwrap();
+    drop(timeout(minutes(5), run.outcome()).await.unwrap());
+    assert_eq!(site.remote.count("unbook"), 1);
+}
+
+#[step(may_stay, idempotent(key, remembered = "2m"))]
+pub async fn archive(cx: &StepCx<FakeRemote>) -> Result<Blob, BlobError> {
+    cx.env().act("archive", cx.key(), 1).await.unwrap();
+    cx.write_blob()?.finish().await
+}
+
+#[saga(version = 1, owner = "me")]
+pub async fn archiving(cx: &mut Saga) -> Result<Blob, PlainFailure> {
+    Ok(archive(cx).await?.into_inner())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_whose_key_is_forgotten_while_it_waits_for_the_blob_store_goes_to_review() {
+    let site = Site::new();
+    let bucket = site.bucket();
+    bucket.rejects_writes.store(true, Ordering::SeqCst);
+    let worker = Engine::builder(site.store(), site.remote.clone()).saga::<archiving>().blobs(Blobs::new(bucket));
+    let worker = worker.start().await.unwrap();
+    worker.start(archiving()).await.unwrap();
+    sleep(minutes(5)).await;
+    let review = worker.reviews(Page::first(9)).await.unwrap().pop().expect("a review");
+    assert_eq!((review.reason, review.last.code.as_deref()), (Reason::UnknownOutcome, Some("key_forgotten")));
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_blob_of_a_purged_run_and_a_lost_piece_are_refusals() {
     let site = Site::new();

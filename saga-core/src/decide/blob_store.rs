@@ -1,9 +1,9 @@
 //! Attempts that failed because of the blob store. The worker's configuration is at fault, not the step, so such a
 //! failure never fails the step: it is retried, and then a person decides.
 
-use crate::contract::Retry;
+use crate::contract::{Class, Retry, StepContract};
 use crate::exchange::{BLOB_STORE_FAILED, FailureReport};
-use crate::journal::StepState;
+use crate::journal::{Phase, StepState};
 use std::time::Duration;
 
 /// Among a step's first attempts, these failures do not count against its retry policy. That many take about 35 minutes.
@@ -12,6 +12,12 @@ const UNCOUNTED_ATTEMPTS: u32 = 100;
 
 pub(super) fn is_cause_of(report: &FailureReport) -> bool {
     report.code.as_deref() == Some(BLOB_STORE_FAILED)
+}
+
+/// The class of a failed attempt. A step may have made its effect before it used the blob store.
+pub(super) fn class(report: &FailureReport, contract: &StepContract, phase: Phase) -> Class {
+    let may_have_an_effect = is_cause_of(report) && phase != Phase::Check && !contract.is_read_only();
+    if may_have_an_effect { Class::Unknown } else { report.class }
 }
 
 /// The delay before the next attempt, if this failed one is not to be counted.

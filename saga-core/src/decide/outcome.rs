@@ -40,6 +40,11 @@ pub fn outcome(
     luck: f64,
 ) -> Vec<Entry> {
     let Some(step) = run.step(call) else { return Vec::new() };
+    let known = |report: FailureReport| match blob_store::class(&report, contract, phase) {
+        // What did not commit is not there, whatever the step's own code knows.
+        Class::Unknown if step.transactional => FailureReport { class: Class::Transient, ..report },
+        class => FailureReport { class, ..report },
+    };
     vec![match outcome {
         Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
         Outcome::Found(Found::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
@@ -55,30 +60,22 @@ pub fn outcome(
             // Never at once, and later each time, whatever it says; and a closed service is asked once a day whether it is open.
             let delay = policy(contract, phase).delay(step.attempts(phase).started, luck);
             let again_in = wait.min(LONGEST_CLOSED).max(delay);
-            Entry::AttemptDeferred { call, phase, report: known(step, report), error, again_in }
+            Entry::AttemptDeferred { call, phase, report: known(report), error, again_in }
         }
         Outcome::Failed(report, error)
             if phase == Phase::Forward
                 && let Some(again_in) = blob_store::uncounted_delay(step, &report, luck) =>
         {
-            Entry::AttemptDeferred { call, phase, report: known(step, report), error, again_in }
+            Entry::AttemptDeferred { call, phase, report: known(report), error, again_in }
         }
         Outcome::Failed(report, error) => {
-            let (report, policy) = (known(step, report), policy(contract, phase));
+            let (report, policy) = (known(report), policy(contract, phase));
             let made = step.attempts(phase).failed + 1;
             let tries_again = report.class != Class::Refused && policy.allows_another(made);
             let again_in = tries_again.then(|| policy.delay(made, luck));
             Entry::AttemptFailed { call, phase, report, error, again_in }
         }
     }]
-}
-
-/// What did not commit is not there, whatever the step's own code knows.
-fn known(step: &StepState, mut report: FailureReport) -> FailureReport {
-    if step.transactional && report.class == Class::Unknown {
-        report.class = Class::Transient;
-    }
-    report
 }
 
 fn policy(contract: &StepContract, phase: Phase) -> Retry {

@@ -54,10 +54,10 @@ pub(crate) fn has_forgotten(run: &Run, step: &StepState, memory: KeyMemory, now:
 fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let mut failures = [&step.check, &step.forward].into_iter().filter_map(|attempts| attempts.last.as_deref());
     if at.run.goes_forward(call)
-        && !is_forgotten(at, step, contract)
         && let Some((report, _)) = failures.find(|(report, _)| blob_store::is_cause_of(report))
     {
-        return at.review(Some(call), Reason::UnknownOutcome, report.clone());
+        let report = if is_forgotten(at, step, contract) { forgotten(report) } else { report.clone() };
+        return at.review(Some(call), Reason::UnknownOutcome, report);
     }
     // Neutralised, the body would be told `Err`; a step that must go on has no such end.
     let must_go_on = at.run.goes_forward(call) && contract.retriable;

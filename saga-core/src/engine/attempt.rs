@@ -65,8 +65,7 @@ async fn timed(
         return outcome;
     }
     if let (Ok(attempted), Some(blobs)) = (&mut outcome, &blobs) {
-        let is_safe_to_repeat = phase != Phase::Forward || contract.is_read_only() || contract.may_be_sent_again();
-        attribute_to_blob_store(&mut attempted.outcome, blobs, is_safe_to_repeat);
+        attribute_to_blob_store(&mut attempted.outcome, blobs);
     }
     let word = match outcome.as_ref().map(|attempted| &attempted.outcome) {
         Ok(Outcome::Done(_) | Outcome::Undone | Outcome::Found(_)) => "answered",
@@ -81,12 +80,11 @@ async fn timed(
 }
 
 /// Reports a failure that followed one of the blob store as the blob store's, whatever error the step made of it.
-fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess, is_safe_to_repeat: bool) {
+fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let (Outcome::Failed(report, _), Some(error)) = (&*outcome, blobs.failure()) else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);
     tracing::warn!(%error, "the attempt failed because of the blob store");
-    // The step may have made its effect before it used the blob store, and a transient failure would be sent again.
-    let class = if report.class == Class::Unknown || !is_safe_to_repeat { Class::Unknown } else { Class::Transient };
+    let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
     let seen = FailureReport::seen(class, BLOB_STORE_FAILED, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..seen }, None);
 }
