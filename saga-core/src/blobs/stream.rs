@@ -4,7 +4,7 @@
 //! reader before its piece is checked.
 
 use super::ownership::{self, Records};
-use super::{BlobError, Blobs, PIECE};
+use super::{BlobError, BlobStore, Blobs, PIECE};
 use crate::exchange::cut;
 use crate::payload::{CodecError, PayloadCodec, hex};
 use crate::run::RunId;
@@ -53,6 +53,8 @@ pub(crate) struct BlobAccess {
     in_transaction: bool,
     marked: OnceCell<()>,
     failure: OnceLock<BlobError>,
+    /// Set only by the simulator.
+    outage: OnceLock<BlobError>,
 }
 
 impl fmt::Debug for BlobAccess {
@@ -63,7 +65,18 @@ impl fmt::Debug for BlobAccess {
 
 impl BlobAccess {
     pub(crate) fn new(blobs: Blobs, codec: Option<Arc<dyn PayloadCodec>>, run: RunId) -> BlobAccess {
-        BlobAccess { blobs, codec, run, in_transaction: false, marked: OnceCell::new(), failure: OnceLock::new() }
+        let (marked, failure, outage) = Default::default();
+        BlobAccess { blobs, codec, run, in_transaction: false, marked, failure, outage }
+    }
+
+    /// Makes every further read and write fail.
+    #[cfg(feature = "simulate")]
+    pub(crate) fn simulate_outage(&self) {
+        self.outage.get_or_init(|| BlobError::Unavailable("simulated".to_owned()));
+    }
+
+    fn place(&self) -> Result<&dyn BlobStore, BlobError> {
+        self.outage.get().cloned().map_or(Ok(&*self.blobs.store), Err)
     }
 
     pub(crate) fn in_transaction(self, in_transaction: bool) -> BlobAccess {
@@ -82,15 +95,16 @@ impl BlobAccess {
     }
 
     async fn put(&self, piece: Vec<u8>) -> Result<String, BlobError> {
-        let (place, digest) = (&*self.blobs.store, hex(&Sha256::digest(&piece)));
+        let digest = hex(&Sha256::digest(&piece));
         let put = async {
+            let place = self.place()?;
             if let Some(runs) = &self.blobs.runs {
                 let records = runs.registers().filter(|_| !self.in_transaction).map(Records);
                 self.marked.get_or_try_init(|| ownership::mark(place, records, self.run)).await?;
             }
-            place.put(self.run, &digest, piece).await
+            Ok(place.put(self.run, &digest, piece).await?)
         };
-        put.await.map_err(BlobError::from).inspect_err(|error| self.observe(error))?;
+        put.await.inspect_err(|error| self.observe(error))?;
         Ok(digest)
     }
 
@@ -118,7 +132,7 @@ impl BlobAccess {
         if !is_digest(digest) {
             return Err(BlobError::Missing(name()));
         }
-        let piece = self.blobs.store.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
+        let piece = self.place()?.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
         if hex(&Sha256::digest(&piece)) == digest { Ok(piece) } else { Err(BlobError::Damaged(name())) }
     }
 }

@@ -50,6 +50,8 @@ pub enum Choice {
     Event(Event),
     /// The worker is cut off from the store for longer than its lease, and then claims the run again itself.
     Disconnect,
+    /// The blob store does not answer during the attempt.
+    BlobStoreFails,
 }
 
 /// A number of faults and of events: what a choice or a schedule costs, or what is left to spend.
@@ -104,6 +106,7 @@ const NAMES: &[(Choice, &str)] = &[
     (Choice::StoreFails, "store-fails"),
     (Choice::Freeze, "freeze"),
     (Choice::Disconnect, "disconnect"),
+    (Choice::BlobStoreFails, "blob-store-fails"),
     (Choice::Cancel, "cancel"),
     (Choice::Deadline, "deadline"),
     (Choice::Nothing, "nothing"),

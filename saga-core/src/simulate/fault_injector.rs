@@ -111,6 +111,9 @@ impl FaultInjector {
         if !contract.is_transactional() && reduction::may_disconnect(&stage, must_not_repeat) {
             options.push(Choice::Disconnect);
         }
+        if stage.has_events && cx.blobs.is_some() && self.declared.is_none() {
+            options.push(Choice::BlobStoreFails);
+        }
         reduction::faults_of_an_attempt(&stage, &mut options);
         let choice = stage.director.at(place, options, state).await;
         if !choice.is_free() {
@@ -143,6 +146,10 @@ impl FaultInjector {
                 // The worker drops the attempt when its lease ends.
                 stage.disconnect(worker).await;
                 attempted
+            }
+            Choice::BlobStoreFails => {
+                cx.blobs.iter().for_each(|blobs| blobs.simulate_outage());
+                self.act(phase, cx, material).await
             }
             Choice::ReplyLost => {
                 self.act(phase, cx, material).await?;
@@ -244,7 +251,7 @@ impl FaultInjector {
         let sent = world.sent(&key);
         let may_lag = self.may_lag(phase, &cx).await;
         world.begins(&key);
-        let place = format!("{} ({})", contract.name, cx.call);
+        let (place, blobs) = (format!("{} ({})", contract.name, cx.call), cx.blobs.clone());
         let mut own = std::pin::pin!(caught(self.step.attempt(phase, cx, material)));
         // Counted only while its own code runs: others use the world whenever it waits.
         let mut has_spoken = false;
@@ -286,6 +293,8 @@ impl FaultInjector {
         }
         let speaks = world.is_spoken_to_by(contract.name);
         match (&outcome, phase) {
+            // The engine replaces the step's error.
+            (Outcome::Failed(..), _) if blobs.is_some_and(|blobs| blobs.failure().is_some()) => {}
             (Outcome::Failed(report, None), Phase::Forward) if report.code.as_deref() != Some(UNRECORDABLE) => {
                 self.is_wrong(format!(
                     "{place} fails with an error that cannot be read back from JSON ({}), so the saga would never see it: serde cannot tag a variant \

@@ -18,8 +18,12 @@ fn is_contested(stage: &Stage) -> bool {
     stage.cast.declarations().iter().any(|saga| saga.alone.is_some() || !saga.limits.is_empty())
 }
 
-/// A death around an attempt leaves the same journal and effects as one at the commit before or after it.
+/// A death around an attempt leaves the same journal and effects as one at the commit before or after it. A failure of
+/// the blob store differs from a lost reply only in how often the attempt is repeated.
 pub(super) fn faults_of_an_attempt(stage: &Stage, options: &mut Vec<Choice>) {
+    if is_after_an_event(stage) {
+        options.retain(|option| *option != Choice::BlobStoreFails);
+    }
     if is_after_an_event(stage) && !is_contested(stage) {
         options.retain(|option| !matches!(option, Choice::DieBefore | Choice::DieAfter));
     }
