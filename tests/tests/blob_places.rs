@@ -54,6 +54,7 @@ struct Bucket {
     clock: VirtualClock,
     pieces: Arc<Mutex<Pieces>>,
     rejects_writes: Arc<AtomicBool>,
+    rejects_reads: bool,
 }
 
 impl Bucket {
@@ -80,6 +81,9 @@ impl BlobStore for Bucket {
     }
 
     fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>> {
+        if self.rejects_reads {
+            return Box::pin(async { Err(StoreError::Unavailable("AccessDenied".to_owned())) });
+        }
         ready(self.pieces().get(&(run, digest.to_owned())).map(|(_, bytes)| bytes.clone()))
     }
 
@@ -109,7 +113,12 @@ impl Site {
     }
 
     fn bucket(&self) -> Bucket {
-        Bucket { clock: self.clock.clone(), pieces: Arc::default(), rejects_writes: Arc::default() }
+        Bucket {
+            clock: self.clock.clone(),
+            pieces: Arc::default(),
+            rejects_writes: Arc::default(),
+            rejects_reads: false,
+        }
     }
 
     async fn worker(&self, store: Arc<dyn Store>, bucket: &Bucket) -> Engine<FakeRemote> {
@@ -421,21 +430,50 @@ async fn a_restored_copy_removes_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_without_registers_removes_only_the_blobs_of_runs_that_it_had() {
-    struct NoRegisters;
-
-    impl Interceptor for NoRegisters {
-        fn has_registers(&self) -> bool {
-            false
-        }
-    }
-
+async fn a_client_needs_only_the_right_to_write() {
     let site = Site::new();
     let (store, bucket) = (site.store(), site.bucket());
-    let plain = |store| -> Arc<dyn Store> { Arc::new(InterceptedStore::new(store, Arc::new(NoRegisters))) };
-    let other = start_note(plain(site.store()), &bucket).await;
-    let own = start_note(plain(store.clone()), &bucket).await;
-    let _worker = site.worker(plain(store.clone()), &bucket).await;
+    let run = start_note(without_registers(store.clone()), &Bucket { rejects_reads: true, ..bucket.clone() }).await;
+    let _worker = site.worker(store, &bucket).await;
+    run.send(Go).await.unwrap();
+    assert_eq!(timeout(minutes(5), run.outcome()).await.unwrap().unwrap(), RunOutcome::Completed(2_000));
+}
+
+struct NoRegisters;
+
+impl Interceptor for NoRegisters {
+    fn has_registers(&self) -> bool {
+        false
+    }
+}
+
+fn without_registers(store: Arc<MemoryStore>) -> Arc<dyn Store> {
+    Arc::new(InterceptedStore::new(store, Arc::new(NoRegisters)))
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_removes_nothing_after_a_worker_has_marked_the_blobs_of_a_client() {
+    let site = Site::new();
+    let (production, bucket) = (site.store(), site.bucket());
+    let shared = start_note(production.clone(), &bucket).await.run();
+    let copy = Arc::new(production.fork(site.clock.clone()));
+    start_note(without_registers(production.clone()), &bucket).await;
+    site.clean(production, &bucket).await;
+
+    let worker = site.worker(copy.clone(), &bucket).await;
+    worker.run::<note>(shared).await.unwrap().send(Go).await.unwrap();
+    purge(&copy).await;
+    sleep(hours(2)).await;
+    assert_eq!(bucket.runs().len(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_store_without_registers_removes_only_the_blobs_of_runs_that_it_had() {
+    let site = Site::new();
+    let (store, bucket) = (site.store(), site.bucket());
+    let other = start_note(without_registers(site.store()), &bucket).await;
+    let own = start_note(without_registers(store.clone()), &bucket).await;
+    let _worker = site.worker(without_registers(store.clone()), &bucket).await;
     own.send(Go).await.unwrap();
     purge(&store).await;
     sleep(hours(2)).await;

@@ -71,7 +71,10 @@ impl<'a> Cleaner<'a> {
         match Marker::read(self.place, run).await? {
             // Both stores have the run, so one is a copy of the other.
             Some(marker) if marker.store.is_some() && marker.store != store => Ok(()),
-            Some(_) => self.set_record(run, Some(Record::default())).await,
+            Some(marker) => {
+                self.set_record(run, Some(Record::default())).await?;
+                if marker.store == store { Ok(()) } else { Marker { store }.write(self.place, run).await }
+            }
             None => {
                 let unmarked_run_created = self.runs.run(run).await?.map(|row| row.created);
                 self.set_record(run, Some(Record { unmarked_run_created, gone_since: None })).await?;

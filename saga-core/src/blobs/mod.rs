@@ -38,6 +38,7 @@ pub trait BlobStore: Send + Sync + 'static {
     /// Keeps a piece. It is durable when this returns. The same digest may come again; either copy may be kept.
     ///
     /// `digest` is the SHA-256 of `bytes`, except for one small piece of each run, which names the run's store.
+    /// Of that piece, the later copy should be kept.
     fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()>;
 
     /// The piece, if it is there. The caller checks it.

@@ -94,17 +94,28 @@ impl Records<'_> {
 }
 
 /// Marks a run's pieces before the first of them is written.
-pub(super) async fn mark(place: &dyn BlobStore, records: Option<Records<'_>>, run: RunId) -> Result<(), StoreError> {
-    if Marker::read(place, run).await?.is_some() {
-        return Ok(());
-    }
+pub(super) async fn mark(
+    place: &dyn BlobStore,
+    records: Option<Records<'_>>,
+    run: RunId,
+    in_transaction: bool,
+) -> Result<(), StoreError> {
     let mut marker = Marker::default();
-    if let Some(records) = records {
+    if let Some(records) = records.filter(|_| !in_transaction) {
         let recorded = async { records.swap(run, None, Some(Record::default())).await.and(records.store_id().await) };
         match recorded.await {
             Ok(store) => marker.store = Some(store),
             // The role of a client may lack the privilege.
             Err(error) => tracing::warn!(%run, %error, "could not record the run's blobs; a worker does that later"),
+        }
+    }
+    // An anonymous marker must not replace one with a name.
+    if marker.store.is_none() {
+        match Marker::read(place, run).await {
+            Ok(Some(_)) => return Ok(()),
+            Err(error) if in_transaction => return Err(error),
+            // A client may lack the right to read.
+            Ok(None) | Err(_) => {}
         }
     }
     marker.write(place, run).await

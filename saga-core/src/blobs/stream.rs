@@ -99,8 +99,8 @@ impl BlobAccess {
         let put = async {
             let place = self.place()?;
             if let Some(runs) = &self.blobs.runs {
-                let records = runs.registers().filter(|_| !self.in_transaction).map(Records);
-                self.marked.get_or_try_init(|| ownership::mark(place, records, self.run)).await?;
+                let records = runs.registers().map(Records);
+                self.marked.get_or_try_init(|| ownership::mark(place, records, self.run, self.in_transaction)).await?;
             }
             Ok(place.put(self.run, &digest, piece).await?)
         };
