@@ -11,7 +11,9 @@ use crate::engine::ClientError;
 use crate::journal::{Action, Decision};
 use crate::run::{RunId, Timestamp};
 use crate::store::audit::{AuditFilter, AuditRecord};
-use crate::store::{BatchRow, Change, NewBatch, Page, QuestionFilter, QuestionRow, Refused, RunFilter, RunRow, limits};
+use crate::store::{
+    BatchRow, Change, NewBatch, Page, QuestionFilter, QuestionRow, Refused, RunFilter, RunRow, RunWalk, limits,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -102,19 +104,14 @@ impl Operator {
         if let Some(action) = action.offered() {
             return self.asking_for(filter, action).await;
         }
-        // A page by what was created before the last one: runs that begin meanwhile shift nothing.
-        let (mut items, mut met) = (Vec::new(), BTreeSet::new());
-        let mut before = self.desk.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
-        let mut skip = 0;
+        // Runs that begin meanwhile are left out.
+        let before = self.desk.store.now().await?.min(filter.created_before.unwrap_or(Timestamp::LATEST));
+        let (mut walk, mut items) =
+            (RunWalk::new(RunFilter { created_before: Some(before), ..filter.clone() }), Vec::new());
         loop {
-            let filter = RunFilter { created_before: Some(before), ..filter.clone() };
-            let rows = self.desk.store.list(filter, Page { skip, limit: limits::LONGEST_BATCH }).await?;
-            let is_last = rows.len() < limits::LONGEST_BATCH as usize;
-            // From there on once more: those of the same instant may be on both pages. Where all of a page are, it is left behind.
-            let last = rows.last().map_or(before, |row| row.created.plus(Duration::from_micros(1)));
-            (skip, before) = if last < before { (0, last) } else { (skip + rows.len() as u64, before) };
-            let wanted = rows.into_iter().filter(|row| met.insert(row.run) && can_be_cancelled(row));
-            items.extend(wanted.map(|row| (row.run, None)));
+            let rows = walk.next(&*self.desk.store).await?;
+            let is_last = rows.is_empty();
+            items.extend(rows.into_iter().filter(can_be_cancelled).map(|row| (row.run, None)));
             if is_last || items.len() >= LARGEST {
                 items.truncate(LARGEST);
                 return Ok(items);
