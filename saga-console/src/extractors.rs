@@ -30,7 +30,8 @@ async fn names<S: Send + Sync>(parts: &mut Parts, state: &S) -> Names {
 
 async fn run(parts: &Parts, names: &Names) -> Result<RunId, PageError> {
     let name = names.get("run").map(String::as_str).unwrap_or_default();
-    if let Ok(run) = name.parse() {
+    // A key in the UUID form looks like the ID of a run.
+    if let (Ok(run), None) = (name.parse(), saga_core::KeyForm::of(name)) {
         return Ok(run);
     }
     let found = match parts.extensions.get::<RequestContext>() {

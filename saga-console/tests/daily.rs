@@ -24,7 +24,9 @@ async fn amounts_and_links_stand_where_people_decide() {
     assert!(abandoned.unwrap().is_accepted());
     let _ = engine.run::<party>(left.run).await.unwrap().outcome().await.unwrap();
 
-    let link = format!("href=\"https://bank.example/payments?key={}%3A1%3Atake_deposit\"", doubted.run);
+    let effect = shop.operator("anna", Role::Viewer).effect(&format!("{}:1:take_deposit", doubted.run)).await;
+    let short = effect.unwrap().unwrap().key_in(saga_core::KeyForm::Short);
+    let link = format!("href=\"https://bank.example/payments?key={}%3A1%3Atake_deposit&amp;id={short}\"", doubted.run);
     let held_page = format!("/runs/{}", held.run);
     let pages: [(&str, &[&str], &str); 9] = [
         ("/runs", &["13.50 EUR <small>held", "12.50 EUR <small>held", "7.00 EUR <small>in doubt"], "left behind"),

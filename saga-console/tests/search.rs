@@ -2,6 +2,7 @@
 
 use crate::shop::{self, get, path, post, reminder, shop};
 use axum::http::StatusCode;
+use saga_core::KeyForm;
 use saga_core::decide::State;
 
 #[tokio::test]
@@ -16,7 +17,8 @@ async fn a_run_that_ended_is_found_by_all_that_names_it() {
     shop.engine.start(reminder("a".to_owned())).key("another").await.unwrap();
 
     let step = shop.operator("anna", saga_core::operator::Role::Operator).run(question.run, false).await.unwrap();
-    let step = step.steps[1].key.clone();
+    let [step, short, uuid] =
+        [KeyForm::Long, KeyForm::Short, KeyForm::Uuid].map(|form| step.steps[1].key_in(question.run, form));
     let reference = question.last.reference.clone().unwrap();
     // Where the field at the top of every page leads.
     let top = get(&shop.app, "anna operator", "/").await.text;
@@ -34,11 +36,12 @@ async fn a_run_that_ended_is_found_by_all_that_names_it() {
     assert!(lost.is_empty(), "{lost:#?}");
 
     // A link by key leads to the run, and one to nothing says so on a page.
-    for name in ["table-5", &*step] {
+    for name in ["table-5", &step, &short, &uuid] {
         let page = get(&shop.app, "anna operator", &format!("/runs/{name}")).await;
         assert_eq!(page.status, StatusCode::OK, "{name}: {}", page.text);
-        assert!(page.text.contains(&question.run.to_string()));
+        assert!([&step, &short, &uuid].iter().all(|key| page.text.contains(*key)), "{name}");
     }
+    assert!(get(&shop.app, "anna operator", &format!("/record?run={uuid}")).await.text.contains("the guest left"));
     for page in
         ["/runs/nobody", "/runs/nobody/questions/1", "/runs/table-5/questions/x", "/batches/x", "/sagas/dinner/x"]
     {

@@ -12,7 +12,7 @@ use saga_core::journal::Decision;
 use saga_core::operator::{Amounts, Operator, Right, RunPage, StepFacts, StepPage};
 use saga_core::store::Page;
 use saga_core::store::audit::Recorded;
-use saga_core::{CallNumber, Timestamp};
+use saga_core::{CallNumber, KeyForm, RunId, Timestamp};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -225,7 +225,7 @@ fn text_of(Shown { page, amounts, step_facts }: &Shown, now: Timestamp) -> Strin
     fact("shows", page.shown_state().unwrap_or_default());
     fact("result", page.result.as_deref().unwrap_or_default());
     for step in &page.steps {
-        text.push_str(&step_text(step, step_facts.get(&step.view.call)));
+        text.push_str(&step_text(status.run, step, step_facts.get(&step.view.call)));
     }
     if text.contains("[not shown]") {
         text.push_str("\n[not shown]: add `--payloads` to see inputs and results\n");
@@ -250,7 +250,7 @@ pub(super) fn deed(recorded: &Recorded) -> String {
     quoted(&format!("{} {} {what}: {}{refused}", recorded.at, deed.actor.name, deed.why))
 }
 
-fn step_text(step: &StepPage, facts: Option<&StepFacts>) -> String {
+fn step_text(run: RunId, step: &StepPage, facts: Option<&StepFacts>) -> String {
     let view = &step.view;
     let promise =
         step.promise.as_ref().map_or_else(String::new, |promise| format!(" ({})", super::definition::class(promise)));
@@ -263,6 +263,10 @@ fn step_text(step: &StepPage, facts: Option<&StepFacts>) -> String {
         text.push_str(&format!("    result  {output}\n"));
     }
     text.push_str(&format!("    key     {}\n", step.key));
+    let [short, uuid] = [KeyForm::Short, KeyForm::Uuid].map(|form| step.key_in(run, form));
+    if short != step.key {
+        text.push_str(&format!("            short {short}, UUID {uuid}\n"));
+    }
     if let Some(amount) = facts.and_then(|facts| facts.amount.as_ref()) {
         text.push_str(&format!("    amount  {}\n", quoted(&amount.to_string())));
     }

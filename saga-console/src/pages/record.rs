@@ -27,7 +27,7 @@ async fn filter(
     let run = query.text("run");
     let filter = AuditFilter {
         // Those of runs that are gone are found by their identity.
-        run: run.as_ref().and_then(|run| run.parse().ok()),
+        run: run.as_ref().filter(|run| saga_core::KeyForm::of(run).is_none()).and_then(|run| run.parse().ok()),
         batch: query.value("batch", "the whole ID of a batch", |batch| batch.parse().ok()),
         actor: query.text("actor"),
         action: query.text("action").map(|action| action.replace(' ', "_")),

@@ -196,7 +196,7 @@ fn evidence(
             @if let Some(step) = step {
                 @if let Some(promise) = &step.promise { dt { "Step" } dd { (step.view.step) ": " (super::steps::declares(promise, Some(facts))) } }
                 dt { "Effect" } dd { (step.view.state) }
-                dt { "Key" } dd { code.break { (step.key) } @if let Some(link) = &facts.link { div { (super::steps::other_side(link)) } } }
+                dt { "Key" } dd { code.break { (step.key) } (super::steps::other_key_forms(question.run, step)) @if let Some(link) = &facts.link { div { (super::steps::other_side(link)) } } }
                 @for (name, text) in &step.view.inputs { dt { (name) } dd { (components::value(text)) } }
                 dt { "Attempts" } dd {
                     @for attempt in &step.tries {

@@ -6,7 +6,7 @@ use crate::words;
 use maud::{Markup, html};
 use saga_core::definition::Promise;
 use saga_core::operator::{AttemptView, RunPage, StepFacts, StepPage};
-use saga_core::{CallNumber, FailureReport, Timestamp};
+use saga_core::{CallNumber, FailureReport, KeyForm, RunId, Timestamp};
 use std::collections::BTreeMap;
 
 pub(crate) fn table(
@@ -20,7 +20,7 @@ pub(crate) fn table(
         @else {
             table.lines.steps {
                 thead { tr { th { "Step" } th { "Effect" } th { "Attempts" } th { "Values" } } }
-                tbody { @for step in &page.steps { (line(context, step, facts.get(&step.view.call), now)) } }
+                tbody { @for step in &page.steps { (line(context, page.status.run, step, facts.get(&step.view.call), now)) } }
             }
         }
     }
@@ -47,7 +47,7 @@ pub(crate) fn other_side(link: &str) -> Markup {
     html! { a href=(link) target="_blank" rel="noopener noreferrer" title=(link) { "Open at the other side \u{2197}" } }
 }
 
-fn line(context: &RequestContext, step: &StepPage, facts: Option<&StepFacts>, now: Timestamp) -> Markup {
+fn line(context: &RequestContext, run: RunId, step: &StepPage, facts: Option<&StepFacts>, now: Timestamp) -> Markup {
     let view = &step.view;
     html! {
         tr {
@@ -71,6 +71,21 @@ fn line(context: &RequestContext, step: &StepPage, facts: Option<&StepFacts>, no
                 @for (name, text) in &view.inputs { div { span { (name) } (components::value(text)) } }
                 @if let Some(output) = &view.output { div { span { "\u{2192}" } (components::value(output)) } }
                 div { span { "key" } code.value { (step.key) } }
+                (other_key_forms(run, step))
+            }
+        }
+    }
+}
+
+/// The other side knows an effect only by the form of the key that its step sends.
+pub(crate) fn other_key_forms(run: RunId, step: &StepPage) -> Markup {
+    let [short, uuid] = [KeyForm::Short, KeyForm::Uuid].map(|form| step.key_in(run, form));
+    html! {
+        @if short != step.key {
+            details {
+                summary { small { "other forms of the key" } }
+                div { span { "short " } code.break { (short) } }
+                div { span { "UUID " } code.break { (uuid) } }
             }
         }
     }

@@ -58,7 +58,7 @@ pub async fn free_room(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(
     unknown = review,
     worth(amount = cents, currency = "EUR"),
     approval(above = 100_000),
-    link = "https://bank.example/payments?key={key}",
+    link = "https://bank.example/payments?key={key}&id={short_key}",
     timeout = "30s"
 )]
 pub async fn take_deposit(cx: &StepCx<FakeRemote>, cents: u64) -> Result<u64, RemoteError> {

@@ -5,6 +5,7 @@ use crate::decide::State;
 use crate::definition::Values;
 use crate::engine::{ClientError, Status, amounts, codec};
 use crate::journal::Amount;
+use crate::key::KeyForm;
 use crate::run::{CallNumber, RunId};
 use crate::store::RunFilter;
 use serde::Serialize;
@@ -109,7 +110,7 @@ impl Operator {
         let folded = if notes.is_empty() { None } else { self.desk.client.inspect(run).await.ok() };
         let facts = |step: &StepPage| {
             let amount = folded.as_ref().and_then(|run| run.amount(step.view.call)).cloned();
-            let link = notes.get(&step.view.step).and_then(|notes| link(notes.link.as_ref()?, step));
+            let link = notes.get(&step.view.step).and_then(|notes| link(notes.link.as_ref()?, run, step));
             let above = notes.get(&step.view.step).and_then(|notes| notes.two_people_above);
             let two_people_above = above.zip(amount.as_ref()).map(|(units, of)| Amount::new(units, &of.currency));
             Some((step.view.call, StepFacts { amount, link, two_people_above }))
@@ -120,7 +121,7 @@ impl Operator {
 }
 
 /// Fills a step's `link` in. There is none while a reference that it needs is not known.
-fn link(pattern: &str, step: &StepPage) -> Option<String> {
+fn link(pattern: &str, run: RunId, step: &StepPage) -> Option<String> {
     let reference = step.tries.iter().rev().find_map(|attempt| attempt.failure.as_ref()?.reference.as_deref());
     // Whoever can write to the store could have put any other scheme there.
     if !pattern.starts_with("https://") && !pattern.starts_with("http://")
@@ -128,7 +129,9 @@ fn link(pattern: &str, step: &StepPage) -> Option<String> {
     {
         return None;
     }
-    Some(pattern.replace("{key}", &escaped(&step.key)).replace("{reference}", &escaped(reference.unwrap_or_default())))
+    let link = pattern.replace("{reference}", &escaped(reference.unwrap_or_default()));
+    let keys = [("{key}", KeyForm::Long), ("{short_key}", KeyForm::Short), ("{uuid_key}", KeyForm::Uuid)];
+    Some(keys.into_iter().fold(link, |link, (name, form)| link.replace(name, &escaped(&step.key_in(run, form)))))
 }
 
 /// As one part of an address: all but the unreserved characters of RFC 3986 are percent-encoded.

@@ -7,6 +7,7 @@ use crate::definition::{Blueprint, Fingerprint, Promise};
 use crate::engine::view::{self, MASK, StepView};
 use crate::engine::{ClientError, Status, codec, key_of};
 use crate::journal::{End, Phase, Run};
+use crate::key::{KeyForm, KeyTarget};
 use crate::run::{RunId, Timestamp};
 use crate::store::audit::{AuditFilter, Recorded};
 use crate::store::{Page, QuestionFilter, Refused, Store, StoredEntry, limits};
@@ -96,6 +97,13 @@ pub struct StepPage {
     pub key: String,
     /// The attempts of the step, of its check and of its undo.
     pub tries: Vec<AttemptView>,
+}
+
+impl StepPage {
+    /// Returns its key in this form. `run` is the run of the step. The journal does not know which form the step sends.
+    pub fn key_in(&self, run: RunId, form: KeyForm) -> String {
+        KeyTarget::effect(run, self.view.call).key_in(&self.key, form)
+    }
 }
 
 impl Operator {

@@ -53,7 +53,12 @@ fn fault_of_link(link: &str) -> Option<&'static str> {
         // What the other side says must not choose the host.
         Some(messages::LINK_WITH_AN_OPEN_HOST)
     } else {
-        path.replace("{key}", "").replace("{reference}", "").contains(['{', '}']).then_some(messages::LINK_PLACEHOLDER)
+        let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
+        known
+            .iter()
+            .fold(path.to_owned(), |path, name| path.replace(name, ""))
+            .contains(['{', '}'])
+            .then_some(messages::LINK_PLACEHOLDER)
     }
 }
 
@@ -100,6 +105,7 @@ mod tests {
         for (link, fault) in [
             ("https://bank.example", None),
             ("https://bank.example?key={key}", None),
+            ("https://bank.example/{short_key}/{uuid_key}", None),
             ("http://bank.example:8080/{reference}#{key}", None),
             ("", Some(messages::BAD_LINK)),
             ("javascript:alert(1)", Some(messages::BAD_LINK)),

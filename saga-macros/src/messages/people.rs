@@ -11,7 +11,7 @@ pub(crate) const READ_ONLY_WORTH: &str =
 pub(crate) const ABOVE_WITHOUT_WORTH: &str = "this step has no amount to compare: add `worth(amount = cents, currency = \"EUR\")`, or write `approval = \"two\"`";
 pub(crate) const BAD_LINK: &str = "a link begins with `https://` and a host, and has no spaces: write `link = \"https://bank.example/payments?key={key}\"`";
 pub(crate) const LINK_WITH_AN_OPEN_HOST: &str = "the host of a link is fixed, so that no answer of the other side can lead people elsewhere: put `{key}` and `{reference}` after the first `/`";
-pub(crate) const LINK_PLACEHOLDER: &str = "a link knows only `{key}`, the key of the effect, and `{reference}`, the `reference` of the last failure: use one of these";
+pub(crate) const LINK_PLACEHOLDER: &str = "a link knows only `{key}`, `{short_key}` and `{uuid_key}`, the forms of the effect's key, and `{reference}`, the `reference` of the last failure: use one of these";
 pub(crate) const BAD_CURRENCY: &str =
     "a currency is a code of ISO 4217, or another word for what is counted: write `currency = \"EUR\"`";
 pub(crate) const OUTPUT_CHANGED: &str = "the earlier version has another type of output, and parents and clients that wait for its open runs read that: write the same type in both versions, or remove `continues` and register both";
