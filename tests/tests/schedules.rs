@@ -122,8 +122,7 @@ fn texts_of_other_dialects_are_refused_with_a_replacement() {
         ("0 0 9 ? * 6l", "Quartz", &["0 0 9 ? * FRIL"]),
         ("0 0 9 ? * MON,7", "Quartz", &["0 0 9 ? * MON,SAT", "0 0 9 ? * MON,SUN"]),
         ("0 9 ? * 2-6/2", "Quartz", &["0 9 ? * MON-FRI/2"]),
-        ("0 0 9 1-7 * MON", "Spring", &["0 0 9 1-7 * +MON"]),
-        ("0 0 9 */2 * MON", "Spring", &["0 0 9 */2 * +MON"]),
+        ("0 0 9 */2 * MON", "Debian", &["0 0 9 */2 * +MON"]),
         ("0 0 9 * * */2", "Spring", &["0 0 9 * * MON-SUN/2", "0 0 9 * * SUN-SAT/2"]),
         ("0 18 ? * MON-FRI *", "AWS", &[]),
         ("cron(15 10 * * ? *)", "AWS", &[]),
@@ -144,6 +143,7 @@ fn texts_of_other_dialects_are_refused_with_a_replacement() {
 fn texts_with_one_meaning_are_accepted() {
     for text in [
         "0 9 1 * MON",
+        "30 0 9 1 * MON",
         "30 4 1,15 * 5",
         "0 9 */2 * *",
         "0 9 * * */2",

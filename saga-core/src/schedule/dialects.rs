@@ -40,21 +40,14 @@ pub(super) fn ambiguity(text: &str) -> Option<String> {
     }
     let has_seconds = time.len() == 3;
     let with = |day: &str, weekday: &str| format!("`{} {day} {month} {weekday}`", time.join(" "));
-    if is_restricted(day) && is_restricted(weekday) {
+    let has_a_step = day.starts_with(['*', '?']) || weekday.starts_with(['*', '?']);
+    if is_restricted(day) && is_restricted(weekday) && has_a_step {
         let both = with(day, &format!("+{weekday}"));
-        if has_seconds {
-            return Some(format!(
-                "Spring runs this text on days that match both the day and the weekday, and here either would be \
-                 enough: write {both} for both; for either, leave out the seconds, or declare two schedules"
-            ));
-        }
-        if day.starts_with(['*', '?']) || weekday.starts_with(['*', '?']) {
-            let either = with(&day.replace(['*', '?'], "1-31"), &weekday.replace(['*', '?'], "0-7"));
-            return Some(format!(
-                "Debian's cron runs this text on days that match both the day and the weekday, and here either would \
-                 be enough: write {both} for both, or {either} for either"
-            ));
-        }
+        let either = with(&day.replace(['*', '?'], "1-31"), &weekday.replace(['*', '?'], "0-7"));
+        return Some(format!(
+            "Debian's cron runs this text on days that match both the day and the weekday, and here either would be \
+             enough: write {both} for both, or {either} for either"
+        ));
     }
     // Quartz and AWS require the `?`, and have no weekday 0. `1-7` is every day in all dialects.
     if *day == "?"
