@@ -3,6 +3,7 @@ groups:
     rules:
       - alert: SagaReviewOpen
         expr: max by (reason) (saga_reviews_open{reason!="answer_wanted"}) > 0
+        keep_firing_for: 2m
         labels: {severity: page}
       - alert: SagaReviewOpened
         expr: sum by (reason) (increase(saga_reviews_opened_total{reason!="answer_wanted"}[10m])) > 0
@@ -16,12 +17,13 @@ groups:
       - alert: SagaNotificationsFailing
         expr: sum(increase(saga_notifications_total{outcome="failed"}[10m])) > 0
         for: 15m
+        keep_firing_for: 1h
         labels: {severity: page}
       - alert: SagaBlobStoreFailing
         expr: sum by (instance) (increase(saga_blob_store_failures_total[2m])) > 0
         for: 5m
         labels: {severity: page}
       - alert: SagaNoWorker
-        expr: absent(saga_reviews_open)
+        expr: (sum(increase(saga_review_counts_total[10m])) or vector(0)) == 0
         for: 5m
         labels: {severity: page}

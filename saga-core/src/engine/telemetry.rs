@@ -17,6 +17,7 @@ const COUNTERS: &[(&str, &str)] = &[
     ("saga_leases_lost_total", "Runs that this worker left because their lease had expired."),
     ("saga_notifications_total", "Attempts to notify the owner of a review."),
     ("saga_quarantined_total", "Times that a run was quarantined."),
+    ("saga_review_counts_total", "Times that a worker counted the open reviews."),
     ("saga_reviews_opened_total", "Reviews that this process opened, other than those of quarantined runs."),
     ("saga_runs_ended_total", "Runs that ended."),
     ("saga_runs_started_total", "Runs that started."),
@@ -60,6 +61,7 @@ pub(super) fn register_worker(registry: &Registry) {
         counter!("saga_notifications_total", "outcome" => outcome).increment(0);
     }
     counter!("saga_blob_store_failures_total").increment(0);
+    counter!("saga_review_counts_total").increment(0);
     counter!("saga_commits_total").increment(0);
     counter!("saga_leases_lost_total").increment(0);
     counter!("saga_runs_taken_over_total").increment(0);

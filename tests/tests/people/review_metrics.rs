@@ -5,7 +5,7 @@ use super::reports::order;
 use super::{Office, a_while, charge};
 use crate::counters::Metrics;
 use saga_core::operator::{Report, Reported, Role};
-use saga_core::time::minutes;
+use saga_core::time::{minutes, seconds};
 use tokio::time::sleep;
 
 #[tokio::test(start_paused = true)]
@@ -42,9 +42,11 @@ async fn a_discrepancy_is_counted_once_and_shows_in_the_gauge_of_every_worker() 
     let mut engine = None;
     let worker = Metrics::of(async {
         engine = Some(office.worker().saga::<order>().start().await.unwrap());
-        sleep(minutes(2)).await;
+        sleep(seconds(100)).await;
     });
-    worker
-        .await
-        .assert(&[("saga_reviews_open reason=discrepancy", &[1.0]), ("saga_reviews_open reason=undo_failed", &[0.0])]);
+    worker.await.assert(&[
+        ("saga_review_counts_total", &[3.0]),
+        ("saga_reviews_open reason=discrepancy", &[1.0]),
+        ("saga_reviews_open reason=undo_failed", &[0.0]),
+    ]);
 }

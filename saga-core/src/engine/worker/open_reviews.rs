@@ -12,7 +12,10 @@ use tokio::time::Instant;
 /// The shortest time between two counts.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// The pause is at least this many times as long as the count, so that it takes a small part of the store's time.
+/// The longest time, so that one slow count does not freeze the gauge.
+const LONGEST_PAUSE: Duration = Duration::from_secs(300);
+
+/// Within these bounds, the pause is this many times as long as the count, so that it takes a small part of the store's time.
 const PAUSE_FACTOR: u32 = 100;
 
 type Counts = HashMap<Reason, u32>;
@@ -46,7 +49,8 @@ pub(in crate::engine) async fn open_reviews_loop(shared: Arc<Shared>) {
         pause = match count(&*shared.store).await {
             Ok(counts) => {
                 share.set(counts);
-                PAUSE.max(began.elapsed() * PAUSE_FACTOR)
+                metrics::counter!("saga_review_counts_total").increment(1);
+                (began.elapsed() * PAUSE_FACTOR).clamp(PAUSE, LONGEST_PAUSE)
             }
             Err(error) => {
                 tracing::warn!(%error, "could not count the open reviews; the worker tries again");
