@@ -34,8 +34,10 @@ pub struct Reconciliation {
     statement: Statement,
     /// How many effects have a line.
     matched: u64,
-    /// How many effects have the right amount, and how many have it only in the other unit.
-    amounts: (u64, u64),
+    /// Whether an effect has the right amount in a currency with a minor unit.
+    fits_the_unit: bool,
+    /// Whether one would have it in the other unit.
+    fits_the_other_unit: bool,
 }
 
 impl Reconciliation {
@@ -72,7 +74,9 @@ impl Reconciliation {
         matcher.match_lines(&mut progress).await?;
         summary.lines_passed_over = statement.spill.passed_over;
         summary.passed_over_totals = std::mem::take(&mut statement.spill.passed_over_totals);
-        let (mut this, mut after) = (Reconciliation { summary, statement, matched: 0, amounts: (0, 0) }, 0);
+        let mut this =
+            Reconciliation { summary, statement, matched: 0, fits_the_unit: false, fits_the_other_unit: false };
+        let mut after = 0;
         loop {
             let page = this.statement.spill.effects_after(after)?;
             let Some(last) = page.last() else { break };
@@ -82,7 +86,7 @@ impl Reconciliation {
             }
         }
         this.summary.totals.values_mut().for_each(|total| total.difference = total.statement - total.journals);
-        if this.statement.options.minor_units.is_none() && this.amounts.0 == 0 && this.amounts.1 > 0 {
+        if this.statement.options.minor_units.is_none() && !this.fits_the_unit && this.fits_the_other_unit {
             let choices = [("minor", "amounts are in cents"), ("major", "amounts are in whole units, such as euros")];
             let text = "no amount agrees, but they would in the other unit";
             return Err(Error::ask(Setting::Unit, text, choices));
@@ -176,8 +180,8 @@ impl Reconciliation {
         if let (Some(expected), [booked]) = (case.expected(), &tally.net[..]) {
             let factor = 10_i128.pow(Amount::decimals(&expected.currency));
             let is_off = *booked == expected.times(factor) || booked.times(factor) == expected;
-            self.amounts.0 += u64::from(*booked == expected && factor > 1);
-            self.amounts.1 += u64::from(*booked != expected && is_off);
+            self.fits_the_unit |= *booked == expected && factor > 1;
+            self.fits_the_other_unit |= *booked != expected && is_off;
         }
         let Some(kind) = case.difference() else {
             self.summary.agreeing += u64::from(tally.is_booked());

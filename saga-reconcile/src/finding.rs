@@ -29,6 +29,15 @@ impl Money {
         Money { units: self.units * factor, currency: self.currency.clone() }
     }
 
+    pub(crate) fn abs(&self) -> Money {
+        self.times(self.units.signum())
+    }
+
+    /// The amount after the part of it that is refunded.
+    pub(crate) fn less(self, refunded: Option<&Money>) -> Money {
+        Money { units: self.units - refunded.map_or(0, |refunded| refunded.units), ..self }
+    }
+
     /// The number alone: `-12.50`.
     pub fn number(&self) -> String {
         let (sign, units) = (if self.units < 0 { "-" } else { "" }, self.units.unsigned_abs());

@@ -206,10 +206,9 @@ impl Matcher<'_> {
             Owner::Nobody => (Kind::OfNoRun, "the line has no key, and its text identifies no effect".to_owned()),
         };
         let has_undo_key = booking.key.as_ref().is_some_and(Key::is_undo);
-        let movement = Movement::of(booking, has_undo_key, self.statement.tables[booking.table].signs);
-        let mut amount = booking.amount.as_ref().map(|amount| signed(amount, movement.unwrap_or(Movement::Refund)));
-        if let Some(amount) = &mut amount {
-            amount.units -= booking.refunded.as_ref().map_or(0, |refunded| refunded.units);
+        let movement = self.statement.movement(booking, has_undo_key).unwrap_or(Movement::Refund);
+        let amount = booking.amount.as_ref().map(|amount| signed(amount, movement).less(booking.refunded.as_ref()));
+        if let Some(amount) = &amount {
             self.summary.totals.entry(amount.currency.clone()).or_default().statement += amount.units;
         }
         self.summary.lines += 1;
@@ -251,7 +250,7 @@ impl Matcher<'_> {
             let effect = &known.effect;
             let is_taken = effects.len() > 1 && statement.spill.has_match(known.id, movement)?;
             let has_the_amount = (amount_for(booking, effect).zip(effect.amount.as_ref()))
-                .is_some_and(|(line, own)| line.times(line.units.signum()) == Money::of(own));
+                .is_some_and(|(line, own)| line.abs() == Money::of(own));
             let fits_the_state = match movement {
                 Movement::Payment => effect.state != EffectState::NotThere,
                 Movement::Refund | Movement::Return | Movement::RefundAttempt => effect.state == EffectState::Undone,

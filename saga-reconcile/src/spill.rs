@@ -2,7 +2,7 @@
 
 use crate::booking::Booking;
 use crate::error::Error;
-use crate::finding::{Finding, Matched, Money, PassedOver, PassedOverAs};
+use crate::finding::{Finding, Matched, PassedOver, PassedOverAs};
 use crate::tally::{MatchedLine, Movement};
 use rusqlite::{Connection, Params, params};
 use saga_core::operator::Effect;
@@ -186,8 +186,7 @@ impl Spill {
         );
         let page = self.page::<(MatchedLine, Effect)>(&query, id)?.into_iter();
         let matched = |line: MatchedLine, effect| {
-            let refunded = line.refunded.map_or(0, |refunded| refunded.units);
-            let amount = line.amount.map(|amount| Money { units: amount.units - refunded, ..amount });
+            let amount = line.amount.map(|amount| amount.less(line.refunded.as_ref()));
             Matched { place: line.place, amount, effect }
         };
         Ok(page.map(|(id, (line, effect))| (id, matched(line, effect))).collect())

@@ -22,8 +22,14 @@ pub(crate) enum Movement {
 }
 
 impl Movement {
-    /// `None` if the line is a refund or a refund that came back, and nothing says which.
-    pub(crate) fn of(booking: &Booking, has_undo_key: bool, signs: Signs) -> Option<Movement> {
+    /// `None` if the line is a refund or a refund that came back, and nothing says which. `signed_refunds` is the user's
+    /// answer to that.
+    pub(crate) fn of(
+        booking: &Booking,
+        has_undo_key: bool,
+        signs: Signs,
+        signed_refunds: Option<bool>,
+    ) -> Option<Movement> {
         Some(match booking.entry {
             Entry::Failed | Entry::Pending if booking.is_negative() || booking.has_refund_type || has_undo_key => {
                 Movement::RefundAttempt
@@ -33,6 +39,13 @@ impl Movement {
             Entry::RefundReturned => Movement::Return,
             Entry::Plain | Entry::Captured | Entry::Settled if !has_undo_key => Movement::Payment,
             _ if booking.amount.as_ref().is_none_or(|amount| amount.units == 0) => Movement::Refund,
+            _ if let Some(is_signed) = signed_refunds => {
+                if is_signed {
+                    Movement::Return
+                } else {
+                    Movement::Refund
+                }
+            }
             _ if booking.is_signed || signs == Signs::Present => Movement::Return,
             entry if signs == Signs::Absent && entry != Entry::Reversal => Movement::Refund,
             _ => return None,

@@ -81,7 +81,7 @@ impl<'a> AmountReader<'a> {
             }
             *(if Some(column) == refund_column { &mut refund } else { &mut amount }) = Some(money);
         }
-        let refund = refund.map(|refund: Money| refund.times(refund.units.signum()));
+        let refund = refund.as_ref().map(Money::abs);
         let is_signed = self.columns.cell(row, Role::Amount).contains('+')
             && !self.columns.cell(row, Role::Amount).contains(['e', 'E'])
             || refund_column.is_some() && !self.has_refunded_amounts;
@@ -102,8 +102,7 @@ impl<'a> AmountReader<'a> {
     /// The amount before a conversion, without its sign. It is left out if it cannot be read, and then the amount is compared.
     pub(super) fn original(&mut self, row: &Row) -> Option<Money> {
         let currency = Some(self.columns.cell(row, Role::OriginalCurrency)).filter(|cell| !cell.is_empty())?;
-        let money = self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?;
-        Some(money.times(money.units.signum()))
+        Some(self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?.abs())
     }
 
     /// The net amount of a fee or a payout.

@@ -263,7 +263,7 @@ impl Finder<'_> {
             columns = self.free(|column| {
                 let is_named = names::mentions_a_currency(self.header(column));
                 let fits = |cell: &str| currency::is_iso_code(cell) || is_named && currency::is_code_or_symbol(cell);
-                !names::is_aside(self.header(column)) && self.holds(column, fits) && self.cells(column).all(fits)
+                !names::is_unrelated(self.header(column)) && self.holds(column, fits) && self.cells(column).all(fits)
             });
         }
         // A column beside the amount may be named after it: `Net Currency` and `Net`.
@@ -289,7 +289,7 @@ impl Finder<'_> {
             let is_certain =
                 has(Meaning::Credit) && has(Meaning::Debit) || self.cells(column).all(|cell| cell.len() > 2);
             let fits = |cell: &str| words::direction(cell).is_some();
-            !names::is_aside(self.header(column))
+            !names::is_unrelated(self.header(column))
                 && self.holds(column, fits)
                 && self.cells(column).all(fits)
                 && is_certain
@@ -309,7 +309,7 @@ impl Finder<'_> {
             let is_a_region = plain(name) == "state" && !self.cells(column).any(|cell| words::status(cell).is_some());
             named.contains(&column) && !is_a_region
                 || all(&|cell| words::flag(name, cell).is_some())
-                || named.is_empty() && has_statuses && !names::is_aside(name) && !plain(name).contains("payout")
+                || named.is_empty() && has_statuses && !names::is_unrelated(name) && !plain(name).contains("payout")
         })
     }
 }

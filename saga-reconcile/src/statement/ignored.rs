@@ -80,7 +80,7 @@ impl<'a> Watch<'a> {
         let is_watched = |column: &usize| {
             columns.roles[*column].is_none()
                 && !columns.ignored.contains(column)
-                && !names::is_aside(columns.header.cell(*column))
+                && !names::is_unrelated(columns.header.cell(*column))
         };
         Watch { columns, options, watched: (0..columns.roles.len()).filter(is_watched).map(watched).collect() }
     }

@@ -24,7 +24,7 @@ mod zone;
 
 pub use layout::{Column, Layout};
 
-use crate::booking::{Booking, Entry, Signs};
+use crate::booking::Booking;
 use crate::error::{Error, Question};
 use crate::finding::{Money, PassedOverAs, Place};
 use crate::judge::Scope;
@@ -166,14 +166,7 @@ impl Statement {
 
     /// Which way a line moves money; `None` if a user has to say whether refunds have signs.
     pub(crate) fn movement(&self, booking: &Booking, has_undo_key: bool) -> Option<Movement> {
-        match self.options.signed_refunds {
-            None => Movement::of(booking, has_undo_key, self.tables[booking.table].signs),
-            Some(true) => Movement::of(booking, has_undo_key, Signs::Present),
-            Some(false) => {
-                let entry = if booking.entry == Entry::Reversal { Entry::Refund } else { booking.entry };
-                Movement::of(&Booking { entry, is_signed: false, ..booking.clone() }, has_undo_key, Signs::Absent)
-            }
-        }
+        Movement::of(booking, has_undo_key, self.tables[booking.table].signs, self.options.signed_refunds)
     }
 
     /// The amount of a line with the sign that it has for the account.

@@ -89,7 +89,7 @@ const NAMES: [(Name, &str); 15] = [
 ];
 
 /// Words that say that a column is about something other than the payment itself.
-const ASIDE: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commission|markup|interchange|discount|tip|shipping|\
+const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commission|markup|interchange|discount|tip|shipping|\
                      insurance|quantity|converted|exchange|deduction|reserve|payable|original|orig|local|foreign|address|cvc|avs|\
                      secure|trace|review|protection|card|funding|method|counterparty|billing|*gebühr|*gebühren|saldo|*saldo|\
                      kontostand|guthaben|*kurs|*kosten|rabatt|ursprungsbetrag|auslagenersatz|solde|tva|frais|assurance|adresse|\
@@ -122,9 +122,9 @@ pub(super) fn kind(name: &str) -> Option<Name> {
 }
 
 /// Whether the column is about a fee, a balance, an address or the like, and so cannot change what a line means.
-pub(super) fn is_aside(name: &str) -> bool {
+pub(super) fn is_unrelated(name: &str) -> bool {
     let name = plain(name);
-    has_any(ASIDE, &name) && !name.ends_with("after fees") && !name.ends_with("nach gebühren")
+    has_any(UNRELATED, &name) && !name.ends_with("after fees") && !name.ends_with("nach gebühren")
 }
 
 pub(super) fn mentions_money(name: &str) -> bool {

@@ -55,8 +55,9 @@ struct Seen {
     has_debits: bool,
     /// Whether a line that refers to an effect states its sign.
     has_signed_effects: bool,
-    /// The type of the first such line, and whether another one has a different type.
-    types: (Option<String>, bool),
+    /// The type of the first line that refers to an effect.
+    first_type: Option<String>,
+    has_several_types: bool,
     unknown_type: Option<Error>,
 }
 
@@ -102,7 +103,7 @@ impl Reading<'_> {
             (false, false) => Signs::Absent,
         };
         // Without signs, only its type can tell a refund from a payment.
-        if let Some(question) = seen.unknown_type.filter(|_| signs == Signs::Absent && seen.types.1) {
+        if let Some(question) = seen.unknown_type.filter(|_| signs == Signs::Absent && seen.has_several_types) {
             return Err(question);
         }
         let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
@@ -152,13 +153,13 @@ impl Reading<'_> {
         seen.has_debits |= is_debit;
         if !booking.is_booked() {
             let why = if booking.entry == Entry::Failed { PassedOverAs::Failed } else { PassedOverAs::Pending };
-            let amount = booking.amount.as_ref().map(|it| it.times(it.units.signum() * if is_debit { -1 } else { 1 }));
+            let amount = booking.amount.as_ref().map(|it| it.abs().times(if is_debit { -1 } else { 1 }));
             self.pass_over(name, row, why, amount)?;
         } else if is_of_an_effect {
             seen.has_signed_effects |= is_debit || booking.is_signed;
             seen.unknown_type = seen.unknown_type.take().or(unknown_type);
             let kind = columns.cell(row, Role::Type);
-            seen.types.1 |= seen.types.0.get_or_insert_with(|| kind.to_owned()) != kind;
+            seen.has_several_types |= seen.first_type.get_or_insert_with(|| kind.to_owned()) != kind;
             let names_a_refund = booking.key.as_ref().is_some_and(Key::is_undo) || booking.has_refund_type;
             let has_chosen_sides = columns.get(Role::Refund).is_some() && self.options.names(Role::Amount);
             self.signs[usize::from(booking.is_negative())] += u64::from(!names_a_refund && !has_chosen_sides);
