@@ -2,6 +2,7 @@
 
 use super::row::{LONGEST_ROW, Row, Visit, clean};
 use crate::error::{Error, excerpt};
+use jiff::civil::Date;
 use std::fmt;
 
 /// Why a reader ends before the end of the file.
@@ -45,6 +46,40 @@ pub(super) fn emit(row: Row, visit: Visit<'_>) -> Result<(), Stop> {
 pub(super) fn header() -> Row {
     let cells = ["Date", "Amount", "Currency", "Status", "Type", "Reference", "Text"].map(str::to_owned).into();
     Row { line: 0, cells, numbers: Vec::new() }
+}
+
+/// The first and the last whole day that a file says it covers, over all its statements.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Period {
+    pub(crate) first: Option<Date>,
+    pub(crate) last: Option<Date>,
+}
+
+impl Period {
+    /// `text` is a date, perhaps with a time, in the digits of ISO 8601. A text that is neither declares nothing.
+    pub(super) fn starts(&mut self, text: &str) {
+        let first =
+            day_and_minute(text).and_then(|(day, minute)| if minute == 0 { Some(day) } else { day.tomorrow().ok() });
+        self.first = self.first.into_iter().chain(first).min();
+    }
+
+    /// The period ends before this instant, or with the day if that is its last minute.
+    pub(super) fn ends(&mut self, text: &str) {
+        let last = day_and_minute(text)
+            .and_then(|(day, minute)| if minute == 2359 { Some(day) } else { day.yesterday().ok() });
+        self.last = self.last.max(last);
+    }
+
+    /// The statement has a closing balance for this day.
+    pub(super) fn closes(&mut self, day: Option<Date>) {
+        self.last = self.last.max(day);
+    }
+}
+
+/// The local day, and the time as the number `HHMM`.
+fn day_and_minute(text: &str) -> Option<(Date, u16)> {
+    let digits: String = text.trim().replace(['-', ':', 'T'], "").chars().take_while(char::is_ascii_digit).collect();
+    Some((digits.get(..8)?.parse().ok()?, digits.get(8..12).map_or(Some(0), |time| time.parse().ok())?))
 }
 
 /// An amount in billionths. With at most 18 whole digits each, no file is long enough to overflow a sum.

@@ -1,7 +1,7 @@
 //! Reads ISO 20022 camt.052, camt.053 and camt.054. Checks batches against their entry, and entries against the balances.
 
 use super::booking::{
-    Amount, Booking, Status, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected,
+    Amount, Booking, Period, Status, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected,
 };
 use super::markup::{DEEPEST, Markup, Tag, Token, too_deep};
 use super::row::Visit;
@@ -200,17 +200,22 @@ struct Statement {
     closing: Option<Amount>,
     /// The type and the fields of the balance that is being read.
     balance: (String, Item),
+    balance_day: Option<jiff::civil::Date>,
     announced: Option<u64>,
     entries: u64,
     sum: Amount,
 }
 
 impl Statement {
-    fn close(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
+    fn close(&mut self, path: &[&str], leaf: Leaf, period: &mut Period) -> Result<(), Stop> {
         match path {
             ["Bal", "Tp", "CdOrPrtry", "Cd"] | ["Bal", "Tp", "Cd"] => self.balance.0 = leaf.text,
             ["Bal", field @ ("Amt" | "CdtDbtInd")] => self.balance.1.take(&[*field], leaf)?,
+            ["Bal", "Dt", _] => self.balance_day = leaf.text.trim().get(..10).and_then(|day| day.parse().ok()),
+            ["FrToDt", "FrDtTm"] => period.starts(&leaf.text),
+            ["FrToDt", "ToDtTm"] => period.ends(&leaf.text),
             ["Bal"] => {
+                period.closes(self.balance_day.take().filter(|_| self.balance.0.trim() == "CLBD"));
                 let (kind, item) = std::mem::take(&mut self.balance);
                 let amount = item.amounts[0].as_ref().map(|(amount, _)| amount.negated_if(item.is_debit == Some(true)));
                 match kind.trim() {
@@ -237,7 +242,7 @@ impl Statement {
     }
 }
 
-pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
+pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
     let (mut markup, mut open) = (Markup::new(text, false), Vec::<String>::new());
     let (mut statement, mut entry, mut currency) = (Statement::default(), None::<Entry>, String::new());
     loop {
@@ -275,7 +280,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
                         _ => entry.take(below(&["Ntry"]).unwrap_or_default(), leaf)?,
                     }
                 } else if let Some(path) = below(&STATEMENTS) {
-                    statement.close(path, leaf)?;
+                    statement.close(path, leaf, period)?;
                 }
                 open.pop();
             }

@@ -14,6 +14,7 @@ mod tests;
 mod text;
 mod workbook;
 
+pub(crate) use booking::Period;
 pub(crate) use row::{Row, Visit};
 
 use crate::error::Error;
@@ -73,26 +74,27 @@ impl Source {
         Ok(vec![Source(reader)])
     }
 
-    /// Visits the rows that are not empty.
+    /// Visits the rows that are not empty, and returns the period that the file declares.
     ///
     /// A bank format is checked against its balances while it is read, so an error can follow the last row.
-    pub(crate) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
+    pub(crate) fn each(&self, visit: Visit<'_>) -> Result<Period, Error> {
         let visit = &mut |row: Row| if row.is_empty() { Ok(ControlFlow::Continue(())) } else { visit(row) };
+        let mut period = Period::default();
         match &self.0 {
-            Reader::Delimited(file) => file.each(visit),
-            Reader::Workbook(file) => file.each(visit),
+            Reader::Delimited(file) => file.each(visit)?,
+            Reader::Workbook(file) => file.each(visit)?,
             Reader::Bank(text, format) => {
                 let read = booking::emit(booking::header(), visit).and_then(|()| match format {
-                    BankFormat::Camt(_) => camt::read(text.read()?, visit),
-                    BankFormat::Mt940 => mt940::read(text.read()?, visit),
-                    BankFormat::Ofx => ofx::read(text.read()?, visit),
+                    BankFormat::Camt(_) => camt::read(text.read()?, visit, &mut period),
+                    BankFormat::Mt940 => mt940::read(text.read()?, visit, &mut period),
+                    BankFormat::Ofx => ofx::read(text.read()?, visit, &mut period),
                 });
-                match read {
-                    Ok(()) | Err(Stop::Enough) => Ok(()),
-                    Err(Stop::Failed(error)) => Err(error),
+                if let Err(Stop::Failed(error)) = read {
+                    return Err(error);
                 }
             }
         }
+        Ok(period)
     }
 
     /// The first `most` rows, or fewer if they take more than 32 MiB.

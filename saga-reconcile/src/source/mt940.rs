@@ -1,6 +1,8 @@
 //! Reads SWIFT MT940 statements, and checks the bookings of each against its balances.
 
-use super::booking::{Amount, Booking, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected};
+use super::booking::{
+    Amount, Booking, Period, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected,
+};
 use super::markup::Metered;
 use super::row::Visit;
 use crate::error::Error;
@@ -42,7 +44,7 @@ struct Statement {
 }
 
 impl Statement {
-    fn take(&mut self, Field { tag, line, text }: Field, visit: Visit<'_>) -> Result<(), Stop> {
+    fn take(&mut self, Field { tag, line, text }: Field, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
         if let ("86" | "NS", Some((booking, details))) = (tag, &mut self.latest) {
             details.extend(text.split('\n'));
             return check_size(booking.line, details.len());
@@ -74,6 +76,7 @@ impl Statement {
             "62F" | "62M" => {
                 let opening = self.opening.ok_or_else(|| truncated(line, "the opening balance `:60F:`"))?;
                 check_balance(line, opening, self.sum, balance(&text, line)?.0)?;
+                period.closes(text.trim().get(1..7).filter(|_| tag == "62F").and_then(|day| booking_date(day, None)));
                 *self = Statement { continues: tag == "62M", ..Statement::default() };
             }
             _ => {}
@@ -179,7 +182,7 @@ fn add_details(booking: &mut Booking, details: &str) {
     booking.texts = texts;
 }
 
-pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
+pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
     let (mut text, mut buffer, mut line) = (Metered::new(text), String::new(), 0);
     let (mut statement, mut field) = (Statement::default(), None::<Field>);
     loop {
@@ -204,7 +207,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
         match tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag))) {
             Some((tag, rest)) => {
                 if let Some(field) = field.replace(Field { tag, line, text: rest.to_owned() }) {
-                    statement.take(field, visit)?;
+                    statement.take(field, visit, period)?;
                 }
             }
             None => {
@@ -216,7 +219,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
         }
     }
     if let Some(field) = field {
-        statement.take(field, visit)?;
+        statement.take(field, visit, period)?;
     }
     match statement {
         Statement { is_open: true, .. } => Err(truncated(line, "the closing balance `:62F:`")),

@@ -1,6 +1,6 @@
 //! Reads the bank and credit card transactions of OFX 1 (SGML) and OFX 2 (XML).
 
-use super::booking::{Amount, Booking, Status, Stop, check_size, invalid, truncated, unexpected};
+use super::booking::{Amount, Booking, Period, Status, Stop, check_size, invalid, truncated, unexpected};
 use super::markup::{Markup, Tag, Token};
 use super::row::Visit;
 use jiff::civil::{Date, Time};
@@ -76,7 +76,7 @@ fn date(text: &str) -> Option<String> {
     Some(format!("{day}T{time}{sign}{whole:02}:{minutes:02}"))
 }
 
-pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
+pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
     let (mut markup, mut transaction) = (Markup::new(text, true), None::<Transaction>);
     // The value of an element is the text before the next tag, whether or not that is its end tag.
     let (mut element, mut currency, mut is_complete) = (None::<(String, u64)>, String::new(), false);
@@ -88,6 +88,8 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>) -> Result<(), Stop> {
             match (name.as_str(), text.trim(), &mut transaction) {
                 (name, value, Some(transaction)) => transaction.take(name, value, line)?,
                 ("CURDEF", value, None) => currency = value.to_owned(),
+                ("DTSTART", value, None) => period.starts(value),
+                ("DTEND", value, None) => period.ends(value),
                 ("TRNAMT", _, None) => return Err(truncated(line, "`<STMTTRN>`")),
                 ("SEVERITY", "ERROR", None) => {
                     return Err(invalid(line, "the bank reports an error in this OFX file: download it again"));

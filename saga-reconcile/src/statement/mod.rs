@@ -180,7 +180,7 @@ impl Statement {
     }
 }
 
-/// The first and the last day: those that a user has given, or else those of the lines.
+/// The first and the last day: those that a user has given, or else those of the lines and those that the files declare.
 fn period(options: &Options, reading: &Reading<'_>) -> Result<(Date, Date), Error> {
     let lacks = if reading.bookings == 0 { "bookings" } else { "dates" };
     let unknown = |setting, which: &str| {

@@ -81,7 +81,7 @@ impl Reading<'_> {
         }
         let columns = Columns::of(&sample, source.is_bank_format(), options)?;
         let (mut lines, mut seen) = (Lines::new(source, &columns, &sample, options), Seen::default());
-        source.each(&mut |row| {
+        let declared = source.each(&mut |row| {
             self.position += 1;
             match lines.read(&row)? {
                 Line::Header => {}
@@ -97,6 +97,9 @@ impl Reading<'_> {
             }
             Ok(ControlFlow::Continue(()))
         })?;
+        // A statement of less than a day has no whole one.
+        self.add_day(declared.first.filter(|first| Some(*first) <= declared.last));
+        self.add_day(declared.last.filter(|last| declared.first.is_none_or(|first| first <= *last)));
         let signs = match (seen.has_signed_effects, seen.has_debits && !columns.profile.is_unsigned) {
             (true, _) => Signs::Present,
             (false, true) => Signs::Unclear,

@@ -45,6 +45,39 @@ fn bookings(text: &str, settings: Settings<'_>) -> String {
     summary(&statement).split_once(", ").map(|(_, bookings)| bookings.to_owned()).unwrap_or_default()
 }
 
+/// Without it, a booking that is missing on the first or the last day would only shorten the period.
+#[test]
+fn the_period_includes_the_whole_days_that_a_bank_file_declares() {
+    let ofx = |start: &str, end: &str| {
+        format!(
+            "OFXHEADER:100\n\n<OFX><STMTRS><CURDEF>EUR<BANKTRANLIST><DTSTART>{start}<DTEND>{end}\n\
+             <STMTTRN><DTPOSTED>20260314<TRNAMT>5<MEMO>{A}</STMTTRN></BANKTRANLIST></STMTRS></OFX>"
+        )
+    };
+    let camt = |declared: &str| {
+        format!(
+            "<Document><BkToCstmrStmt><Stmt>{declared}<Ntry><Amt Ccy='EUR'>5</Amt><CdtDbtInd>CRDT</CdtDbtInd>\
+             <BookgDt><Dt>2026-03-14</Dt></BookgDt><AddtlNtryInf>{A}</AddtlNtryInf></Ntry></Stmt></BkToCstmrStmt></Document>"
+        )
+    };
+    let range = |from, to| camt(&format!("<FrToDt><FrDtTm>{from}</FrDtTm><ToDtTm>{to}</ToDtTm></FrToDt>"));
+    let balance = |kind| camt(&format!("<Bal><Tp><Cd>{kind}</Cd></Tp><Dt><Dt>2026-03-31</Dt></Dt></Bal>"));
+    for (text, first, last) in [
+        (ofx("20260301", "20260401"), 1, 31),
+        (ofx("20260301000000.000[-5:EST]", "20260331235959[-5:EST]"), 1, 31),
+        (ofx("20260301120000", "20260331120000"), 2, 30),
+        (ofx("", "soon"), 14, 14),
+        (range("2026-03-01T00:00:00-05:00", "2026-03-31T23:59:59.999-05:00"), 1, 31),
+        (range("2026-03-14T08:00:00Z", "2026-03-14T12:00:00Z"), 14, 14),
+        (balance("CLBD"), 14, 31),
+        (balance("FWAV"), 14, 14),
+        (format!(":20:A\n:60F:C260228EUR0,\n:61:260314C5,NTRFNONREF\n:86:{A}\n:62F:C260331EUR5,"), 14, 31),
+    ] {
+        let statement = read(&text, &[]).unwrap_or_else(|error| panic!("{text}: {error}"));
+        assert_eq!(summary(&statement), format!("2026-03-{first:02} 2026-03-{last}, a 5.00 EUR"), "{text}");
+    }
+}
+
 const RIGHT: &str = "2026-03-01 2026-03-14, a 1250.50 EUR, b 12.00 EUR, b -12.00 EUR";
 
 #[test]
