@@ -74,6 +74,8 @@ pub(crate) struct Booking {
     pub(crate) amount: Option<Money>,
     /// The amount in another currency, with the same sign.
     pub(crate) original: Option<Money>,
+    /// The amount without a fee that it may include.
+    pub(crate) without_fee: Option<Money>,
     /// The part of the amount that the line says is refunded.
     pub(crate) refunded: Option<Money>,
     /// Whether the line states its sign, also if it is positive.
@@ -84,6 +86,8 @@ pub(crate) struct Booking {
     pub(crate) since: Option<Since>,
     /// Why it is passed over if it matches no effect, and its text.
     pub(crate) if_unmatched: Option<(PassedOverAs, String)>,
+    /// Whether it is passed over even if it matches an effect, unless it has the effect's amount.
+    pub(crate) is_probably_a_fee: bool,
     /// The index of a question that has to be answered if it matches an effect.
     pub(crate) question: Option<usize>,
 }

@@ -55,11 +55,18 @@ fn reference(details: &EffectDetails, by: &Match) -> Option<String> {
     }
 }
 
-/// The amount of a line in the currency of the effect, if the line has one.
+/// The amount of a line that is compared with this effect: one that equals its amount, or else one in its currency.
 fn amount_for<'a>(booking: &'a Booking, effect: &Effect) -> Option<&'a Money> {
-    let fits =
-        |money: &&Money| effect.amount.as_ref().is_some_and(|own| own.currency.eq_ignore_ascii_case(&money.currency));
-    booking.amount.iter().chain(&booking.original).find(fits).or(booking.amount.as_ref())
+    let (own, all) =
+        (effect.amount.as_ref().map(Money::of), [&booking.amount, &booking.original, &booking.without_fee]);
+    let find = |fits: fn(&Money, &Money) -> bool| {
+        all.into_iter().flatten().find(|it| own.as_ref().is_some_and(|own| fits(it, own)))
+    };
+    find(|it, own| it.abs() == *own).or_else(|| find(|it, own| it.currency == own.currency)).or(booking.amount.as_ref())
+}
+
+fn has_the_amount(booking: &Booking, effect: &Effect) -> bool {
+    amount_for(booking, effect).zip(effect.amount.as_ref()).is_some_and(|(line, own)| line.abs() == Money::of(own))
 }
 
 impl Matcher<'_> {
@@ -187,15 +194,19 @@ impl Matcher<'_> {
         let is_in_another_currency = (booking.amount.as_ref().zip(options.currency.as_ref()))
             .is_some_and(|(amount, currency)| amount.currency != *currency);
         let (kind, words) = match owner {
-            Owner::Effects(effects) => return self.add_match(id, booking, place, &effects),
+            Owner::Effects(effects)
+                if !booking.is_probably_a_fee || effects.iter().any(|it| has_the_amount(booking, &it.effect)) =>
+            {
+                return self.add_match(id, booking, place, &effects);
+            }
             // It has been listed as passed over.
             _ if !booking.is_booked() => return Ok(()),
+            _ if let Some((why, text)) = &booking.if_unmatched => {
+                return self.pass_over(id, booking, *why, text.clone());
+            }
             Owner::Other(why) => return self.pass_over(id, booking, why, booking.text()),
             Owner::Unreadable(why) => (Kind::Unreadable, why),
             Owner::Nobody if booking.key.is_some() => (Kind::OfNoRun, "no run in the store made this key".to_owned()),
-            Owner::Nobody if let Some((why, text)) = &booking.if_unmatched => {
-                return self.pass_over(id, booking, *why, text.clone());
-            }
             Owner::Nobody if is_in_another_currency => {
                 return self.pass_over(id, booking, PassedOverAs::OtherCurrency, booking.text());
             }
@@ -203,7 +214,9 @@ impl Matcher<'_> {
                 return self.pass_over(id, booking, PassedOverAs::OtherLine, booking.text());
             }
             Owner::Nobody if booking.references.is_empty() => (Kind::OfNoRun, "the line has no key".to_owned()),
-            Owner::Nobody => (Kind::OfNoRun, "the line has no key, and its text identifies no effect".to_owned()),
+            Owner::Nobody | Owner::Effects(_) => {
+                (Kind::OfNoRun, "the line has no key, and its text identifies no effect".to_owned())
+            }
         };
         let has_undo_key = booking.key.as_ref().is_some_and(Key::is_undo);
         let movement = self.statement.movement(booking, has_undo_key).unwrap_or(Movement::Refund);
@@ -249,15 +262,13 @@ impl Matcher<'_> {
         for known in effects {
             let effect = &known.effect;
             let is_taken = effects.len() > 1 && statement.spill.has_match(known.id, movement)?;
-            let has_the_amount = (amount_for(booking, effect).zip(effect.amount.as_ref()))
-                .is_some_and(|(line, own)| line.abs() == Money::of(own));
             let fits_the_state = match movement {
                 Movement::Payment => effect.state != EffectState::NotThere,
                 Movement::Refund | Movement::Return | Movement::RefundAttempt => effect.state == EffectState::Undone,
                 Movement::Nothing => effect.state == EffectState::NotThere,
             };
             let is_due = statement.scope.period.contains(&effect.at);
-            let rank = (!has_the_amount, !fits_the_state, !is_due, is_taken, effect.at);
+            let rank = (!has_the_amount(booking, effect), !fits_the_state, !is_due, is_taken, effect.at);
             best = best.filter(|(least, _)| *least <= rank).or(Some((rank, known)));
         }
         let Some((_, known)) = best else { return Ok(()) };

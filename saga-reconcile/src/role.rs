@@ -19,6 +19,8 @@ pub enum Role {
     OriginalAmount,
     /// The currency of the original amount.
     OriginalCurrency,
+    /// A fee that the amount may include. An effect may have the amount with or without it.
+    Fee,
     /// Whether the amount is a debit or a credit.
     Direction,
     /// Whether the line is booked, failed or pending.
@@ -34,13 +36,14 @@ pub enum Role {
 }
 
 impl Role {
-    pub(crate) const ALL: [Role; 12] = [
+    pub(crate) const ALL: [Role; 13] = [
         Role::Key,
         Role::Amount,
         Role::Refund,
         Role::Currency,
         Role::OriginalAmount,
         Role::OriginalCurrency,
+        Role::Fee,
         Role::Direction,
         Role::Status,
         Role::Type,
@@ -58,6 +61,7 @@ impl Role {
             Role::Currency => "currency",
             Role::OriginalAmount => "original-amount",
             Role::OriginalCurrency => "original-currency",
+            Role::Fee => "fee",
             Role::Direction => "direction",
             Role::Status => "status",
             Role::Type => "type",

@@ -126,3 +126,40 @@ async fn a_charge_that_is_booked_again_next_month_is_found_with_and_without_the_
     );
     assert!(shop.reconcile(&["statement.csv"]).2.contains("given twice"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fee_of_an_effect_is_no_difference_and_hides_none() {
+    let mut shop = Shop::new().await;
+    shop.order("a", "north", 3_000, None).await;
+    let typed =
+        |line: &str| format!("date,key,currency,amount,type\n{{0}},{{a}},EUR,30.00,payment\n{{1}},{{a}},EUR,{line}");
+    let wise =
+        |lines: &str| format!("TransferWise ID,Date,Amount,Currency,Description,Payment Reference,Total fees\n{lines}");
+    let adyen = |line: &str| {
+        format!(
+            "Psp Reference,Merchant Reference,Booking Date,Payment Currency,Record Type,Captured (PC),Original Amount\n\
+             1,{{a}},{{0}},EUR,Settled,-30.00,30.00\n1,{{a}},{{1}},EUR,{line}"
+        )
+    };
+    for (text, expected) in [
+        (typed("-15.00,Chargeback fee"), 0),
+        (typed("0.40,Fee refund"), 0),
+        (typed("30.00,Application fee"), 2),
+        (typed("-10.00,Membership fee refund"), 2),
+        (typed("-30.00,Chargeback hold"), 4),
+        (typed("-30.00,Dispute hold\n{1},{a},EUR,30.00,Release of dispute hold"), 0),
+        (wise("T-1,{0},-30.50,EUR,Sent,{a},0.50"), 0),
+        (wise("T-1,{0},-30.40,EUR,Sent,{a},0.50"), 4),
+        (wise("T-1,{0},-30.00,EUR,Gesendet,{a},0.50\nT-1,{0},-0.50,EUR,Wise-Tarif: T-1,,0"), 0),
+        (adyen("SettleCost,,30.00"), 0),
+        (adyen("SentForRefund,-30.00,30.00"), 4),
+        (adyen("Chargeback,,30.00"), 4),
+    ] {
+        shop.statement(&text);
+        let (code, printed, why) = shop.reconcile(&["--to", &shop.day(1)]);
+        assert_eq!(code, expected, "{text}\n{printed}{why}");
+    }
+    shop.statement(&typed("30.00,Application fee"));
+    assert_eq!(findings(&shop.json(&["--meaning", "Application fee=booked"]).1), ["twice a"]);
+    assert_eq!(shop.json(&["--meaning", "Application fee=fee"]).1["passed_over_totals"]["fee"]["EUR"], 3_000);
+}

@@ -77,7 +77,8 @@ impl Item {
         match path {
             ["CdtDbtInd"] => self.is_debit = Some(leaf.is_debit()?),
             ["BkTxCd", "Domn", "Fmly", "SubFmlyCd"] => {
-                self.is_fee = Some(["CHRG", "FEES", "COMM", "COMT", "INTR"].contains(&leaf.text.trim()));
+                self.is_fee =
+                    Some(["CHRG", "FEES", "COMM", "COMT", "COME", "COMI", "INTR", "ACCC"].contains(&leaf.text.trim()));
             }
             ["Refs", "EndToEndId"] => self.reference = leaf.text,
             [.., "Ustrd" | "AddtlRmtInf"] => self.remittance.push_str(&leaf.text),

@@ -128,7 +128,7 @@ fn statement_line(text: &str) -> Option<Booking> {
     Some(Booking {
         date: booking_date(value, entry)?.to_string(),
         amount: Amount::parse(amount)?.negated_if(is_debit),
-        is_fee: matches!(kind.get(1..), Some("CHG" | "COM" | "INT" | "BRF")),
+        is_fee: matches!(kind.get(1..), Some("CHG" | "COM" | "INT" | "BRF" | "ODC")),
         reference: if is_pointer { "" } else { customer }.to_owned(),
         texts: vec![bank.to_owned(), details.to_owned()],
         ..Booking::default()
@@ -154,7 +154,9 @@ fn add_details(booking: &mut Booking, details: &str) {
     let (mut texts, reference);
     if let Some(fields) = subfields(details.trim_start()) {
         // German business transaction codes: account closing, fees, commission and interest.
-        booking.is_fee |= ["805?", "808?", "809?", "814?"].iter().any(|code| details.starts_with(code));
+        booking.is_fee |= ["805?", "806?", "807?", "808?", "809?", "810?", "811?", "814?"]
+            .iter()
+            .any(|code| details.starts_with(code));
         let (mut remittance, mut others) = (String::new(), Vec::<String>::new());
         for (number, text) in fields {
             match (number, others.last_mut()) {

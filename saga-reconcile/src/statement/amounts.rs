@@ -105,6 +105,20 @@ impl<'a> AmountReader<'a> {
         Some(self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?.abs())
     }
 
+    /// What the amount of the account would be without the fee of the row, if it has one.
+    pub(super) fn without_fee(&mut self, row: &Row, amount: &Money) -> Option<Money> {
+        let fee = self.money(row, self.columns.get(Role::Fee)?, &amount.currency).ok().filter(|fee| fee.units != 0)?;
+        Some(Money { units: amount.units + fee.units.abs(), ..fee })
+    }
+
+    /// The amount of a chargeback, where the profile has it in another column.
+    pub(super) fn of_chargeback(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
+        let column = self.columns.profile.chargeback_column(&self.columns.header);
+        let Some(column) = column.filter(|column| !row.cell(*column).is_empty()) else { return Ok(None) };
+        let amount = self.money(row, column, self.columns.cell(row, Role::Currency))?;
+        Ok(Some(Amounts { amount, refunded: None, is_signed: false }))
+    }
+
     /// The net amount of a fee or a payout.
     pub(super) fn net(&mut self, row: &Row) -> Option<Money> {
         let [credit, debit, currency] = self.net;

@@ -68,6 +68,7 @@ impl Columns {
             finder.find(Role::Refund, |finder| Ok(finder.refund()))?;
             finder.find(Role::OriginalCurrency, |finder| Ok(finder.original(Name::OriginalCurrency)))?;
             finder.find(Role::OriginalAmount, |finder| Ok(finder.original(Name::OriginalAmount)))?;
+            finder.find(Role::Fee, |_| Ok(Vec::new()))?;
             finder.find(Role::Currency, Finder::currency)?;
         } else if finder.columns.get(Role::Refund).is_some() {
             return Err(Error::Setting("`--refund-column` needs another column for `--amount-column`".to_owned()));

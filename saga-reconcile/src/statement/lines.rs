@@ -5,7 +5,7 @@ use super::columns::Columns;
 use super::days::DayReader;
 use super::ignored::Watch;
 use super::key::{self, Found};
-use super::meanings::{MeaningReader, Meanings};
+use super::meanings::{self, MeaningReader, Meanings};
 use super::{date, names, number, words};
 use crate::booking::{Booking, Entry, Key, Since};
 use crate::error::Error;
@@ -45,6 +45,8 @@ pub(super) struct Lines<'a> {
     pub(super) days: DayReader<'a>,
     meanings: MeaningReader<'a>,
     watch: Watch<'a>,
+    /// The columns that may say what a line is for.
+    texts: Vec<usize>,
     /// All amounts so far. A total without a label has this sum.
     sum: i128,
 }
@@ -63,6 +65,7 @@ impl<'a> Lines<'a> {
             days: DayReader::new(source, columns, options),
             meanings: MeaningReader::new(columns, options),
             watch: Watch::new(columns, sample, options),
+            texts: (0..columns.roles.len()).filter(|it| !names::is_about_the_party(columns.header.cell(*it))).collect(),
             sum: 0,
         }
     }
@@ -86,6 +89,8 @@ impl<'a> Lines<'a> {
         let own = [(Meaning::Fee, PassedOverAs::Fee), (Meaning::Internal, PassedOverAs::Internal)];
         let is_a_payout = meanings.has(Meaning::Payout) && self.options.negative != Some(true);
         let own = own.into_iter().find(|(meaning, _)| meanings.has(*meaning)).map(|(_, why)| why);
+        let own = own.or(columns.profile.is_a_fee(row).then_some(PassedOverAs::Fee));
+        let has_a_reference = key.is_some() || !columns.has_keys && !references.is_empty();
         let has_no_amount = self.amounts.cells(row).next().is_none();
         let is_anonymous = key.is_none() && (references.is_empty() || has_no_amount);
         if let Some(why) = own.or((is_a_payout && is_anonymous).then_some(PassedOverAs::Payout)) {
@@ -93,6 +98,22 @@ impl<'a> Lines<'a> {
             let amount = amounts.map(|read| directed(&read.amount, &meanings)).or_else(|| self.amounts.net(row));
             self.sum += amount.as_ref().map_or(0, |amount| amount.units);
             let day = self.days.read(row).ok().flatten();
+            // The effects may be fees themselves, such as those of a membership.
+            if let (Some(column), Some(amount)) =
+                (meanings.guessed_fee.filter(|_| has_a_reference && !is_unbooked), &amount)
+            {
+                let booking = Booking {
+                    line: row.line,
+                    key,
+                    references,
+                    amount: Some(amount.times(if self.options.negative == Some(true) { -1 } else { 1 })),
+                    if_unmatched: Some((why, row.excerpt())),
+                    is_probably_a_fee: amount.units > 0 || !words::ends_with_a_refund(row.cell(column)),
+                    ..Booking::default()
+                };
+                let (is_debit, question) = (amount.units < 0, Some(meanings::fee_question(row, column)));
+                return Ok(Line::Booking(Box::new(Read { booking, day, is_debit, question, unknown_type: None })));
+            }
             return Ok(Line::PassedOver { why, amount: amount.filter(|_| !is_unbooked), day });
         }
         if found.is_empty()
@@ -100,7 +121,10 @@ impl<'a> Lines<'a> {
         {
             return Ok(passed_over(why));
         }
-        let (day, amounts) = (self.days.read(row)?, self.amounts.read(row)?);
+        let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
+        if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
+            amounts = self.amounts.of_chargeback(row)?;
+        }
         let units = amounts.as_ref().map(|read| directed(&read.amount, &meanings).units);
         if key.is_none() && day.is_none() && references.is_empty() && units == Some(self.sum) && self.sum != 0 {
             return Ok(passed_over(PassedOverAs::Total));
@@ -108,24 +132,23 @@ impl<'a> Lines<'a> {
         self.sum += units.unwrap_or(0);
         if let Some(column) = columns.get(Role::Amount).filter(|_| amounts.is_none() && !is_unbooked) {
             self.watch.check_zero(row)?;
-            if key.is_none() && (columns.has_keys || references.is_empty()) {
+            if !has_a_reference {
                 return Ok(passed_over(PassedOverAs::Note));
             }
             let why = format!("column `{}` has no amount: fill it in, or remove the line", columns.name(column));
             return Err(Error::line(row.line, why));
         }
         if units == Some(0) && !is_unbooked && !meanings.has(Meaning::Refund) {
-            if key.is_some() || !columns.has_keys && !references.is_empty() {
+            if has_a_reference {
                 self.watch.check_zero(row)?;
             }
             return Ok(Line::PassedOver { why: PassedOverAs::Zero, amount: None, day });
         }
         let mut booking = Booking { line: row.line, key, references, ..Booking::default() };
         if booking.key.is_none() {
-            // Only a debit can be a fee or a payout that its text alone reveals.
-            let texts =
-                row.filled().filter(|cell| units < Some(0) && units.is_some() && cell.len() <= LONGEST_REFERENCE);
-            let why = match words::in_texts(texts) {
+            let texts = self.texts.iter().map(|column| row.cell(*column));
+            let texts = texts.filter(|cell| units.is_some() && !cell.is_empty() && cell.len() <= LONGEST_REFERENCE);
+            let why = match words::in_texts(texts, units < Some(0)) {
                 _ if is_a_payout => Some(PassedOverAs::Payout),
                 Some(Meaning::Fee) => Some(PassedOverAs::Fee),
                 Some(_) if self.options.negative != Some(true) => Some(PassedOverAs::Payout),
@@ -161,7 +184,9 @@ impl<'a> Lines<'a> {
             }
             let amount = directed(&amount, &meanings);
             is_debit = amount.units < 0;
-            let amount = amount.times(if is_inverted { -1 } else { 1 });
+            let sign = if is_inverted { -1 } else { 1 };
+            booking.without_fee = self.amounts.without_fee(row, &amount).map(|amount| amount.times(sign));
+            let amount = amount.times(sign);
             booking.original = self.amounts.original(row).map(|original| original.times(amount.units.signum()));
             booking.is_signed =
                 is_signed || has(Meaning::Credit) || has(Meaning::Debit) || self.source.is_bank_format();

@@ -18,6 +18,8 @@ pub(super) struct Meanings {
     pub(super) unknown: Option<Error>,
     /// The question about a type that is unknown. It matters only if the amounts have no signs.
     pub(super) unknown_type: Option<Error>,
+    /// The column whose type is taken for a fee only because of a word in it.
+    pub(super) guessed_fee: Option<usize>,
 }
 
 impl Meanings {
@@ -55,6 +57,13 @@ impl<'a> MeaningReader<'a> {
             }
             let ask = || Some(question(row, *column, *role, self.columns));
             match (*meaning, *role) {
+                (Some(Meaning::Pending), Role::Type) if words::mentions_a_refund(cell) => {
+                    meanings.all.extend([Meaning::Pending, Meaning::Refund]);
+                }
+                (Some(Meaning::Fee), _) if stated(cell, self.columns, self.options).is_none() => {
+                    meanings.all.push(Meaning::Fee);
+                    meanings.guessed_fee = Some(*column);
+                }
                 (Some(meaning), _) => meanings.all.push(meaning),
                 (None, Role::Type) => meanings.unknown_type = ask(),
                 (None, _) => meanings.unknown = ask(),
@@ -64,25 +73,45 @@ impl<'a> MeaningReader<'a> {
     }
 }
 
-fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
-    let (lower, words) = (cell.to_lowercase(), plain(cell));
-    let of_user = options.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning);
+fn of_user(cell: &str, options: &Options) -> Option<Meaning> {
+    let lower = cell.to_lowercase();
+    options.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning)
+}
+
+/// The meaning that the user or the profile gives a value.
+fn stated(cell: &str, columns: &Columns, options: &Options) -> Option<Meaning> {
+    let words = plain(cell);
     let of_profile = || columns.profile.meanings.iter().find(|(list, _)| is_among(list, &words)).map(|(_, it)| *it);
+    of_user(cell, options).or_else(of_profile)
+}
+
+fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
     // A date in a column such as `Refunded at`.
     let of_dated_event =
         || words::status(plain(columns.header.cell(column)).split(' ').next()?).filter(|_| date::is_date(cell));
-    of_user.or_else(|| match role {
-        Role::Status => of_profile()
+    match role {
+        Role::Status => stated(cell, columns, options)
             .or_else(|| words::flag(columns.header.cell(column), cell))
             .or_else(|| words::status(cell))
             .or_else(of_dated_event),
-        Role::Type => of_profile().or_else(|| words::direction(cell)).or_else(|| words::kind(cell)),
-        _ => words::direction(cell).or(match words.as_str() {
+        Role::Type => stated(cell, columns, options).or_else(|| words::direction(cell)).or_else(|| words::kind(cell)),
+        _ => of_user(cell, options).or_else(|| words::direction(cell)).or(match plain(cell).as_str() {
             "memo" => Some(Meaning::Pending),
             "neutral" => Some(Meaning::Internal),
             _ => None,
         }),
-    })
+    }
+}
+
+/// The question about a line of an effect that is either a fee, or a payment or a refund of one.
+pub(super) fn fee_question(row: &Row, column: usize) -> Error {
+    let cell = excerpt(row.cell(column));
+    let choices = [("fee", "a fee of the bank or the provider"), ("booked", "a payment"), ("refund", "a refund")];
+    let text = format!(
+        "the type `{cell}` in line {} mentions a fee, but the line looks like the effect or its refund",
+        row.line
+    );
+    Error::ask(Setting::Meaning, text, choices.map(|(name, meaning)| (format!("{cell}={name}"), meaning)))
 }
 
 fn question(row: &Row, column: usize, role: Role, columns: &Columns) -> Error {

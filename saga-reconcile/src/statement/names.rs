@@ -98,7 +98,7 @@ const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commis
 
 const MONEY: &str = "amount|gross|*betrag|montant|importe|importo|bedrag";
 
-const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance|opening balance|closing balance|summe|\
+const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance|opening balance|closing balance|turnover|summe|\
                       zwischensumme|gesamt|gesamtsumme|gesamtbetrag|saldo|anfangssaldo|endsaldo|kontostand|solde|totale|totaal";
 
 /// The kind of a column with this name, and the rank of the name within its kind. A unit or a time zone after the name does not
@@ -125,6 +125,14 @@ pub(super) fn kind(name: &str) -> Option<Name> {
 pub(super) fn is_unrelated(name: &str) -> bool {
     let name = plain(name);
     has_any(UNRELATED, &name) && !name.ends_with("after fees") && !name.ends_with("nach gebühren")
+}
+
+/// Whether the column has the other party of a booking, or a category that somebody has given it.
+pub(super) fn is_about_the_party(name: &str) -> bool {
+    let parties = "name|payee|payer|counterparty|beneficiary|customer|merchant|category|*empfänger|auftraggeber|begünstigter|\
+                   beguenstigter|kategorie|naam|nom|bénéficiaire";
+    let name = plain(name);
+    has_any(parties, &name) && !name.split(' ').any(|word| kind(word) == Some(Name::Purpose))
 }
 
 pub(super) fn mentions_money(name: &str) -> bool {

@@ -29,6 +29,10 @@ pub(super) struct Profile {
     pub(super) is_unsigned: bool,
     /// The account is as likely to send payments as to receive them, so the usual sign of the keyed lines is that of the effects.
     pub(super) infers_sign: bool,
+    /// The column with the amount of a chargeback, if the amount column is empty for those.
+    chargeback_amount: &'static str,
+    /// The text of a fee, in any language, ends with the ID in its first column.
+    has_ids_in_fees: bool,
 }
 
 pub(super) const GENERIC: Profile = Profile {
@@ -43,11 +47,14 @@ pub(super) const GENERIC: Profile = Profile {
     in_hundredths: false,
     is_unsigned: false,
     infers_sign: false,
+    chargeback_amount: "",
+    has_ids_in_fees: false,
 };
 
 const ADYEN_TYPES: &[(&str, Meaning)] = &[
-    ("invoice deduction|manual corrected", Meaning::Fee),
-    ("deposit correction|balancetransfer|matched statement|bank instruction returned", Meaning::Payout),
+    ("invoice deduction|manual corrected|payment cost|settle cost", Meaning::Fee),
+    ("retried", Meaning::Pending),
+    ("deposit correction|balancetransfer|matched statement|bank instruction returned|epa paid", Meaning::Payout),
 ];
 
 const PROFILES: [Profile; 9] = [
@@ -96,8 +103,8 @@ const PROFILES: [Profile; 9] = [
             ("v", Meaning::Refunded),
             ("f", Meaning::PartlyRefunded),
             ("t01*|t1108|t1109", Meaning::Fee),
-            ("t02*|t15*|t21*|t1105|t1110|t1111", Meaning::Internal),
-            ("t03*|t04*", Meaning::Payout),
+            ("t02*|t15*|t20*|t21*|t1105", Meaning::Internal),
+            ("t03*|t04*|t06*|t07*|t17*", Meaning::Payout),
             ("t1107|t1201", Meaning::Refund),
             ("t11*|t12*", Meaning::Reversal),
         ],
@@ -143,13 +150,15 @@ const PROFILES: [Profile; 9] = [
         ignored: "main amount|main currency|received pc|authorised pc|settlement currency",
         meanings: ADYEN_TYPES,
         is_unsigned: true,
+        chargeback_amount: "original amount",
         ..GENERIC
     },
     Profile {
         provider: "wise",
         name: "Wise statement",
         signature: &["transfer wise id", "amount", "currency"],
-        columns: &[(Role::Key, "payment reference")],
+        columns: &[(Role::Key, "payment reference"), (Role::Fee, "total fees")],
+        has_ids_in_fees: true,
         date_order: Some(DateOrder::Dmy),
         infers_sign: true,
         ..GENERIC
@@ -195,6 +204,16 @@ impl Profile {
                 )))
             }
         }
+    }
+
+    pub(super) fn chargeback_column(&self, header: &Row) -> Option<usize> {
+        find(header, self.chargeback_amount).filter(|_| !self.chargeback_amount.is_empty())
+    }
+
+    pub(super) fn is_a_fee(&self, row: &Row) -> bool {
+        let names_the_id =
+            |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, id)| id.contains('-') && row.cell(0).ends_with(id));
+        self.has_ids_in_fees && row.filled().any(names_the_id)
     }
 
     /// The columns of the header that it gives this role.

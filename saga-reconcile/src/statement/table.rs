@@ -138,11 +138,12 @@ impl Reading<'_> {
         booking.table = self.tables.len();
         booking.day = day.map(|day| start_of(day, self.options).map(|at| (day.to_string(), at))).transpose()?;
         let is_of_an_effect = match &booking.key {
+            _ if booking.if_unmatched.is_some() => false,
             Some(Key::Long { effect, .. }) => {
                 effect.strip_suffix(&self.options.step).is_some_and(|it| it.ends_with(':'))
             }
             Some(Key::Compact(_)) => true,
-            None => !columns.has_keys && !booking.references.is_empty() && booking.if_unmatched.is_none(),
+            None => !columns.has_keys && !booking.references.is_empty(),
         };
         match question {
             Some(Error::Ambiguous(question)) if !is_of_an_effect && self.questions.len() < MOST_QUESTIONS => {

@@ -24,8 +24,9 @@ const REFUND: &str = "refund|refunded|refunds|chargeback|dispute|*erstattung|rü
 const REVERSAL: &str = "reversal|reversed|return|returned|storno|stornierung|rückbuchung|rueckbuchung|rücküberweisung|\
                         rueckueberweisung|rücklastschrift|ruecklastschrift|retoure|retour|\
                         rückbelastung|rueckbelastung|rückgabe|rueckgabe|rejet|impayé|annulation";
-const FEE: &str = "fee|fees|costs|commission|interest|*gebühr|*gebühren|*gebuehr|*gebuehren|*entgelt|*entgelte|entgeltabschluss|\
-                   abschluss|kontoabrechnung|zinsen|frais|commissione|comisión|kosten";
+const FEE: &str = "fee|fees|cost|costs|commission|interest|*gebühr|*gebühren|*gebuehr|*gebuehren|*entgelt|*entgelte|entgeltabschluss|\
+                   abschluss|kontoabrechnung|zinsen|frais|commissione|comisión|kosten|bijdrage|rente";
+const INTEREST: &str = "interest|zinsen|habenzinsen|rente";
 const PAYOUT: &str = "payout|payouts|withdrawal|topup|auszahlung";
 const INTERNAL: &str = "conversion|exchange|neutral|reserve|reserved|hold|währungsumrechnung|conversione";
 const PAYMENT: &str = "payment|charge|sale|purchase|transfer|deposit|credit|debit|card|*zahlung|gutschrift|*lastschrift|\
@@ -91,6 +92,8 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
     let has = |list| has_any(list, &text);
     Some(match text.as_str() {
         _ if has(FEE) && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
+        // The money is gone until the hold is released.
+        _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
         _ if has(INTERNAL) => Meaning::Internal,
         _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,
         // Stripe takes back a payment that has failed with this type.
@@ -108,18 +111,31 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
     })
 }
 
-/// Whether the texts of a line describe a fee or a payout. A text that only mentions one further on does not.
-pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>) -> Option<Meaning> {
+pub(super) fn mentions_a_refund(cell: &str) -> bool {
+    has_any(REFUND, &plain(cell))
+}
+
+/// `Fee refund` is a refund, and `Refund fee` is a fee.
+pub(super) fn ends_with_a_refund(cell: &str) -> bool {
+    plain(cell).rsplit(' ').next().is_some_and(|word| is_among(REFUND, word))
+}
+
+/// Whether the texts of a line describe a fee or a payout. A text that only mentions one further on does not, and a credit
+/// can only be interest.
+pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool) -> Option<Meaning> {
     let texts: Vec<String> = cells.map(plain).collect();
-    if texts
-        .iter()
-        .any(|text| has_any(REFUND, text) || has_any(REVERSAL, text) || text.contains("incl") || text.contains("zzgl"))
-    {
+    let is_for_a_customer = |text: &String| {
+        let mut before_the_fee = text.split(' ').take_while(|word| !is_among(FEE, word));
+        [REFUND, REVERSAL, "back|zurück|customer|client|kunde|kunden|klant"].iter().any(|list| has_any(list, text))
+            || before_the_fee.any(|word| is_among("incl*|inkl*|zzgl", word))
+    };
+    if texts.iter().any(is_for_a_customer) {
         return None;
     }
     texts.iter().find_map(|text| {
         let starts_with = |list| text.split(' ').take(3).any(|word| is_among(list, word));
         match starts_with(FEE) || text.starts_with("wise charges for") || text.starts_with("service charge") {
+            _ if !is_debit => is_among(INTEREST, text).then_some(Meaning::Fee),
             true => Some(Meaning::Fee),
             false => starts_with("payout|payouts|auszahlung").then_some(Meaning::Payout),
         }

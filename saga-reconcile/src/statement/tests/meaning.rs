@@ -22,7 +22,7 @@ fn statuses_types_and_directions_are_recognized_by_name_and_by_value() {
         ("x", &["capture_succeeded", "authorization_succeeded"], &[paid, unbooked]),
         ("Captured", &["true", "false"], &[paid, unbooked]),
         ("Amount Refunded", &["0.00", "4.00"], &[paid, "a 10.00 EUR refunded"]),
-        ("Type", &["Authorised", "SentForSettle", "Settled", "Refunded", "Fee"], &[unbooked, unbooked, paid, refund]),
+        ("Type", &["Authorised", "SentForSettle", "Settled", "Refunded"], &[unbooked, unbooked, paid, refund]),
         ("Type", &["charge", "refund_failure"], &[paid, "a 10.00 EUR returned"]),
         ("x", &["C", "D"], &[paid, refund]),
         ("x", &["IN", "OUT"], &[paid, refund]),
@@ -149,15 +149,26 @@ fn a_debit_is_a_fee_only_if_its_text_is_about_nothing_else() {
         let statement = read(keyed(&format!("date;text;amount EUR\n2026-03-01;{{a}};9\n2026-03-01;{text};-4")), &[]);
         statement.unwrap().spill.bookings_after(0).unwrap().remove(1).1.if_unmatched.map(|(why, _)| why)
     };
-    assert_eq!(why("Monthly account fee"), Some(PassedOverAs::Fee));
-    for text in ["Chargeback fee and order 17", "Rücklastschrift, Entgelt", "Order 17 was sent back without a fee"] {
+    for text in ["Monthly account fee", "Kosten betaalrekening inclusief 1 betaalpas"] {
+        assert_eq!(why(text), Some(PassedOverAs::Fee), "{text}");
+    }
+    for text in [
+        "Chargeback fee and order 17",
+        "Rücklastschrift, Entgelt",
+        "Order 17 was sent back without a fee",
+        "17 incl. fee",
+        "Shipping costs back",
+        "Auszahlung an Kunde",
+    ] {
         assert_eq!(why(text), None, "{text}");
     }
+    let text = keyed("date;text;payee;amount EUR\n2026-03-01;{a};Ann;9\n2026-03-01;order 17;Fee Schneider;-4");
+    assert_eq!(read(text, &[]).unwrap().spill.bookings_after(0).unwrap()[1].1.if_unmatched, None);
 }
 
 #[test]
 fn fees_and_payouts_are_totalled_and_every_column_is_listed() {
-    let text = "date,key,amount,currency,type,shop\n2026-03-01,{a},10,EUR,charge,x\n2026-03-01,{a},-0.25,EUR,fee,x\n\
+    let text = "date,key,amount,currency,type,shop\n2026-03-01,{a},10,EUR,charge,x\n2026-03-01,,-0.25,EUR,fee,x\n\
                 2026-03-01,,-0.50,EUR,fee,x\n2026-03-02,,-9.25,EUR,payout,x\n2026-03-02,{a},0,EUR,charge,x";
     let statement = read(keyed(text), &[]).unwrap();
     let total = |why| statement.spill.passed_over_totals[&why]["EUR"];
