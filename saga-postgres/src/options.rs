@@ -1,6 +1,6 @@
 //! How a store is opened. Decides the defaults; opens nothing itself.
 
-use crate::connect::{self, Address, BeforeConnect, Server, Source};
+use crate::connect::{self, Addresses, BeforeConnect, Server, Source};
 use crate::servers::Servers;
 use saga_core::store::{Clock, StoreError};
 use sqlx::PgPool;
@@ -27,7 +27,7 @@ pub struct PgOptions {
 /// Where reads get their connections.
 #[derive(Clone)]
 pub(crate) enum Pool {
-    Own(Result<Vec<Address>, String>),
+    Own(Result<Addresses, String>),
     Shared(PgPool),
 }
 
@@ -35,7 +35,7 @@ impl fmt::Debug for Pool {
     /// Where the server is and who connects: no password, whatever form it was given in.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Pool::Own(Ok(servers)) => f.write_str(&Address::describe(servers)),
+            Pool::Own(Ok(addresses)) => addresses.fmt(f),
             Pool::Own(Err(error)) => f.write_str(error),
             Pool::Shared(pool) => pool.fmt(f),
         }
@@ -48,8 +48,8 @@ impl PgOptions {
     /// The address can name a primary and its standbys: `postgres://user@a:5432,b:5432,c:5432/database`. The store then takes the primary with the
     /// highest timeline, follows each fail-over, and never goes back to an older primary. Use [`PgOptions::replicated`] with it.
     ///
-    /// Each connection parameter of libpq and its `PG*` variable is honoured, or [`PgOptions::open`] refuses it by name. The password file and the
-    /// certificates are read again for each new connection.
+    /// The parameters and `PG*` variables are those of libpq. [`PgOptions::open`] warns of each one that it does not honour, and refuses it if libpq would
+    /// protect the connection with it. The password file and the certificates are read again for each new connection.
     pub fn url(url: &str) -> PgOptions {
         PgOptions::at(Pool::Own(connect::parse(url)))
     }
@@ -155,13 +155,16 @@ impl PgOptions {
         self.clock = Some(Arc::new(clock));
         self
     }
-}
 
-impl PgOptions {
     pub(crate) async fn servers(&self) -> Result<Servers, StoreError> {
         let sources = match self.pool.clone() {
             Pool::Shared(pool) => vec![Source::Pool(pool)],
-            Pool::Own(Ok(servers)) => servers.into_iter().map(|server| Source::Address(Box::new(server))).collect(),
+            Pool::Own(Ok(Addresses { servers, warnings })) => {
+                for warning in warnings {
+                    tracing::warn!("connecting to PostgreSQL: {warning}");
+                }
+                servers.into_iter().map(|server| Source::Address(Box::new(server))).collect()
+            }
             Pool::Own(Err(error)) => {
                 return Err(StoreError::NotAStore(format!("the address of the database is not valid: {error}")));
             }

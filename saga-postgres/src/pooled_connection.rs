@@ -79,11 +79,12 @@ impl PgStore {
             // A pool of the store's own has asked it whether it is well.
             let looked = tokio::time::timeout(LOOK, &mut acquired).await;
             let (connection, is_known) = match looked {
-                // The credentials may have changed since the pool got them.
-                Ok(Err(error))
-                    if primary.has_own_pool && !is_renewed && !matches!(error, sqlx::Error::PoolTimedOut) =>
-                {
-                    primary.renew_pool().await;
+                // The credentials, or the server behind a name, may have changed since the pool got its options.
+                Ok(Err(error)) if primary.has_own_pool && !is_renewed => {
+                    primary.renew_pool(Duration::ZERO).await;
+                    if matches!(error, sqlx::Error::PoolTimedOut) {
+                        return Err(error);
+                    }
                     (is_renewed, acquired) = (true, Box::pin(primary.pool.acquire()));
                     continue;
                 }

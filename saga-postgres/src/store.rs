@@ -90,7 +90,8 @@ impl PgStore {
     /// When no server may be used at the moment.
     pub async fn pool(&self) -> Result<PgPool, StoreError> {
         let primary = self.servers.primary().await.map_err(Fault::store)?;
-        primary.renew_pool().await;
+        // Users call this for each transaction, which must not cost a handshake.
+        primary.renew_pool(Duration::from_secs(10)).await;
         Ok(primary.pool.clone())
     }
 

@@ -29,6 +29,98 @@ async fn all_connections_are_encrypted_and_go_to_a_server_that_is_known() {
     }
 }
 
+/// The server's certificate changes under an open store. The test starts itself again, because it cannot set the system's roots for its own process.
+#[cfg(feature = "tls")]
+#[tokio::test(flavor = "multi_thread")]
+async fn verify_ca_holds_for_later_connections() {
+    use crate::common::{LEASE, leased, server_certificate, worker};
+    use saga_core::store::Store;
+    use std::{env, fs, path::PathBuf, process::Command};
+
+    let Some(folder) = env::var_os("SAGA_CERTIFICATES").map(PathBuf::from) else {
+        let folder = tempfile::tempdir().unwrap();
+        let issue = |file: &str, certificates: [(&str, &str); 2]| {
+            let texts = certificates.map(|(name, host)| {
+                server_certificate(folder.path(), name, &format!("subjectAltName={host} basicConstraints=CA:FALSE"));
+                fs::read(folder.path().join(format!("{name}.crt"))).unwrap()
+            });
+            fs::write(folder.path().join(file), texts.concat()).unwrap();
+        };
+        issue("root.crt", [("first", "DNS:first.invalid"), ("second", "DNS:second.invalid")]);
+        issue("system.crt", [("public", "IP:127.0.0.1"), ("namesake", "DNS:first.invalid")]);
+        let mut child = Command::new(env::current_exe().unwrap());
+        child
+            .args(["--exact", "encrypted::verify_ca_holds_for_later_connections"])
+            .env("SAGA_CERTIFICATES", folder.path());
+        let output = child.env("SSL_CERT_FILE", folder.path().join("system.crt")).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stdout);
+        return assert!(said.contains("1 passed"), "{said}");
+    };
+    let mut cluster = Cluster::start().unwrap();
+    let (url, own) = (cluster.url(), cluster.encrypt().unwrap());
+    let mut present = |name: &str| {
+        let copy =
+            |kind| fs::write(own.with_extension(kind), fs::read(folder.join(name).with_extension(kind)).unwrap());
+        cluster.while_stopped(|| ["crt", "key"].into_iter().try_for_each(copy).unwrap()).unwrap();
+    };
+    present("first");
+    let store =
+        PgStore::open(&format!("{url}?sslmode=verify-ca&sslrootcert={}/root.crt", folder.display())).await.unwrap();
+    let run = leased(&store, "order").await;
+    store.run(run).await.unwrap();
+
+    present("public");
+    let error = store.run(run).await.unwrap_err();
+    assert!(error.to_string().contains("certificate"), "the pool: {error}");
+    present("namesake");
+    let error = store.renew(&worker(), LEASE).await.unwrap_err();
+    assert!(error.to_string().contains("sslrootcert"), "a dedicated connection: {error}");
+
+    present("second");
+    store.run(run).await.unwrap();
+    store.renew(&worker(), LEASE).await.unwrap();
+}
+
+/// PostgreSQL does not start with the wrong key, so this server is a mock.
+#[cfg(feature = "tls")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_certificate_without_its_key_does_not_pass_the_check_of_the_issuer() {
+    use std::sync::{Arc, mpsc};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
+    use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
+    use tokio_rustls::rustls::{ServerConfig, crypto::ring, server::Acceptor};
+
+    let folder = tempfile::tempdir().unwrap();
+    crate::common::server_certificate(folder.path(), "db", "subjectAltName=DNS:db.invalid basicConstraints=CA:FALSE");
+    crate::common::certificate(folder.path(), "other");
+    let root = folder.path().join("db.crt");
+    #[allow(deprecated, reason = "the store uses this provider")]
+    let provider = Arc::new(ring::default_provider());
+    let key = PrivateKeyDer::from_pem_file(folder.path().join("other.key")).unwrap();
+    let key = provider.key_provider.load_private_key(key).unwrap();
+    let identity = SingleCertAndKey::from(CertifiedKey::new(vec![CertificateDer::from_pem_file(&root).unwrap()], key));
+    let config = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
+    let config = Arc::new(config.with_no_client_auth().with_cert_resolver(Arc::new(identity)));
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url =
+        format!("postgres://{}/db?sslmode=verify-ca&sslrootcert={}", listener.local_addr().unwrap(), root.display());
+    let (sender, names) = mpsc::channel();
+    tokio::spawn(async move {
+        while let Ok((mut socket, _)) = listener.accept().await {
+            socket.read_u64().await.unwrap();
+            socket.write_u8(b'S').await.unwrap();
+            let handshake = tokio_rustls::LazyConfigAcceptor::new(Acceptor::default(), socket).await.unwrap();
+            sender.send(handshake.client_hello().server_name().map(str::to_owned)).unwrap();
+            drop(handshake.into_stream(Arc::clone(&config)).await);
+        }
+    });
+    let error = PgStore::open(&url).await.unwrap_err();
+    assert!(error.to_string().contains("BadSignature"), "{error}");
+    assert_eq!(names.try_iter().flatten().next(), None, "the store took the name from the certificate");
+}
+
 #[cfg(not(feature = "tls"))]
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_asks_for_encryption_without_the_feature_is_told_its_name() {

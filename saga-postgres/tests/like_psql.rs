@@ -1,6 +1,7 @@
-//! Compares the store with `psql`: each connection parameter and `PG*` variable is honoured, or refused by name.
+//! Compares the store with `psql`: each connection parameter and `PG*` variable is honoured, ignored with a warning, or refused by name.
 
-use crate::common::{certificate, say};
+use crate::common::{certificate, say, server_certificate};
+use Outcome::{Connects, Refuses, Warns};
 use saga_cluster::Cluster;
 use saga_postgres::{PgOptions, PgStore};
 use std::fs;
@@ -8,62 +9,119 @@ use std::process::Command;
 
 const SECRET: &str = "hunter2";
 
-/// Settings, whether `psql` connects, and the text of the store's refusal, or `CONNECTS`.
+#[derive(Debug, Clone, Copy)]
+enum Outcome {
+    Connects,
+    /// The store connects, and logs one warning, which has this text.
+    Warns(&'static str),
+    Refuses(&'static str),
+}
+
+/// Settings, whether `psql` connects, and what the store does.
 ///
 /// Settings are a query, and variables in upper case. `{own}` is the server's certificate, which names 127.0.0.1, and `{other}` another one. A first
-/// word `N+` means that `psql` behaves so from version N on, and `?+` that it depends on the version of OpenSSL.
-type Case = (&'static str, bool, &'static str);
+/// word `N+` means that `psql` behaves so from version N on, and `?+` that it depends on its version or on OpenSSL.
+type Case = (&'static str, bool, Outcome);
 
 const CONNECTS: &str = "the store connected";
 
 const WITH_TLS: &[Case] = &[
-    ("sslmode=require", true, CONNECTS),
-    ("sslmode=require&sslrootcert={own}", true, CONNECTS),
-    ("sslmode=require&sslrootcert={other}", false, "sslrootcert"),
-    ("PGSSLMODE=require PGSSLROOTCERT={other}", false, "sslrootcert"),
-    ("15+ sslmode=require HOME={home}/with_root", false, "sslrootcert"),
-    ("?+ sslmode=verify-full&sslrootcert={own} HOME={home}/with_crl", false, "root.crl"),
-    ("sslmode=verify-ca&sslrootcert={own}", true, CONNECTS),
-    ("sslmode=verify-ca&sslrootcert={other} SSL_CERT_FILE={own}", false, "sslrootcert"),
-    ("sslmode=verify-full&sslrootcert={other} SSL_CERT_FILE={own}", false, "sslrootcert"),
-    ("sslmode=verify-ca&sslrootcert={own}&host=db.invalid&hostaddr=127.0.0.1", true, "verify-ca"),
-    ("sslmode=verify-full&sslrootcert={own}&host=db.invalid&hostaddr=127.0.0.1", false, "db.invalid"),
-    ("sslmode=verify-full&sslrootcert={home}/missing.crt", false, "missing.crt"),
-    ("16+ sslrootcert=system", false, "certificate"),
-    ("16+ sslrootcert=system SSL_CERT_FILE={own}", true, CONNECTS),
-    ("16+ sslmode=verify-full PGSSLROOTCERT=system SSL_CERT_FILE={own}", true, CONNECTS),
-    ("16+ sslmode=require&sslrootcert=system SSL_CERT_FILE={own}", false, "verify-full"),
-    ("?+ sslmode=verify-full&sslrootcert={own}&sslcrl={home}/with_crl/.postgresql/root.crl", false, "sslcrl"),
-    ("sslmode=require&sslpassword=hunter2", true, "sslpassword"),
-    ("sslmode=require&ssl_min_protocol_version=TLSv1.2", true, CONNECTS),
-    ("sslmode=require&ssl_min_protocol_version=TLSv1.3", false, "ssl_min_protocol_version"),
-    ("sslmode=require PGSSLMINPROTOCOLVERSION=TLSv1.3", false, "PGSSLMINPROTOCOLVERSION"),
-    ("16+ sslmode=require&sslcertmode=require", false, "sslcertmode"),
-    ("sslmode=require&host={socket}", true, CONNECTS),
+    ("sslmode=require", true, Connects),
+    ("sslmode=require&sslrootcert={own}", true, Connects),
+    ("sslmode=require&sslrootcert={other}", false, Refuses("sslrootcert")),
+    ("PGSSLMODE=require PGSSLROOTCERT={other}", false, Refuses("sslrootcert")),
+    ("15+ sslmode=require HOME={home}/with_root", false, Refuses("sslrootcert")),
+    ("?+ sslmode=verify-full&sslrootcert={own} HOME={home}/with_crl", false, Refuses("root.crl")),
+    ("sslmode=verify-ca&sslrootcert={own}", true, Connects),
+    ("sslmode=verify-ca&sslrootcert={other} SSL_CERT_FILE={own}", false, Refuses("sslrootcert")),
+    ("sslmode=verify-full&sslrootcert={other} SSL_CERT_FILE={own}", false, Refuses("sslrootcert")),
+    ("sslmode=verify-ca&sslrootcert={own}&host=db.invalid&hostaddr=127.0.0.1", true, Connects),
+    ("sslmode=verify-full&sslrootcert={own}&host=db.invalid&hostaddr=127.0.0.1", false, Refuses("db.invalid")),
+    ("sslmode=verify-full&sslrootcert={home}/missing.crt", false, Refuses("missing.crt")),
+    ("16+ sslrootcert=system", false, Refuses("certificate")),
+    ("16+ sslrootcert=system SSL_CERT_FILE={own}", true, Connects),
+    ("16+ sslmode=verify-full PGSSLROOTCERT=system SSL_CERT_FILE={own}", true, Connects),
+    ("16+ sslmode=require&sslrootcert=system SSL_CERT_FILE={own}", false, Connects),
+    ("16+ sslmode=require&sslrootcert=system", false, Refuses("sslrootcert")),
+    ("16+ sslmode=prefer&sslrootcert=system", false, Refuses("sslrootcert=system")),
+    ("16+ sslmode=disable PGSSLROOTCERT=system", false, Warns("PGSSLROOTCERT")),
+    ("?+ sslmode=verify-full&sslrootcert={own}&sslcrl={home}/with_crl/.postgresql/root.crl", false, Refuses("sslcrl")),
+    ("sslmode=require&sslpassword=hunter2", true, Warns("sslpassword")),
+    ("sslmode=require&ssl_min_protocol_version=TLSv1.2", true, Connects),
+    ("sslmode=require&ssl_min_protocol_version=TLSv1.3", false, Refuses("ssl_min_protocol_version")),
+    ("sslmode=require PGSSLMINPROTOCOLVERSION=TLSv1.3", false, Refuses("PGSSLMINPROTOCOLVERSION")),
+    ("16+ sslmode=require&sslcertmode=require", false, Refuses("sslcertmode")),
+    ("sslmode=require&host={socket}", true, Connects),
+    ("sslmode=verify-ca&sslrootcert={own}&host=localhost", true, Connects),
+    ("sslmode=require&sslrootcert={own}&host=localhost", true, Connects),
+    ("sslmode=verify-ca&host=localhost SSL_CERT_FILE={own}", false, Warns("sslrootcert")),
+    ("sslmode=require&sslrootcert={home}/missing.crt", true, Warns("sslrootcert")),
+    ("sslmode=require PGSSLCRL={home}/with_crl/.postgresql/root.crl", true, Warns("PGSSLCRL")),
+    ("sslmode=require&ssl_max_protocol_version=TLSv1.2", true, Warns("ssl_max_protocol_version")),
+    ("16+ sslmode=require&sslcertmode=disable", true, Connects),
+    ("15+ sslmode=require HOME={home}/with_locked_key", false, Warns("postgresql.key")),
+    ("sslmode=require&sslcert={other} PGSSLKEY=LS0thunter2", false, Refuses("sslkey")),
+    // psql refuses these because the server asks for no password.
+    ("sslmode=require&channel_binding=require SSL_CERT_FILE={own}", false, Warns("channel_binding")),
+    ("sslmode=require&channel_binding=require", false, Refuses("channel_binding")),
+    ("sslmode=verify-ca&sslrootcert={own}&host=localhost&channel_binding=require", false, Refuses("channel_binding")),
+    // psql lets `ssl=true` lower the mode.
+    ("sslmode=verify-full&ssl=true", true, Refuses("sslrootcert")),
+    ("ssl=true PGSSLMODE=verify-full", true, Refuses("sslrootcert")),
+    ("sslrootcert={other}", true, Warns("sslrootcert")),
+    ("PGSSLMODE=no-verify", false, Connects),
 ];
 
 const WITHOUT_TLS: &[Case] = &[
-    ("", true, CONNECTS),
-    ("sslmode=disable PGSSLMODE=require", true, CONNECTS),
-    ("PGSSLMODE=verify_full", false, "PGSSLMODE"),
-    ("PGREQUIRESSL=1", false, "TLS"),
-    ("requiressl=1", false, "TLS"),
-    ("ssl=true", false, "TLS"),
-    ("ssl_mode=require", false, "ssl_mode"),
-    ("channel_binding=require", false, "channel_binding"),
-    ("PGCHANNELBINDING=require", false, "PGCHANNELBINDING"),
-    ("channel_binding=prefer&gssencmode=disable&client_encoding=UTF8", true, CONNECTS),
-    ("require_auth=scram-sha-256", false, "require_auth"),
-    ("16+ PGREQUIREAUTH=scram-sha-256", false, "PGREQUIREAUTH"),
-    ("gssencmode=require", false, "gssencmode"),
-    ("host={socket}&requirepeer=somebody", false, "requirepeer"),
-    ("PGSERVICE=missing", false, "PGSERVICE"),
-    ("PGTARGETSESSIONATTRS=standby", false, "PGTARGETSESSIONATTRS"),
-    ("oauth_client_secret=hunter2&nonsense=hunter2", false, "oauth_client_secret"),
-    ("PGPASSFILE={home}/malformed", true, CONNECTS),
-    ("host=127.0.0.1%2C{socket}", true, CONNECTS),
-    ("connect_timeout=30&keepalives=1&keepalives_idle=60", true, CONNECTS),
-    ("connect_timeout=soon", false, "connect_timeout"),
+    ("", true, Connects),
+    ("sslmode=disable PGSSLMODE=require", true, Connects),
+    ("PGSSLMODE=verify_full", false, Refuses("PGSSLMODE")),
+    ("PGREQUIRESSL=1", false, Refuses("TLS")),
+    ("requiressl=1", false, Refuses("TLS")),
+    ("ssl=true", false, Refuses("TLS")),
+    ("ssl_mode=require", false, Refuses("ssl_mode")),
+    ("channel_binding=require", false, Refuses("channel_binding")),
+    ("PGCHANNELBINDING=require", false, Refuses("PGCHANNELBINDING")),
+    ("channel_binding=prefer&gssencmode=disable&client_encoding=UTF8", true, Connects),
+    ("require_auth=scram-sha-256", false, Refuses("require_auth")),
+    ("16+ PGREQUIREAUTH=scram-sha-256", false, Refuses("PGREQUIREAUTH")),
+    ("gssencmode=require", false, Refuses("gssencmode")),
+    ("host={socket}&requirepeer=somebody", false, Refuses("requirepeer")),
+    ("PGSERVICE=missing", false, Warns("PGSERVICE")),
+    ("host=&service=missing", false, Refuses("`service`")),
+    ("PGSERVICE=plain PGSERVICEFILE={home}/services", true, Warns("PGSERVICE")),
+    ("PGSERVICE=strict PGSERVICEFILE={home}/services", false, Refuses("TLS")),
+    ("service=strict&sslmode=disable PGSERVICEFILE={home}/services", true, Warns("service")),
+    ("PGTARGETSESSIONATTRS=standby", false, Warns("PGTARGETSESSIONATTRS")),
+    ("target_session_attrs=standby", false, Refuses("target_session_attrs")),
+    ("target_session_attrs=prefer-standby", true, Warns("target_session_attrs")),
+    ("?+ oauth_client_secret=hunter2", false, Warns("oauth_client_secret")),
+    ("schema=hunter2", false, Warns("`schema`")),
+    ("schema=requirements", false, Warns("`schema`")),
+    ("pgbouncer", false, Warns("`pgbouncer`")),
+    ("supa=base-pooler.x&options[search_path]=public", false, Warns("`supa`")),
+    ("password=x&hunter2=y", false, Warns("parameter 2")),
+    ("sslaccept=accept_invalid_certs", false, Warns("`sslaccept`")),
+    ("sslaccept=strict", false, Refuses("`sslaccept`")),
+    ("sslmod=verify-full", false, Refuses("`sslmod`")),
+    ("slmode=require", false, Refuses("`slmode`")),
+    ("channelBinding=require", false, Refuses("`channelBinding`")),
+    ("sslrotcert={other}", false, Refuses("`sslrotcert`")),
+    ("sslmode=disable&channel_binding=require", false, Refuses("channel_binding")),
+    ("sslmode=disable PGSSLMINPROTOCOLVERSION=TLSv1.3", true, Warns("PGSSLMINPROTOCOLVERSION")),
+    ("PGREQUIREPEER=somebody", true, Warns("PGREQUIREPEER")),
+    ("client_encoding=LATIN1", true, Warns("client_encoding")),
+    ("PGHOSTADDR=nonsense", false, Warns("PGHOSTADDR")),
+    ("sslmode=disable#note", false, Warns("`#`")),
+    ("application_name=a#1&sslmode=require", false, Refuses("TLS")),
+    ("user=a+b", false, Connects),
+    ("user=app PGPASSFILE={home}/malformed HOME={home}/with_password", false, Connects),
+    ("PGPASSFILE={home}/other.crt", true, Warns("permissions")),
+    ("connect_timeout=-1", true, Connects),
+    ("PGPASSFILE={home}/malformed", true, Connects),
+    ("host=127.0.0.1%2C{socket}", true, Connects),
+    ("connect_timeout=30&keepalives=1&keepalives_idle=60", true, Connects),
+    ("connect_timeout=soon", false, Warns("connect_timeout")),
 ];
 
 /// The store's side of a case. It has a process of its own, because a test cannot set variables.
@@ -90,7 +148,11 @@ fn home(cluster: &Cluster) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     certificate(home.path(), "other");
     let script = format!(
-        "set -e; umask 077; mkdir -p with_root/.postgresql with_crl/.postgresql; cp other.crt with_root/.postgresql/root.crt
+        "set -e; umask 077; mkdir -p with_root/.postgresql with_crl/.postgresql with_locked_key/.postgresql with_password; cp other.crt with_root/.postgresql/root.crt
+         echo '*:*:*:app:first' > with_password/.pgpass; chmod 644 other.crt
+         printf '[plain]\\nport=1\\n[strict]\\nsslmode=require\\n' > services
+         cp other.crt with_locked_key/.postgresql/postgresql.crt
+         openssl pkey -in other.key -aes128 -passout pass:{SECRET} -out with_locked_key/.postgresql/postgresql.key
          echo {SECRET} > malformed; touch index; printf '[ca]\\ndefault_ca=c\\n[c]\\ndatabase=index\\n' > ca.conf
          openssl ca -config ca.conf -gencrl -cert other.crt -keyfile other.key -md sha256 -crldays 1 -out with_crl/.postgresql/root.crl"
     );
@@ -128,8 +190,16 @@ async fn compare(cluster: &Cluster, cases: &[Case]) {
         let child = ["--exact", "like_psql::open_the_store", "--ignored", "--nocapture"];
         let log = run(Command::new(std::env::current_exe().unwrap()).args(child));
         let result = log.lines().filter(|line| line.contains("like_psql")).find_map(|line| line.split_once("result: "));
-        if !result.is_some_and(|(_, result)| result.contains(expected)) {
-            wrong.push(format!("{case}: expected `{expected}`, got {:?}", result.map(|(_, result)| result)));
+        let result = result.map_or("", |(_, result)| result);
+        let warnings: Vec<&str> =
+            log.lines().filter(|line| line.contains("WARN") && line.contains("saga_postgres")).collect();
+        let is_right = match expected {
+            Connects => result == CONNECTS && warnings.is_empty(),
+            Warns(text) => result == CONNECTS && matches!(warnings[..], [warning] if warning.contains(text)),
+            Refuses(text) => result.contains(text),
+        };
+        if !is_right {
+            wrong.push(format!("{case}: expected {expected:?}, got {result:?} and {warnings:?}"));
         }
         if log.contains(SECRET) {
             wrong.push(format!("{case}: the log has the secret"));
@@ -158,7 +228,27 @@ async fn on_a_server_with_tls() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn on_a_server_without_tls() {
-    let cluster = Cluster::start().unwrap();
+    let mut cluster = Cluster::start().unwrap();
     drop(PgStore::open(&cluster.url()).await.unwrap());
+    say(&cluster.url(), "CREATE ROLE \"a b\" LOGIN SUPERUSER; CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'").await;
+    cluster.authenticate("host all app 127.0.0.1/32 scram-sha-256").unwrap();
     compare(&cluster, WITHOUT_TLS).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn on_a_server_whose_certificate_is_not_for_its_address() {
+    const VERIFY_CA: &str = "sslmode=verify-ca&sslrootcert={own}";
+    const WRONG_FILE: Case =
+        ("sslmode=verify-ca&sslrootcert={other} SSL_CERT_FILE={own}", false, Refuses("sslrootcert"));
+    let mut cluster = Cluster::start().unwrap();
+    drop(PgStore::open(&cluster.url()).await.unwrap());
+    let own = cluster.encrypt().unwrap();
+    for (extensions, cases) in [
+        ("subjectAltName=DNS:*.db.invalid basicConstraints=CA:FALSE", &[(VERIFY_CA, true, Connects), WRONG_FILE][..]),
+        ("basicConstraints=CA:FALSE", &[(VERIFY_CA, true, Warns("no host name")), WRONG_FILE]),
+        ("basicConstraints=CA:TRUE", &[("sslmode=require&sslrootcert={own}", true, Refuses("sslrootcert"))]),
+    ] {
+        cluster.while_stopped(|| server_certificate(own.parent().unwrap(), "server", extensions)).unwrap();
+        compare(&cluster, cases).await;
+    }
 }

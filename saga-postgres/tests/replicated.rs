@@ -205,3 +205,16 @@ async fn the_warnings_name_what_is_unsafe_and_nothing_else() {
         "one address says nothing of standbys"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn before_connect_applies_to_the_first_read_after_a_fail_over() {
+    let mut cluster = Replicated::start().unwrap();
+    let options = PgOptions::url(&cluster.url()).replicated().listen(false);
+    let options = options.before_connect(|options| async { Ok(options.application_name("prepared")) });
+    let store = options.open().await.unwrap();
+    let run = leased(&store, "a").await;
+    block_in_place(|| cluster.fail_over().unwrap());
+    wait_until!(store.run(run).await.is_ok());
+    let prepared = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'prepared'";
+    assert_ne!(cluster.servers[1].sql(prepared).unwrap(), "0");
+}

@@ -1,10 +1,12 @@
 //! Reads an address that may name several servers, as libpq does. No error repeats a value, which may be a password.
 
-use super::parameters::Parameters;
+use super::parameters::{Parameters, seems_to_protect};
 use super::passfile;
 use super::tls::Tls;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use sqlx::postgres::PgConnectOptions;
+use std::collections::BTreeSet;
+use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -25,21 +27,37 @@ pub(crate) struct Address {
     pub(super) timeout: Option<Duration>,
     /// Statements for each new session.
     pub(super) keepalives: String,
-    /// Set if no password is given.
-    passfile: Option<PathBuf>,
-    tls: Tls,
-    hostaddr: Option<IpAddr>,
-    #[cfg(feature = "tls")]
-    issuer_checked: std::sync::OnceLock<()>,
+    /// The password files, in their order. Empty if a password is given.
+    passfiles: Vec<PathBuf>,
+    pub(super) tls: Tls,
+    pub(super) hostaddr: Option<IpAddr>,
+}
+
+/// All that an address says.
+#[derive(Clone)]
+pub(crate) struct Addresses {
+    pub(crate) servers: Vec<Address>,
+    /// What is not honoured. Logged when the store opens.
+    pub(crate) warnings: BTreeSet<String>,
+}
+
+impl fmt::Debug for Addresses {
+    /// The user, the servers and the database, without any secret.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(Address { base, .. }) = self.servers.first() else { return Ok(()) };
+        let names: Vec<String> = self.servers.iter().map(|server| name(&server.base)).collect();
+        write!(f, "{}@{}/{}", base.get_username(), names.join(","), base.get_database().unwrap_or_default())
+    }
 }
 
 /// The servers of `postgres://user@a:5432,b:5432/database`, or of `..?host=a,b&port=5432,5433`, in their order.
-pub(crate) fn parse(url: &str) -> Result<Vec<Address>, String> {
-    let (mut parameters, options) = split(url)?;
+pub(crate) fn parse(url: &str) -> Result<Addresses, String> {
+    let url = url.replace(['\t', '\r', '\n'], "");
+    let (mut parameters, options) = split(&url)?;
     parameters.complete()?;
     let base = base(&parameters, &options)?;
-    let lists = ["host", "hostaddr", "port"].map(|name| parameters.get(name).unwrap_or_default().split(','));
-    let lists = lists.map(Iterator::collect::<Vec<&str>>);
+    let lists = ["host", "hostaddr", "port"].map(|name| parameters.get(name).unwrap_or_default().to_owned());
+    let lists = lists.each_ref().map(|list| list.split(',').collect::<Vec<&str>>());
     let count = lists.iter().map(Vec::len).max().unwrap_or(1);
     if lists.iter().any(|list| list.len() != 1 && list.len() != count) {
         return Err("give one port for all hosts, or one for each".to_owned());
@@ -50,7 +68,7 @@ pub(crate) fn parse(url: &str) -> Result<Vec<Address>, String> {
     let mut servers: Vec<Address> = Vec::new();
     for place in 0..count {
         let which = format!("server {} of {count}", place + 1);
-        let server = Address::of(base.clone(), &parameters, lists.each_ref().map(|list| list[place % list.len()]));
+        let server = Address::of(base.clone(), &mut parameters, lists.each_ref().map(|list| list[place % list.len()]));
         let server = server.map_err(|error| if count == 1 { error } else { format!("{which}: {error}") })?;
         // With `hostaddr`, one name may stand for several machines.
         if servers.iter().any(|other| name(&other.base) == name(&server.base) && other.hostaddr == server.hostaddr) {
@@ -58,7 +76,7 @@ pub(crate) fn parse(url: &str) -> Result<Vec<Address>, String> {
         }
         servers.push(server);
     }
-    Ok(servers)
+    Ok(Addresses { servers, warnings: parameters.warnings })
 }
 
 fn decode(text: &str) -> Result<String, String> {
@@ -70,6 +88,17 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
     let Some(("postgres" | "postgresql", rest)) = url.trim_end().split_once("://") else {
         return Err("it has to begin with `postgres://`".to_owned());
     };
+    let (mut parameters, mut options) = (Parameters::default(), Vec::new());
+    // libpq knows no fragment, and sqlx drops it. One that may hold a parameter or a part of a password is kept.
+    let rest = match rest.rsplit_once('#') {
+        Some((rest, fragment)) if !fragment.contains(['=', '&', '@']) => {
+            parameters
+                .warnings
+                .insert("the end of the address is ignored from `#` on: write that character as `%23`".to_owned());
+            rest
+        }
+        _ => rest,
+    };
     let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     let (credentials, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
@@ -80,29 +109,36 @@ fn split(url: &str) -> Result<(Parameters, Vec<&str>), String> {
         .unzip();
     let (hosts, ports) = (hosts.join(","), if ports.concat().is_empty() { String::new() } else { ports.join(",") });
     let database = database.trim_start_matches('/');
-    let (mut parameters, mut options) = (Parameters::default(), Vec::new());
     for (name, value) in
         [("user", user), ("password", password), ("host", &hosts), ("port", &ports), ("dbname", database)]
     {
         if !value.is_empty() {
-            parameters.set(name, &decode(value)?)?;
+            parameters.set(name, &decode(value)?);
         }
     }
     // A password with an unescaped `?` or `&` looks like a parameter.
     let mut may_be_secret = query.contains('@');
     for (number, parameter) in (1..).zip(query.split('&').filter(|parameter| !parameter.is_empty())) {
-        let (name, value) =
-            parameter.split_once('=').ok_or_else(|| format!("parameter {number} must have the form `name=value`"))?;
-        let name = decode(name)?;
+        let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
+        // As in sqlx, and unlike in libpq, `+` is a space.
+        let [name, value] =
+            [name, value].map(|text| percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned());
         if name == "options" || name.starts_with("options[") && name.ends_with(']') {
             options.push(parameter);
-        } else if !parameters.set(&name, &decode(value)?)? {
+        } else if name == "target_session_attrs" && matches!(value.as_str(), "read-only" | "standby") {
+            return Err("the store needs the primary: leave `target_session_attrs` out".to_owned());
+        } else if matches!(name.as_str(), "sslmode" | "ssl-mode") && value.is_empty() {
+            return Err("`sslmode` needs a value".to_owned());
+        } else if !parameters.set(&name, &value) {
             let which = if may_be_secret { format!("parameter {number}") } else { format!("`{name}`") };
-            return Err(format!(
-                "{which} is not a connection parameter of PostgreSQL: check the spelling, or remove it"
-            ));
+            if seems_to_protect(&name, &value) {
+                return Err(format!(
+                    "{which} seems to be a security setting, but is not a connection parameter of PostgreSQL: check the spelling, or remove it"
+                ));
+            }
+            parameters.warnings.insert(format!("{which} is ignored: it is not a connection parameter of PostgreSQL"));
         }
-        may_be_secret |= name == "password";
+        may_be_secret |= name.contains("password") || name.contains("secret");
     }
     Ok((parameters, options))
 }
@@ -112,16 +148,23 @@ fn base(parameters: &Parameters, options: &[&str]) -> Result<PgConnectOptions, S
     // Even an empty password keeps sqlx from reading the password file.
     let mut url = format!("postgres:///?{}", options.join("&").replace('#', "%23"));
     let application = parameters.get("application_name").or(parameters.get("fallback_application_name"));
-    let given = ["user", "dbname", "statement-cache-capacity"].map(|name| (name, parameters.get(name)));
+    let given = ["user", "dbname"].map(|name| (name, parameters.get(name)));
     let password = Some(parameters.get("password").unwrap_or_default());
     for (name, value) in given.into_iter().chain([("password", password), ("application_name", application)]) {
         url.extend(value.map(|value| format!("&{name}={}", utf8_percent_encode(value, NON_ALPHANUMERIC))));
     }
+    url.extend(
+        parameters.number("statement-cache-capacity").map(|number| format!("&statement-cache-capacity={number}")),
+    );
     url.parse().map_err(|error: sqlx::Error| error.to_string())
 }
 
 impl Address {
-    fn of(mut base: PgConnectOptions, parameters: &Parameters, [host, ip, port]: [&str; 3]) -> Result<Address, String> {
+    fn of(
+        mut base: PgConnectOptions,
+        parameters: &mut Parameters,
+        [host, ip, port]: [&str; 3],
+    ) -> Result<Address, String> {
         let hostaddr = (!ip.is_empty()).then(|| ip.parse::<IpAddr>()).transpose();
         let hostaddr = hostaddr.map_err(|_| "`hostaddr` must be an IP address")?;
         if let Some(hostaddr) = hostaddr {
@@ -132,53 +175,31 @@ impl Address {
         if !port.is_empty() {
             base = base.port(port.parse().map_err(|_| "the port must be a number up to 65535")?);
         }
+        let tls = Tls::of(parameters, base.get_host().starts_with('/'))?;
         let keepalives = KEEPALIVES
             .iter()
             .filter(|_| parameters.number("keepalives") != Some(0))
             .filter_map(|(name, setting)| Some(format!("SET {setting} = {};", parameters.number(name)?)));
         let timeout = parameters.number("connect_timeout").filter(|seconds| *seconds > 0);
-        let passfile = parameters.get("passfile").map(PathBuf::from).or_else(passfile::default_path);
+        // Like sqlx, and unlike libpq, this tries the default file too.
+        let passfiles = parameters.get("passfile").map(PathBuf::from).into_iter().chain(passfile::default_path());
         Ok(Address {
-            tls: Tls::of(parameters, base.get_host().starts_with('/'))?,
+            tls,
             base,
             timeout: timeout.map(|seconds| Duration::from_secs(seconds.into())),
             keepalives: keepalives.collect(),
-            passfile: passfile.filter(|_| parameters.get("password").is_none()),
+            passfiles: passfiles.filter(|_| parameters.get("password").is_none()).collect(),
             hostaddr,
-            #[cfg(feature = "tls")]
-            issuer_checked: std::sync::OnceLock::new(),
         })
-    }
-
-    /// The user, the servers and the database, without any secret.
-    pub(crate) fn describe(servers: &[Address]) -> String {
-        let Some(Address { base, .. }) = servers.first() else { return String::new() };
-        let names: Vec<String> = servers.iter().map(|server| name(&server.base)).collect();
-        format!("{}@{}/{}", base.get_username(), names.join(","), base.get_database().unwrap_or_default())
     }
 
     /// The options with the current password from the file, and without cached certificates.
     pub(super) fn options(&self) -> PgConnectOptions {
         let options = self.tls.apply(self.base.clone());
-        match self.passfile.as_ref().and_then(|path| passfile::password(path, &options)) {
+        match self.passfiles.iter().find_map(|path| passfile::password(path, &options)) {
             Some(password) => options.password(&password),
             None => options,
         }
-    }
-
-    pub(super) fn explain(&self, error: sqlx::Error) -> sqlx::Error {
-        self.tls.explain(error)
-    }
-
-    /// Checks the server against `sslrootcert`, until it has passed once.
-    #[cfg(feature = "tls")]
-    pub(super) async fn check_issuer(&self, options: &PgConnectOptions) -> Result<(), sqlx::Error> {
-        if let (Some(root), None) = (&self.tls.root, self.issuer_checked.get())
-            && super::issuer::check(root, options, self.hostaddr).await.map_err(|error| self.explain(error.into()))?
-        {
-            self.issuer_checked.get_or_init(|| ());
-        }
-        Ok(())
     }
 }
 
@@ -193,7 +214,7 @@ mod tests {
     use super::*;
 
     fn names(url: &str) -> Vec<String> {
-        parse(url).unwrap().iter().map(|server| name(&server.base)).collect()
+        parse(url).unwrap().servers.iter().map(|server| name(&server.base)).collect()
     }
 
     #[test]
@@ -203,7 +224,7 @@ mod tests {
         assert_eq!(names("postgresql:///shop?host=a%2Cb&port=1%2C2"), ["a:1", "b:2"]);
         assert_eq!(names("postgres://a,b?port=7&target_session_attrs=read-write"), ["a:7", "b:7"]);
         assert_eq!(names("postgres://ann:one,two@three@a:1/shop"), ["a:1"], "a password may have commas");
-        for Address { base: server, .. } in parse("postgres://ann@a:1,b:2/shop?application_name=x,y").unwrap() {
+        for Address { base: server, .. } in parse("postgres://ann@a:1,b:2/shop?application_name=x,y").unwrap().servers {
             let rest = (server.get_username(), server.get_database(), server.get_application_name());
             assert_eq!(rest, ("ann", Some("shop"), Some("x,y")));
         }
@@ -219,8 +240,8 @@ mod tests {
             ("postgres://ann:hunter2@a:1,b:1,a:1/shop", "server 3 of 3 is named twice"),
             ("postgres://ann:hunter2@a,b,c/shop?port=1,2", "one for each"),
             ("postgres://ann:hunter2@a,b/shop?target_session_attrs=standby", "needs the primary"),
-            ("postgres://a/shop?password=x&hunter2=y", "parameter 2 is not"),
-            ("postgres://ann:1?hunter2=y@a/shop", "parameter 1 is not"),
+            ("postgres://a/shop?password=x&hunter2=require", "parameter 2 seems"),
+            ("postgres://ann:1?hunter2ssl=y@a/shop", "parameter 1 seems"),
         ] {
             let error = parse(url).err().unwrap();
             assert!(error.contains(words) && !error.contains("hunter2"), "{url}: {error}");

@@ -6,7 +6,8 @@ mod issuer;
 mod parameters;
 mod passfile;
 mod server;
+mod service;
 mod tls;
 
-pub(crate) use address::{Address, parse};
+pub(crate) use address::{Addresses, parse};
 pub(crate) use server::{BeforeConnect, Server, Source};

@@ -1,33 +1,51 @@
-//! Every connection parameter of libpq 18 with its environment variable. Decides which are honoured and which are refused.
+//! Every connection parameter of libpq 18 with its environment variable. Decides which are honoured, which are ignored with a warning, and which are
+//! refused because libpq would protect the connection with them.
 //!
 //! sqlx reads `options` and `PGOPTIONS` itself. No message repeats a value, which may be a secret.
 
-use Support::{Any, Number, OneOf, Refused};
-use std::collections::BTreeMap;
+use super::service;
+use Scope::{Always, Encrypted, Socket, Verified};
+use Support::{Any, Harmless, List, Number, Protects};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+/// The connections to which libpq applies a protection.
+#[derive(PartialEq)]
+pub(super) enum Scope {
+    Always,
+    Encrypted,
+    /// Those whose certificate is verified.
+    Verified,
+    Socket,
+}
 
 enum Support {
     Any,
     Number,
-    /// The accepted values, and advice for the others.
-    OneOf(&'static [&'static str], &'static str),
-    Refused(&'static str),
+    /// Values that commas separate, and the check of each.
+    List(fn(&str) -> bool),
+    /// The supported values, and the reason to ignore the others.
+    Harmless(&'static [&'static str], &'static str),
+    /// The supported values. The others are refused within the scope, with this advice.
+    Protects(&'static [&'static str], Scope, &'static str),
 }
 
 const VERIFY: &str = "remove it, and authenticate the server with `sslmode=verify-full`";
-const REMOVE: &str = "remove it";
 const NO_CRL: &str = "the driver checks no revocation lists";
+const UNSUPPORTED: &str = "the driver does not support it";
 const CREDENTIALS: &str = "supply a password or a token with `PgOptions::before_connect`";
 const MODES: &[&str] = &["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 
 /// Name, variable and support.
 const PARAMETERS: &[(&str, &str, Support)] = &[
     ("host", "PGHOST", Any),
-    ("hostaddr", "PGHOSTADDR", Any),
-    ("port", "PGPORT", Any),
+    ("hostaddr", "PGHOSTADDR", List(|address| address.parse::<IpAddr>().is_ok())),
+    ("port", "PGPORT", List(|port| port.parse::<u16>().is_ok())),
     ("dbname", "PGDATABASE", Any),
     ("user", "PGUSER", Any),
     ("password", "PGPASSWORD", Any),
     ("passfile", "PGPASSFILE", Any),
+    ("service", "PGSERVICE", Any),
     ("application_name", "PGAPPNAME", Any),
     ("fallback_application_name", "", Any),
     ("statement-cache-capacity", "", Number),
@@ -37,57 +55,55 @@ const PARAMETERS: &[(&str, &str, Support)] = &[
     ("keepalives_interval", "", Number),
     ("keepalives_count", "", Number),
     ("tcp_user_timeout", "", Number),
-    ("sslmode", "PGSSLMODE", OneOf(MODES, "check the spelling")),
+    ("sslmode", "PGSSLMODE", Protects(MODES, Always, "check the spelling")),
     ("sslrootcert", "PGSSLROOTCERT", Any),
     ("sslcert", "PGSSLCERT", Any),
     ("sslkey", "PGSSLKEY", Any),
-    ("sslpassword", "", Refused("decrypt the key with `openssl pkey`, and name that file in `sslkey`")),
-    ("sslcrl", "PGSSLCRL", Refused(NO_CRL)),
-    ("sslcrldir", "PGSSLCRLDIR", Refused(NO_CRL)),
-    ("sslkeylogfile", "", Refused(REMOVE)),
-    ("sslcertmode", "PGSSLCERTMODE", OneOf(&["allow"], REMOVE)),
-    ("sslnegotiation", "PGSSLNEGOTIATION", OneOf(&["postgres"], REMOVE)),
-    ("sslcompression", "PGSSLCOMPRESSION", OneOf(&["0"], REMOVE)),
-    ("sslsni", "PGSSLSNI", OneOf(&["1"], REMOVE)),
+    ("sslpassword", "", Harmless(&[], "`sslkey` must be a key without a password")),
+    ("sslcrl", "PGSSLCRL", Protects(&[], Verified, NO_CRL)),
+    ("sslcrldir", "PGSSLCRLDIR", Protects(&[], Verified, NO_CRL)),
+    ("sslkeylogfile", "", Harmless(&[], UNSUPPORTED)),
+    ("sslcertmode", "PGSSLCERTMODE", Protects(&["allow", "disable"], Always, VERIFY)),
+    ("sslnegotiation", "PGSSLNEGOTIATION", Harmless(&["postgres"], UNSUPPORTED)),
+    ("sslcompression", "PGSSLCOMPRESSION", Harmless(&["0"], UNSUPPORTED)),
+    ("sslsni", "PGSSLSNI", Harmless(&["1"], UNSUPPORTED)),
     (
         "ssl_min_protocol_version",
         "PGSSLMINPROTOCOLVERSION",
-        OneOf(&["TLSv1", "TLSv1.1", "TLSv1.2"], "set the minimum on the server"),
+        Protects(&["TLSv1", "TLSv1.1", "TLSv1.2"], Encrypted, "set the minimum on the server"),
     ),
-    ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", OneOf(&["TLSv1.3"], "set the maximum on the server")),
-    ("channel_binding", "PGCHANNELBINDING", OneOf(&["disable", "prefer"], VERIFY)),
-    ("require_auth", "PGREQUIREAUTH", Refused(VERIFY)),
-    ("requirepeer", "PGREQUIREPEER", Refused("protect the folder of the socket instead")),
-    ("gssencmode", "PGGSSENCMODE", OneOf(&["disable", "prefer"], VERIFY)),
-    ("gssdelegation", "PGGSSDELEGATION", OneOf(&["0"], REMOVE)),
-    ("gsslib", "PGGSSLIB", Refused(REMOVE)),
-    ("krbsrvname", "PGKRBSRVNAME", OneOf(&["postgres"], REMOVE)),
-    ("scram_client_key", "", Refused(CREDENTIALS)),
-    ("scram_server_key", "", Refused(CREDENTIALS)),
-    ("oauth_issuer", "", Refused(CREDENTIALS)),
-    ("oauth_client_id", "", Refused(CREDENTIALS)),
-    ("oauth_client_secret", "", Refused(CREDENTIALS)),
-    ("oauth_scope", "", Refused(CREDENTIALS)),
-    ("service", "PGSERVICE", Refused("put the settings of the service into the address")),
-    ("replication", "", OneOf(&["false", "off", "no", "0"], REMOVE)),
-    ("min_protocol_version", "PGMINPROTOCOLVERSION", OneOf(&["3.0"], REMOVE)),
-    ("max_protocol_version", "PGMAXPROTOCOLVERSION", OneOf(&["3.0", "3.2", "latest"], REMOVE)),
+    ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", Harmless(&["TLSv1.3"], "set the maximum on the server")),
+    ("channel_binding", "PGCHANNELBINDING", Protects(&["disable", "prefer", "require"], Always, "check the spelling")),
+    ("require_auth", "PGREQUIREAUTH", Protects(&[], Always, VERIFY)),
+    ("requirepeer", "PGREQUIREPEER", Protects(&[], Socket, "protect the folder of the socket instead")),
+    ("gssencmode", "PGGSSENCMODE", Protects(&["disable", "prefer"], Always, VERIFY)),
+    ("gssdelegation", "PGGSSDELEGATION", Harmless(&["0"], UNSUPPORTED)),
+    ("gsslib", "PGGSSLIB", Harmless(&[], UNSUPPORTED)),
+    ("krbsrvname", "PGKRBSRVNAME", Harmless(&["postgres"], UNSUPPORTED)),
+    ("scram_client_key", "", Harmless(&[], CREDENTIALS)),
+    ("scram_server_key", "", Harmless(&[], CREDENTIALS)),
+    ("oauth_issuer", "", Harmless(&[], CREDENTIALS)),
+    ("oauth_client_id", "", Harmless(&[], CREDENTIALS)),
+    ("oauth_client_secret", "", Harmless(&[], CREDENTIALS)),
+    ("oauth_scope", "", Harmless(&[], CREDENTIALS)),
+    ("replication", "", Harmless(&["false", "off", "no", "0"], "the store needs ordinary sessions")),
+    ("min_protocol_version", "PGMINPROTOCOLVERSION", Harmless(&["3.0"], "the driver uses protocol 3.0")),
+    ("max_protocol_version", "PGMAXPROTOCOLVERSION", Any),
     // `PGCLIENTENCODING` describes a terminal, and does not concern the store.
-    ("client_encoding", "", OneOf(&["UTF8", "UTF-8", "unicode", "auto"], REMOVE)),
+    ("client_encoding", "", Harmless(&["UTF8", "UTF-8", "unicode", "auto"], "the store uses UTF-8")),
     (
         "target_session_attrs",
         "PGTARGETSESSIONATTRS",
-        OneOf(&["any", "read-write", "primary"], "the store needs the primary"),
+        Harmless(&["any", "read-write", "primary"], "the store always takes the primary"),
     ),
     // There is one primary, whatever the order of the hosts.
-    ("load_balance_hosts", "PGLOADBALANCEHOSTS", OneOf(&["disable", "random"], REMOVE)),
+    ("load_balance_hosts", "PGLOADBALANCEHOSTS", Any),
 ];
 
-/// Translates the older spellings of libpq and those of sqlx.
+/// Translates the spellings of sqlx, and one of node-postgres.
 fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     match (name, value) {
-        ("ssl", "true") | ("requiressl", "1") => ("sslmode", "require"),
-        ("requiressl", "0") => ("sslmode", "prefer"),
+        ("sslmode", "no-verify") => (name, "require"),
         ("ssl-mode", _) => ("sslmode", value),
         ("ssl-root-cert" | "ssl-ca", _) => ("sslrootcert", value),
         ("ssl-cert", _) => ("sslcert", value),
@@ -96,57 +112,135 @@ fn canonical<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     }
 }
 
-impl Support {
-    fn check(&self, source: &str, value: &str) -> Result<(), String> {
-        match self {
-            Number if !value.parse::<i32>().is_ok_and(|number| number >= 0) => {
-                Err(format!("`{source}` must be a whole number, 0 or more"))
-            }
-            OneOf(values, advice) if !values.iter().any(|known| known.eq_ignore_ascii_case(value)) => {
-                Err(format!("`{source}` is supported only as `{}`: {advice}", values.join("`, `")))
-            }
-            Refused(advice) if !value.is_empty() => Err(format!("`{source}` is not supported: {advice}")),
-            _ => Ok(()),
-        }
-    }
+/// Whether a parameter seems to ask for a protection, even if it is misspelt or belongs to another driver.
+pub(super) fn seems_to_protect(name: &str, value: &str) -> bool {
+    const IN_NAMES: [&str; 8] = ["ssl", "tls", "cert", "crl", "requir", "peer", "binding", "encrypt"];
+    const DEMANDS: [&str; 5] = ["require", "required", "verify-ca", "verify-full", "scram-sha-256"];
+    const WAIVERS: [&str; 9] =
+        ["0", "false", "off", "no", "disable", "allow", "prefer", "accept_invalid_certs", "nonvalidatingfactory"];
+    let (name, value) = (name.to_ascii_lowercase(), value.to_ascii_lowercase());
+    let is_waived = WAIVERS.contains(&value.trim_start_matches("org.postgresql.ssl."));
+    DEMANDS.contains(&value.replace('_', "-").as_str()) || !is_waived && IN_NAMES.iter().any(|part| name.contains(part))
 }
 
-/// Checked parameters by name.
+fn is_among(values: &[&str], value: &str) -> bool {
+    values.iter().any(|known| known.eq_ignore_ascii_case(value))
+}
+
+struct Given {
+    /// The parameter or the variable, as the user wrote it.
+    source: String,
+    value: String,
+}
+
+/// The parameters by name.
 #[derive(Default)]
-pub(super) struct Parameters(BTreeMap<&'static str, String>);
+pub(super) struct Parameters {
+    given: BTreeMap<&'static str, Given>,
+    pub(super) warnings: BTreeSet<String>,
+}
 
 impl Parameters {
     /// Sets a parameter of the address, and returns whether the name is known.
-    pub(super) fn set(&mut self, source: &str, value: &str) -> Result<bool, String> {
-        let (name, value) = canonical(source, value);
-        let Some((name, _, support)) = PARAMETERS.iter().find(|(known, ..)| *known == name) else { return Ok(false) };
-        support.check(source, value)?;
-        self.0.insert(name, value.to_owned());
-        Ok(true)
+    pub(super) fn set(&mut self, name: &str, value: &str) -> bool {
+        if matches!((name, value), ("ssl" | "requiressl", "true" | "1")) {
+            // In libpq, these older spellings also lower a stricter mode.
+            let mode = self.get("sslmode").map(str::to_owned).or_else(|| std::env::var("PGSSLMODE").ok());
+            return mode.is_some_and(|mode| mode.to_ascii_lowercase().starts_with("verify"))
+                || self.insert(name, "sslmode", "require");
+        }
+        self.insert(name, name, value)
     }
 
-    /// Takes the parameters that the address lacks from the environment.
+    fn insert(&mut self, source: &str, name: &str, value: &str) -> bool {
+        let (name, value) = canonical(name, value);
+        let Some((name, ..)) = PARAMETERS.iter().find(|(known, ..)| *known == name) else { return false };
+        self.given.insert(name, Given { source: source.to_owned(), value: value.to_owned() });
+        true
+    }
+
+    /// Takes the parameters that the address lacks from the service file and the environment, and warns of harmless ones that are not supported.
     pub(super) fn complete(&mut self) -> Result<(), String> {
-        for (name, variable, support) in PARAMETERS.iter().filter(|(_, variable, _)| !variable.is_empty()) {
-            if !self.0.contains_key(name)
-                && let Some(value) = std::env::var_os(variable).filter(|value| !value.is_empty())
-            {
-                let value = value.into_string().map_err(|_| format!("`{variable}` must be UTF-8"))?;
-                support.check(variable, &value)?;
-                self.0.insert(name, value);
+        let service = self.get("service").map(str::to_owned).or_else(|| std::env::var("PGSERVICE").ok());
+        for (name, value) in service.as_deref().map(service::settings).unwrap_or_default() {
+            if seems_to_protect(&name, &value) && !self.given.contains_key(name.as_str()) {
+                self.insert(&name, &name, &value);
             }
         }
-        if std::env::var("PGREQUIRESSL").is_ok_and(|value| value.starts_with('1')) {
-            self.0.entry("sslmode").or_insert_with(|| "require".to_owned());
+        for (name, variable, support) in PARAMETERS {
+            if !variable.is_empty()
+                && !self.given.contains_key(name)
+                && let Some(value) = std::env::var_os(variable).filter(|value| !value.is_empty())
+            {
+                let value = value.to_string_lossy();
+                if matches!(support, List(is_valid) if !value.split(',').all(|item| item.is_empty() || is_valid(item)))
+                {
+                    self.warnings.insert(format!("`{variable}` is ignored: it is not a valid `{name}`"));
+                } else {
+                    self.insert(variable, name, &value);
+                }
+            }
+            match (support, self.get(name)) {
+                (Number, Some(value)) if value.parse::<i32>().is_err() => self.ignore(name, "it is not a whole number"),
+                (Harmless(values, reason), Some(value)) if !is_among(values, value) => self.ignore(name, reason),
+                _ => {}
+            }
+        }
+        if std::env::var("PGREQUIRESSL").is_ok_and(|value| value.starts_with('1')) && self.get("sslmode").is_none() {
+            self.insert("PGREQUIRESSL", "sslmode", "require");
+        }
+        if self.get("service").is_some() {
+            let source = self.source("service");
+            if self.get("host").or(self.get("hostaddr")).is_none() {
+                return Err(format!("`{source}` cannot select the server: put the service's host into the address"));
+            }
+            self.warnings.insert(format!("`{source}` is ignored, except for the service's security settings"));
         }
         Ok(())
     }
 
-    pub(super) fn get(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(String::as_str).filter(|value| !value.is_empty())
+    /// Refuses each unsupported protection that libpq would apply in one of these scopes, and warns of the others.
+    pub(super) fn check_protections(&mut self, scopes: &[Scope]) -> Result<(), String> {
+        for (name, _, support) in PARAMETERS {
+            let (Protects(values, scope, advice), Some(value)) = (support, self.get(name)) else { continue };
+            if is_among(values, value) {
+                continue;
+            }
+            if *scope != Always && !scopes.contains(scope) {
+                self.ignore(name, "libpq would not apply it to this connection either");
+            } else if values.is_empty() {
+                return Err(format!("`{}` is not supported: {advice}", self.source(name)));
+            } else {
+                return Err(format!(
+                    "`{}` is supported only as `{}`: {advice}",
+                    self.source(name),
+                    values.join("`, `")
+                ));
+            }
+        }
+        Ok(())
     }
 
+    /// Warns that a parameter is not honoured.
+    pub(super) fn ignore(&mut self, name: &str, reason: &str) {
+        self.warnings.insert(format!("`{}` is ignored: {reason}", self.source(name)));
+    }
+
+    /// The parameter or the variable that gave a value.
+    pub(super) fn source<'a>(&'a self, name: &'a str) -> &'a str {
+        self.given.get(name).map_or(name, |given| &given.source)
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&str> {
+        self.given.get(name).map(|given| given.value.as_str()).filter(|value| !value.is_empty())
+    }
+
+    pub(super) fn is(&self, name: &str, value: &str) -> bool {
+        self.get(name).is_some_and(|given| given.eq_ignore_ascii_case(value))
+    }
+
+    /// As in libpq, a negative number means the default.
     pub(super) fn number(&self, name: &str) -> Option<u32> {
-        self.get(name)?.parse().ok()
+        self.get(name)?.parse::<i32>().ok()?.try_into().ok()
     }
 }

@@ -15,7 +15,11 @@ pub(super) fn default_path() -> Option<PathBuf> {
 pub(super) fn password(path: &Path, server: &PgConnectOptions) -> Option<String> {
     #[cfg(unix)]
     if std::os::unix::fs::MetadataExt::mode(&path.metadata().ok()?) & 0o77 != 0 {
-        tracing::warn!(path = %path.display(), "the password file is ignored: its permissions must be 0600 or less");
+        // The file is read for each connection.
+        static WARNED: std::sync::Once = std::sync::Once::new();
+        WARNED.call_once(|| {
+            tracing::warn!(path = %path.display(), "the password file is ignored: its permissions must be 0600 or less");
+        });
         return None;
     }
     find(&String::from_utf8_lossy(&std::fs::read(path).ok()?), server)

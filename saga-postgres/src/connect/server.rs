@@ -1,4 +1,4 @@
-//! One server that the store may connect to. Decides that credentials are never kept: each connection gets the current ones.
+//! One server that the store may connect to. Decides that each new connection gets the current credentials.
 
 use super::address::{Address, name};
 use crate::fault::Fault;
@@ -9,7 +9,7 @@ use sqlx::{AssertSqlSafe, Executor, PgConnection, PgPool};
 use std::error::Error;
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 type Prepared = Pin<Box<dyn Future<Output = Result<PgConnectOptions, Box<dyn Error + Send + Sync>>> + Send>>;
@@ -36,6 +36,10 @@ pub(crate) struct Server {
     before_connect: Option<BeforeConnect>,
     /// How long it may take to open a connection.
     pub(crate) timeout: Duration,
+    /// The last result of [`Server::options`].
+    latest: Mutex<Option<PgConnectOptions>>,
+    #[cfg(feature = "tls")]
+    issuer: super::issuer::IssuerCheck,
 }
 
 impl Server {
@@ -44,7 +48,14 @@ impl Server {
             Source::Address(address) => address.timeout.unwrap_or(within),
             Source::Pool(_) => within,
         };
-        Arc::new(Server { source, before_connect, timeout })
+        Arc::new(Server {
+            source,
+            before_connect,
+            timeout,
+            latest: Mutex::new(None),
+            #[cfg(feature = "tls")]
+            issuer: super::issuer::IssuerCheck::new(),
+        })
     }
 
     pub(crate) fn name(&self) -> String {
@@ -61,8 +72,13 @@ impl Server {
         }
     }
 
+    /// The options that a new pool starts with. The server has been asked by then, or is before the pool is used.
+    pub(crate) fn latest_options(&self) -> PgConnectOptions {
+        self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone().unwrap_or_else(|| self.configured())
+    }
+
     /// The current options, before the application's function has changed them.
-    pub(crate) fn configured(&self) -> PgConnectOptions {
+    fn configured(&self) -> PgConnectOptions {
         plain(match &self.source {
             Source::Address(address) => address.options(),
             Source::Pool(pool) => {
@@ -73,8 +89,9 @@ impl Server {
         })
     }
 
-    /// The options for a new connection.
-    pub(crate) async fn options(&self) -> Result<PgConnectOptions, Fault> {
+    /// The options for a new connection. The server's certificate is checked against `sslrootcert`, unless it passed less than `max_age` ago.
+    #[cfg_attr(not(feature = "tls"), allow(unused_variables, reason = "there is no check without the feature"))]
+    pub(crate) async fn options(&self, max_age: Duration) -> Result<PgConnectOptions, Fault> {
         let mut options = self.configured();
         if let Some(BeforeConnect(prepare)) = &self.before_connect {
             let failed = |why: String| Fault::Store(StoreError::Unavailable(format!("`before_connect` failed: {why}")));
@@ -84,15 +101,20 @@ impl Server {
         }
         #[cfg(feature = "tls")]
         if let Source::Address(address) = &self.source {
-            in_time(self.timeout, address.check_issuer(&options)).await?;
+            let explain = |error: std::io::Error| address.tls.explain(error.into());
+            if let Some(root) = address.tls.root_for(&options).map_err(explain)? {
+                let bound = self.issuer.bind(options, &root, address.hostaddr, max_age);
+                options = in_time(self.timeout, Box::pin(async { bound.await.map_err(explain) })).await?;
+            }
         }
+        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(options.clone());
         Ok(options)
     }
 
     /// A new connection, not set up yet.
     pub(crate) async fn connect(&self, session: &Session, options: &PgConnectOptions) -> Result<PgConnection, Fault> {
         match (in_time(self.timeout, session.connect(options)).await, &self.source) {
-            (Err(Fault::Sql(error)), Source::Address(address)) => Err(address.explain(error).into()),
+            (Err(Fault::Sql(error)), Source::Address(address)) => Err(address.tls.explain(error).into()),
             (connected, _) => connected,
         }
     }

@@ -1,6 +1,6 @@
 //! The TLS settings of an address. Decides how libpq's modes map to those of sqlx, and explains failed handshakes.
 
-use super::parameters::Parameters;
+use super::parameters::{Parameters, Scope};
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use std::path::Path;
 
@@ -8,14 +8,14 @@ use std::path::Path;
 #[derive(Clone)]
 pub(super) struct Tls {
     mode: PgSslMode,
-    /// Whether libpq would not have checked the host name.
-    is_raised: bool,
-    pub(super) root: Option<String>,
+    /// The parameter for which the mode was raised to `verify-full`.
+    raised_for: Option<String>,
+    root: Option<String>,
     certificate: Option<String>,
     key: Option<String>,
 }
 
-pub(super) fn is_inline(source: &str) -> bool {
+fn is_inline(source: &str) -> bool {
     source.trim_start().starts_with("-----BEGIN")
 }
 
@@ -29,29 +29,123 @@ fn default_file(name: &str) -> Option<String> {
     folder.join(name).into_os_string().into_string().ok().filter(|path| Path::new(path).exists())
 }
 
+/// The mode that libpq would apply, and the root certificate if that mode uses one.
+fn mode_and_root(parameters: &mut Parameters) -> Result<(PgSslMode, Option<String>), String> {
+    let asked = parameters.get("sslmode").and_then(|mode| mode.parse().ok());
+    let root = parameters.get("sslrootcert").map(str::to_owned).or_else(|| default_file("root.crt"));
+    Ok(match (asked, root.as_deref()) {
+        (Some(PgSslMode::Disable), Some("system")) => {
+            parameters.ignore("sslrootcert", "`sslmode` is `disable`");
+            (PgSslMode::Disable, None)
+        }
+        (Some(PgSslMode::Allow | PgSslMode::Prefer), Some("system")) => {
+            return Err("`sslrootcert=system` needs `sslmode=verify-full`".to_owned());
+        }
+        (_, Some("system")) => (PgSslMode::VerifyFull, None),
+        (Some(PgSslMode::Require), Some(path)) if !is_inline(path) && !Path::new(path).exists() => {
+            parameters
+                .ignore("sslrootcert", "the file does not exist, so `sslmode=require` does not verify the server");
+            (PgSslMode::Require, None)
+        }
+        (Some(PgSslMode::Require), Some(_)) => (PgSslMode::VerifyCa, root),
+        (asked, _) => (asked.unwrap_or_default(), root),
+    })
+}
+
+/// The client's certificate and key.
+fn identity(parameters: &mut Parameters) -> Result<(Option<String>, Option<String>), String> {
+    let [certificate, key] = ["sslcert", "sslkey"].map(|name| parameters.get(name).map(str::to_owned));
+    if parameters.is("sslcertmode", "disable") {
+        // sqlx cannot forget a certificate that it has read from the environment.
+        let conflict =
+            || format!("`{}` forbids a client certificate: remove `sslcert`", parameters.source("sslcertmode"));
+        return if certificate.is_some() { Err(conflict()) } else { Ok((None, None)) };
+    }
+    let is_given = certificate.is_some() || key.is_some();
+    match (certificate.or_else(|| default_file("postgresql.crt")), key.or_else(|| default_file("postgresql.key"))) {
+        (None, _) => Ok((None, None)),
+        given if is_given => Ok(given),
+        (Some(certificate), Some(key)) if can_present(&certificate, &key) => Ok((Some(certificate), Some(key))),
+        (Some(certificate), _) => {
+            parameters.warnings.insert(format!(
+                "{certificate} is ignored: it must be of X.509 version 3, with a key without a password in postgresql.key"
+            ));
+            Ok((None, None))
+        }
+    }
+}
+
+/// Whether the driver can use these files as a client certificate.
+#[cfg(feature = "tls")]
+fn can_present(certificate: &str, key: &str) -> bool {
+    use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
+    use tokio_rustls::rustls::{crypto::ring, sign::CertifiedKey};
+    let (Ok(certificate), Ok(key)) = (CertificateDer::from_pem_file(certificate), PrivateKeyDer::from_pem_file(key))
+    else {
+        return false;
+    };
+    #[allow(deprecated, reason = "sqlx uses this provider too, and it needs only a C compiler")]
+    let provider = ring::default_provider();
+    CertifiedKey::from_der(vec![certificate], key, &provider).is_ok()
+}
+
+#[cfg(not(feature = "tls"))]
+fn can_present(_certificate: &str, key: &str) -> bool {
+    std::fs::read_to_string(key).is_ok_and(|key| !key.contains("ENCRYPTED"))
+}
+
+fn verifies(mode: PgSslMode) -> bool {
+    matches!(mode, PgSslMode::VerifyCa | PgSslMode::VerifyFull)
+}
+
 impl Tls {
-    pub(super) fn of(parameters: &Parameters, is_socket: bool) -> Result<Tls, String> {
-        let file = |name, default| parameters.get(name).map(str::to_owned).or_else(|| default_file(default));
-        let is_system = parameters.get("sslrootcert") == Some("system");
-        let root = file("sslrootcert", "root.crt").filter(|_| !is_system);
-        let asked = parameters.get("sslmode").and_then(|mode| mode.parse().ok());
-        // sqlx adds the system's roots to the file. Without a check of the name, any public certificate would pass.
-        let (mode, is_raised) = match asked {
-            _ if is_socket => (PgSslMode::Disable, false),
-            None | Some(PgSslMode::VerifyFull) if is_system => (PgSslMode::VerifyFull, false),
-            _ if is_system => return Err("`sslrootcert=system` needs `sslmode=verify-full`".to_owned()),
-            Some(PgSslMode::Require) if root.is_some() => (PgSslMode::VerifyFull, true),
-            Some(PgSslMode::VerifyCa) => (PgSslMode::VerifyFull, true),
-            asked => (asked.unwrap_or_default(), false),
+    pub(super) fn of(parameters: &mut Parameters, is_socket: bool) -> Result<Tls, String> {
+        let (mut mode, root) = if is_socket { (PgSslMode::Disable, None) } else { mode_and_root(parameters)? };
+        let mut raised_for = None;
+        // Channel binding authenticates the server. sqlx cannot do it, so the certificate has to.
+        if parameters.is("channel_binding", "require") {
+            let source = parameters.source("channel_binding").to_owned();
+            if matches!(mode, PgSslMode::Disable) {
+                return Err(format!("`{source}` needs an encrypted connection: use TCP and `sslmode=verify-full`"));
+            }
+            parameters.warnings.insert(format!(
+                "`{source}` is not supported: the store authenticates the server with `sslmode=verify-full` instead"
+            ));
+            (mode, raised_for) = (PgSslMode::VerifyFull, Some(source));
+        }
+        if matches!(mode, PgSslMode::Allow | PgSslMode::Prefer) && parameters.get("sslrootcert").is_some() {
+            parameters.ignore("sslrootcert", "set `sslmode=verify-full` to verify the server");
+        }
+        let root = root.filter(|_| verifies(mode));
+        let scopes: &[Scope] = match mode {
+            _ if is_socket => &[Scope::Socket],
+            PgSslMode::Disable | PgSslMode::Allow => &[],
+            PgSslMode::Prefer | PgSslMode::Require => &[Scope::Encrypted],
+            PgSslMode::VerifyCa | PgSslMode::VerifyFull => &[Scope::Encrypted, Scope::Verified],
         };
-        let root = root.filter(|_| matches!(mode, PgSslMode::VerifyFull));
+        parameters.check_protections(scopes)?;
         if let Some(list) = root.as_ref().and_then(|_| default_file("root.crl")) {
             return Err(format!("libpq would check the revocation list {list}, and `sslcrl` is not supported"));
         }
-        let key = file("sslkey", "postgresql.key");
-        let certificate =
-            file("sslcert", "postgresql.crt").filter(|_| key.is_some() || parameters.get("sslcert").is_some());
-        Ok(Tls { mode, is_raised, root, key: key.filter(|_| certificate.is_some()), certificate })
+        let warning = match (mode, &root) {
+            (PgSslMode::VerifyCa, None) => {
+                Some("without `sslrootcert`, `sslmode=verify-ca` accepts any certificate that the system trusts")
+            }
+            (_, Some(_)) if !cfg!(feature = "tls") => {
+                Some("without the feature `postgres-tls`, the system's roots are trusted as much as `sslrootcert`")
+            }
+            _ => None,
+        };
+        parameters.warnings.extend(warning.map(str::to_owned));
+        let (certificate, key) = if scopes.contains(&Scope::Encrypted) { identity(parameters)? } else { (None, None) };
+        Ok(Tls { mode, raised_for, root, certificate, key })
+    }
+
+    /// The current root certificates, if a connection with these options has to be verified against them.
+    #[cfg(feature = "tls")]
+    pub(super) fn root_for(&self, options: &PgConnectOptions) -> std::io::Result<Option<Vec<u8>>> {
+        let root = self.root.as_ref().filter(|_| verifies(options.get_ssl_mode()));
+        root.map(|root| if is_inline(root) { Ok(root.clone().into_bytes()) } else { std::fs::read(root) }).transpose()
     }
 
     /// Also drops the certificates that sqlx has cached in the options.
@@ -81,14 +175,20 @@ impl Tls {
         let unreadable = files.into_iter().find_map(|(name, path)| {
             let path = path.as_ref().filter(|path| !is_inline(path))?;
             let cause = std::fs::File::open(path).err()?;
-            text.contains(&cause.to_string()).then(|| format!("cannot read `{name}` at {path}"))
+            // A key that was meant as PEM text but is not recognized counts as a path.
+            let place = if name == "sslkey" { String::new() } else { format!(" at {path}") };
+            text.contains(&cause.to_string()).then(|| format!("cannot read `{name}`{place}"))
         });
-        let advice = match &unreadable {
+        let is_of_the_server = text.contains("peer certificate") || text.contains("does not support TLS");
+        let raised = self.raised_for.as_ref().filter(|_| is_of_the_server).map(|source| {
+            format!("in place of `{source}`, the store verifies the server's certificate and name, as with `sslmode=verify-full`")
+        });
+        let advice = unreadable.or(raised);
+        let advice = match &advice {
             Some(advice) => advice,
             None if text.contains("UnsupportedCertVersion") => "certificates must be of X.509 version 3",
-            None if self.is_raised && text.contains("not valid for name") => {
-                "the store checks the host name also with `sslmode=verify-ca`, and with `require` and a root certificate. \
-                 Put the certificate's name into `host`, and the IP address into `hostaddr`"
+            None if text.contains("CaUsedAsEndEntity") => {
+                "a server whose own certificate has `CA:TRUE` cannot be verified against `sslrootcert`: issue one with `CA:FALSE`"
             }
             None if text.contains("UnknownIssuer") => "name the authority of the server's certificate in `sslrootcert`",
             None if text.contains("no keys found") => "`sslkey` must be a PEM file without a password",

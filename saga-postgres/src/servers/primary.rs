@@ -42,7 +42,11 @@ impl Primary {
 
     /// The options for a new connection. The store's own pool gets them too, because sqlx has no hook before it connects.
     pub(crate) async fn renew_options(&self) -> Result<PgConnectOptions, Fault> {
-        let options = self.until_left(self.server.options()).await?;
+        self.renew(Duration::ZERO).await
+    }
+
+    async fn renew(&self, max_age: Duration) -> Result<PgConnectOptions, Fault> {
+        let options = self.until_left(self.server.options(max_age)).await?;
         if self.has_own_pool {
             self.pool.set_connect_options(options.clone());
         }
@@ -50,9 +54,11 @@ impl Primary {
     }
 
     /// Renews the credentials of the store's own pool. After a failure, the pool keeps its connections and its last credentials.
-    pub(crate) async fn renew_pool(&self) {
+    ///
+    /// `max_age` is how long a check of the server's certificate holds.
+    pub(crate) async fn renew_pool(&self, max_age: Duration) {
         if self.has_own_pool
-            && let Err(fault) = Box::pin(self.renew_options()).await
+            && let Err(fault) = Box::pin(self.renew(max_age)).await
         {
             tracing::warn!(error = fault.words(), "cannot renew the credentials of the pool");
         }
@@ -121,7 +127,7 @@ async fn check(choice: Option<Choice>, connection: &mut PgConnection) -> Result<
 }
 
 fn own_pool(server: &Arc<Server>, choice: Option<Choice>, within: Duration) -> PgPool {
-    let (options, server) = (server.configured(), Arc::clone(server));
+    let (options, server) = (server.latest_options(), Arc::clone(server));
     PgPoolOptions::new()
         .max_connections(8)
         .acquire_timeout(Duration::from_secs(30))

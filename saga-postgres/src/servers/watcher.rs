@@ -133,7 +133,11 @@ async fn ask(server: &Server, kept: &mut Option<PgConnection>, within: Duration)
     let asked = async {
         let mut connection = match kept.take() {
             Some(connection) => connection,
-            None => server.connect(&Session::of(within).named("typed-sagas watch"), &server.options().await?).await?,
+            None => {
+                server
+                    .connect(&Session::of(within).named("typed-sagas watch"), &server.options(Duration::ZERO).await?)
+                    .await?
+            }
         };
         let report = in_time(within, Report::of(&mut connection)).await.map_err(without_timeline)?;
         *kept = Some(connection);

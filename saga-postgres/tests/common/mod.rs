@@ -44,9 +44,19 @@ pub(crate) async fn claim(store: &PgStore, worker: &str, limit: u32) -> Result<V
 
 /// Makes the self-signed certificate `<name>.crt` and its key `<name>.key` in this folder, for the role `app`.
 pub(crate) fn certificate(folder: &std::path::Path, name: &str) {
+    self_signed(folder, name, "app", "basicConstraints=critical,CA:FALSE");
+}
+
+/// Like [`certificate`], with these X.509 extensions, which spaces separate.
+pub(crate) fn server_certificate(folder: &std::path::Path, name: &str, extensions: &str) {
+    self_signed(folder, name, name, extensions);
+}
+
+fn self_signed(folder: &std::path::Path, name: &str, subject: &str, extensions: &str) {
     let arguments = format!(
-        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30 -subj /CN=app \
-         -addext basicConstraints=critical,CA:FALSE -keyout {name}.key -out {name}.crt"
+        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30 -subj /CN={subject} \
+         -addext {} -keyout {name}.key -out {name}.crt",
+        extensions.replace(' ', " -addext ")
     );
     let mut openssl = std::process::Command::new("openssl");
     let made = openssl.args(arguments.split_whitespace()).current_dir(folder).output().unwrap();

@@ -1,0 +1,28 @@
+//! Reads a service from libpq's service files, so that its security settings are not lost.
+
+use std::env::var_os;
+use std::path::{Path, PathBuf};
+
+/// The settings in the first file that has the service: the user's, then the system's.
+pub(super) fn settings(service: &str) -> Vec<(String, String)> {
+    let own = if cfg!(windows) {
+        var_os("APPDATA").map(|folder| Path::new(&folder).join("postgresql"))
+    } else {
+        std::env::home_dir()
+    };
+    let own = var_os("PGSERVICEFILE").map(PathBuf::from).or(own.map(|folder| folder.join(".pg_service.conf")));
+    // libpq has its folder compiled in. This one is Debian's.
+    let system = var_os("PGSYSCONFDIR").unwrap_or_else(|| "/etc/postgresql-common".into());
+    let files = own.into_iter().chain([Path::new(&system).join("pg_service.conf")]);
+    files
+        .filter_map(|path| std::fs::read(path).ok())
+        .find_map(|file| find(&String::from_utf8_lossy(&file), service))
+        .unwrap_or_default()
+}
+
+fn find(file: &str, service: &str) -> Option<Vec<(String, String)>> {
+    let (mut lines, heading) = (file.lines().map(str::trim), format!("[{service}]"));
+    lines.find(|line| line.starts_with(&heading))?;
+    let settings = lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once('='));
+    Some(settings.map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned())).collect())
+}
