@@ -3,20 +3,21 @@
 //! Only warns.
 
 use super::key::{self, Key};
-use super::macros::{LOGS, PRINTS, is_macro};
+use super::sent::{Form, Origin, Role, Sent};
 use super::shortened;
 use crate::errors::Errors;
 use crate::lint::Warning;
 use crate::messages;
-use crate::model::{StepModel, arguments, mentions, names};
+use crate::model::{StepModel, arguments, mentions, names, words};
 use crate::source;
-use quote::ToTokens;
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, FnArg, Ident, ItemFn, Local, Pat, Path, Type};
 
 /// Warns of an undo and a check that name another effect than the step makes, or that make one themselves.
-pub(super) fn check(step: &StepModel, errors: &mut Errors) {
+pub(super) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors) {
     let Ok(body) = syn::parse2::<Block>(step.item.body.clone()) else { return };
     if let Some(context) = &step.context
         && let Some(forgotten) = Calls::of(&body).forgotten(context, &[])
@@ -25,10 +26,14 @@ pub(super) fn check(step: &StepModel, errors: &mut Errors) {
     }
     for (outer, name) in [("compensable", "undo"), ("verifiable", "check")] {
         if let Some(path) = step.settings.inside(outer).and_then(|inside| inside.path(name))
-            && let Some(companion) = Companion::of(path)
-            && let Some(words) = companion.wrong(step, &body, name == "undo")
+            && let Some(companion) = Companion::of(path, step)
         {
-            errors.warn(path.span(), &words);
+            let forms = Forms::compare(step, sent, &companion.forms());
+            if let Some(warning) = companion.wrong(step, &body, sent, &forms, name == "undo") {
+                errors.warn(path.span(), &warning);
+            } else if let Forms::DifferIf(condition) = forms {
+                errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER);
+            }
         }
     }
 }
@@ -39,21 +44,26 @@ struct Companion {
     context: Ident,
     /// Whether it takes the context of a step, where `cx.key()` is its own key.
     as_a_step: bool,
+    sent: Sent,
+    /// Its body, without spaces.
+    text: String,
 }
 
 impl Companion {
-    fn of(path: &Path) -> Option<Companion> {
+    fn of(path: &Path, step: &StepModel) -> Option<Companion> {
         let name = path.get_ident()?;
         let function = source::around(name).and_then(|file| file.function(name, "Cx"))?;
         let Some(FnArg::Typed(first)) = function.sig.inputs.first() else { return None };
         let (Type::Reference(borrowed), Pat::Ident(context)) = (&*first.ty, &*first.pat) else { return None };
         let (context, as_a_step) = (context.ident.clone(), arguments(&borrowed.elem, "StepCx").is_some());
-        Some(Companion { function, context, as_a_step })
+        let body = function.block.to_token_stream();
+        let (sent, text) = (Sent::by(&body, &context, &step.item.signature.ident), body.to_string().replace(' ', ""));
+        Some(Companion { function, context, as_a_step, sent, text })
     }
 
     /// What is wrong with it first.
-    fn wrong(&self, step: &StepModel, body: &Block, is_undo: bool) -> Option<Warning> {
-        let text = self.function.block.to_token_stream().to_string().replace(' ', "");
+    fn wrong(&self, step: &StepModel, body: &Block, sent: &Sent, forms: &Forms, is_undo: bool) -> Option<Warning> {
+        let text = &self.text;
         let uses =
             |method: &str| ["()", "_in("].iter().any(|end| text.contains(&format!("{}.{method}{end}", self.context)));
         let (in_step, here) = (Calls::of(body), Calls::of(&self.function.block));
@@ -75,18 +85,19 @@ impl Companion {
         if !is_undo && here.repeats(&in_step) {
             return Some(messages::CHECK_THAT_SENDS);
         }
-        if is_undo && self.sends_the_key_of_the_step(&text) {
+        if is_undo && self.sends_the_key_of_the_step(text) {
             let own = if self.as_a_step { "key" } else { "undo_key" };
             let call = if text.contains(".effect_key_in(") { format!("{own}_in(..)") } else { format!("{own}()") };
             return Some(messages::undo_with_the_key_of_the_step(&call));
         }
-        if let Some((_, warning)) = shortened::find(&self.function.block, &self.context) {
+        let is_named_otherwise = self.names_it_otherwise();
+        if let Some((_, warning)) = shortened::find(&self.sent, !is_named_otherwise) {
             return Some(warning);
         }
-        if step.context.as_ref().is_some_and(|context| self.uses_another_form(body, context)) {
+        if matches!(forms, Forms::Differ) {
             return Some(messages::KEY_FORMS_DIFFER);
         }
-        if self.names_it_otherwise(&text) {
+        if is_named_otherwise {
             return None;
         }
         if is_undo && self.as_a_step && uses("key") && !uses("effect_key") {
@@ -98,7 +109,7 @@ impl Companion {
         let looks_for_all_of_it = key::is_sent_as_it_is(&self.function.block, &self.context);
         match key::of(&step.item.body, context) {
             // The step has a warning of its own.
-            _ if shortened::find(body, context).is_some() => None,
+            _ if shortened::find(sent, step.sends_its_key()).is_some() => None,
             Key::Sent if looks_for_all_of_it && !key::is_sent_as_it_is(body, context) => {
                 Some(messages::KEY_IN_ANOTHER_FORM)
             }
@@ -110,13 +121,13 @@ impl Companion {
     }
 
     /// With an input, or with what the step made, it can name the effect, and a key is for its request.
-    fn names_it_otherwise(&self, text: &str) -> bool {
+    fn names_it_otherwise(&self) -> bool {
         let body = self.function.block.to_token_stream();
         let given = self.function.sig.inputs.iter().skip(1).filter_map(|input| match input {
             FnArg::Typed(input) => Some(names(&input.pat)),
             FnArg::Receiver(_) => None,
         });
-        given.flatten().any(|name| mentions(body.clone(), &name) || text.contains(&format!("{{{name}")))
+        given.flatten().any(|name| mentions(body.clone(), &name) || self.text.contains(&format!("{{{name}")))
     }
 
     /// `request.header("Idempotency-Key", cx.effect_key())`: the key of another request.
@@ -125,55 +136,54 @@ impl Companion {
         ["idempotency-key\",", "idempotency_key("].iter().any(|name| text.contains(&format!("{name}{key}")))
     }
 
-    /// Whether it names the effect only in forms that the step does not send.
-    fn uses_another_form(&self, step: &Block, context: &Ident) -> bool {
-        let sent = Forms::of(step, context, &["key", "effect_key"]);
-        let asked = Forms::of(&self.function.block, &self.context, &["effect_key"]);
-        sent.zip(asked).is_some_and(|(sent, asked)| asked.iter().all(|form| !sent.contains(form)))
+    /// The forms in which it names the effect. A description names nothing if an input or the step's output can.
+    fn forms(&self) -> Vec<&Form> {
+        let keys = self.sent.whole().map(|sent| &sent.key).filter(|key| key.origin != Origin::Own);
+        keys.filter(|key| key.role >= Role::Unknown || !self.names_it_otherwise()).map(|key| &key.form).collect()
     }
 }
 
-/// Collects the forms in which a function takes keys from its context, outside of logs.
-struct Forms<'a> {
-    context: String,
-    methods: &'a [&'a str],
-    /// `None` for a form that cannot be read.
-    found: Vec<Option<String>>,
+/// Whether a companion names the effect only in forms that the step does not send.
+enum Forms {
+    MayAgree,
+    Differ,
+    /// They differ if this constant expression is true.
+    DifferIf(TokenStream),
 }
 
-impl Forms<'_> {
-    /// `None` if there is none, or one cannot be read.
-    fn of(body: &Block, context: &Ident, methods: &[&str]) -> Option<Vec<String>> {
-        let mut forms = Forms { context: context.to_string(), methods, found: Vec::new() };
-        forms.visit_block(body);
-        forms.found.into_iter().collect::<Option<Vec<_>>>().filter(|found| !found.is_empty())
-    }
-}
-
-impl Visit<'_> for Forms<'_> {
-    fn visit_expr(&mut self, expr: &Expr) {
-        match expr {
-            Expr::MethodCall(call) if is_path(&call.receiver, &self.context) => {
-                let method = call.method.to_string();
-                if self.methods.contains(&method.strip_suffix("_in").unwrap_or(&method)) {
-                    let form =
-                        call.args.first().map_or("KeyForm::Long".to_owned(), |form| form.to_token_stream().to_string());
-                    self.found.push(form.replace(' ', "").split_once("KeyForm::").map(|(_, name)| name.to_owned()));
+impl Forms {
+    /// Every form that the step sends counts, because the other side may also find an effect by its metadata.
+    fn compare(step: &StepModel, sent: &Sent, asked: &[&Form]) -> Forms {
+        let variants = asked.iter().map(|form| match form {
+            Form::Long => Some(quote!(Long)),
+            Form::Short => Some(quote!(Short)),
+            Form::Uuid => Some(quote!(Uuid)),
+            Form::Constant(_) | Form::Unknown => None,
+        });
+        let Some(variants) = variants.collect::<Option<Vec<_>>>() else { return Forms::MayAgree };
+        if asked.is_empty() || sent.whole().next().is_none() {
+            return Forms::MayAgree;
+        }
+        let krate = &step.krate;
+        let mut conditions = Vec::new();
+        for form in sent.whole().map(|sent| &sent.key.form) {
+            match form {
+                Form::Constant(path) if is_visible_beside(step, path) => {
+                    conditions.push(quote!(!::core::matches!(#path, #(#krate::KeyForm::#variants)|*)));
                 }
+                Form::Long | Form::Short | Form::Uuid if !asked.contains(&form) => {}
+                _ => return Forms::MayAgree,
             }
-            // A function that gets the context may use any form.
-            _ if is_path(expr, &self.context) => self.found.push(None),
-            _ => visit::visit_expr(self, expr),
         }
+        if conditions.is_empty() { Forms::Differ } else { Forms::DifferIf(quote!(#(#conditions)&&*)) }
     }
+}
 
-    fn visit_macro(&mut self, mac: &syn::Macro) {
-        if !is_macro(mac, LOGS) && !is_macro(mac, PRINTS) && mentions(mac.tokens.clone(), &self.context) {
-            self.found.push(None);
-        }
-    }
-
-    fn visit_item(&mut self, _: &syn::Item) {}
+/// Whether a path in the body of a step is sure to name the same constant outside of it.
+fn is_visible_beside(step: &StepModel, path: &Path) -> bool {
+    let declares =
+        |word: &String| ["cfg", "const", "enum", "impl", "mod", "static", "type", "use"].contains(&word.as_str());
+    !words(step.item.body.clone()).iter().any(declares) && !step.inputs.iter().any(|input| path.is_ident(&input.name))
 }
 
 /// A call of a function or a method.

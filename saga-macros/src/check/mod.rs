@@ -18,6 +18,7 @@ mod passed;
 mod repeated;
 mod replies;
 mod saga;
+mod sent;
 mod shortened;
 mod spelling;
 mod step;

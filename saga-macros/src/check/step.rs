@@ -1,6 +1,7 @@
 //! The rules of a step's declaration: one reversibility, one idempotency, no contradiction, sane numbers.
 
 use super::key::{self, Key};
+use super::sent::Sent;
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Evidence, Passed, StepModel, arguments, mentions, names};
@@ -17,12 +18,11 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
         super::map_keys(output, errors);
     }
     reversibility(step, errors);
-    super::companions::check(step, errors);
+    let name = &step.item.signature.ident;
+    let sent = step.context.as_ref().map(|context| Sent::by(&step.item.body, context, name)).unwrap_or_default();
+    super::companions::check(step, &sent, errors);
     idempotency(step, errors);
-    if let Some(context) = &step.context
-        && let Ok(body) = syn::parse2(step.item.body.clone())
-        && let Some((at, warning)) = super::shortened::find(&body, context)
-    {
+    if let Some((at, warning)) = super::shortened::find(&sent, step.sends_its_key()) {
         errors.warn(at, warning);
     }
     super::extras::check_step(step, errors);

@@ -35,4 +35,4 @@ pub(crate) use parameters::{Borrowed, Evidence, Parameter, Passed, arguments, ev
 pub(crate) use patterns::{cover, fit};
 pub(crate) use saga::{PartFacts, SagaModel};
 pub(crate) use step::{StepModel, path_inside};
-pub(crate) use tokens::{mentions, place_of, uses};
+pub(crate) use tokens::{mentions, place_of, uses, words};

@@ -19,8 +19,15 @@ pub(crate) struct File {
     pub(crate) imports: bool,
 }
 
-/// The file with this name in it. Outside of a compiler, in our own tests, there is none.
+#[cfg(test)]
+thread_local!(pub(crate) static TEST_FILE: RefCell<Option<Rc<File>>> = const { RefCell::new(None) });
+
+/// The file with this name in it. Outside of a compiler there is none, unless a test sets `TEST_FILE`.
 pub(crate) fn around(item: &Ident) -> Option<Rc<File>> {
+    #[cfg(test)]
+    if let Some(file) = TEST_FILE.with_borrow(Clone::clone) {
+        return Some(file);
+    }
     let path = if proc_macro::is_available() { item.span().unwrap().local_file() } else { None };
     path.and_then(read)
 }

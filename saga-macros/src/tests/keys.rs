@@ -1,13 +1,73 @@
 //! The verdicts on what a step does with its key.
 
-fn verdict(idempotency: &str, body: &str) -> &'static str {
+use crate::source::{File, TEST_FILE};
+use std::rc::Rc;
+
+/// The other items in the file of each step.
+const ITEMS: &str = "
+    const SHORT: KeyForm = KeyForm::Short;
+    pub const LONG: typed_sagas::KeyForm = typed_sagas::KeyForm::Long;
+    const ALIAS: KeyForm = SHORT;
+    const SEPA: usize = 35;
+    mod a { const TWICE: KeyForm = KeyForm::Short; }
+    mod b { const TWICE: KeyForm = KeyForm::Long; }
+    async fn post(metadata: &str, idempotency_key: &str) {}
+    async fn wire(&self, memo: Map<u8, u8>, key: &str) {}
+";
+
+fn expansion(properties: &str, body: &str, companion: &str) -> String {
     let step = format!(
-        "#[step(irreversible, {idempotency})] async fn pay(cx: &StepCx<Bank>, id: u64) -> Result<(), No> {{ {body}; Ok(()) }}"
+        "#[step({properties})] async fn pay(cx: &StepCx<Bank>, id: u64) -> Result<(), No> {{ {body}; Ok(()) }}"
     );
+    TEST_FILE.set(Some(Rc::new(File { text: format!("{ITEMS} {step} {companion}"), imports: false })));
     let expansion = super::expand(&step).to_string();
-    let verdicts =
-        ["never sends", "key is not sent", "from attempt to", "without the key", "truncated key", "hashed key"];
+    TEST_FILE.set(None);
+    expansion
+}
+
+fn verdict_in(expansion: &str) -> &'static str {
+    let verdicts = [
+        "never sends",
+        "key is not sent",
+        "from attempt to",
+        "without the key",
+        "truncated key",
+        "hashed key",
+        "another form",
+        "compile_error",
+    ];
     verdicts.into_iter().find(|verdict| expansion.contains(verdict)).unwrap_or("accepted")
+}
+
+fn verdict(idempotency: &str, body: &str) -> &'static str {
+    verdict_in(&expansion(&format!("irreversible, {idempotency}"), body, ""))
+}
+
+#[track_caller]
+fn assert_steps(expected: &str, bodies: &[&str]) {
+    let verdicts = bodies.iter().map(|body| (verdict("idempotent(key)", body), body));
+    let wrong: Vec<_> = verdicts.filter(|(verdict, _)| *verdict != expected).collect();
+    assert!(wrong.is_empty(), "expected {expected}: {wrong:#?}");
+}
+
+fn with_undo(step: &str, undo: &str) -> String {
+    let undo = format!("async fn refund(cx: &UndoCx<Bank>, id: u64) -> Result<(), No> {{ {undo}; Ok(()) }}");
+    expansion("compensable(undo = refund), idempotent(key)", step, &undo)
+}
+
+fn with_check(step: &str, check: &str) -> String {
+    let check = format!("async fn look(cx: &StepCx<Bank>, id: u64) -> Result<Found<()>, No> {{ {check} }}");
+    expansion("irreversible, not_idempotent, verifiable(check = look)", step, &check)
+}
+
+/// Each pair is the body of a step, and that of its undo or its check.
+#[track_caller]
+fn assert_companions(expected: &str, pairs: &[(&str, &str)]) {
+    let verdicts = pairs.iter().flat_map(|pair| {
+        [with_undo, with_check].map(|expand| (verdict_in(&expand(pair.0, pair.1)), format!("{pair:?}")))
+    });
+    let wrong: Vec<_> = verdicts.filter(|(verdict, _)| *verdict != expected).collect();
+    assert!(wrong.is_empty(), "expected {expected}: {wrong:#?}");
 }
 
 #[test]
@@ -45,4 +105,236 @@ fn every_form_gets_the_same_verdict() {
 #[test]
 fn a_truncated_key_is_found_in_a_step_of_any_class() {
     assert_eq!(verdict("not_idempotent, unknown = review", "send(&cx.key()[..32]).await"), "truncated key");
+    let appended = "let mut k = prefix(); k += cx.key(); send(&k[..32]).await";
+    assert_eq!(verdict("not_idempotent, unknown = review", appended), "truncated key");
+}
+
+#[test]
+fn a_cut_is_found_inside_any_macro() {
+    assert_steps(
+        "truncated key",
+        &[
+            r#"send(json!({"idempotency_key": &cx.key()[..32]})).await"#,
+            r#"let body = json!({"a": [1, {"k": format!("{:.32}", cx.key())}], "b": null}); send(&body).await"#,
+            r#"let key = cx.key(); send(hashmap! { "id" => &key[..32] }).await"#,
+            r#"let key = cx.key(); request!(POST "/pay" with format!("{key:.32}")).await"#,
+            "select! { sent = send(&cx.key()[..32]) => sent, _ = stop() => {} }",
+            "send(vec![&cx.key()[..32]; 2]).await",
+        ],
+    );
+}
+
+#[test]
+fn a_part_between_separators_is_a_cut() {
+    assert_steps(
+        "truncated key",
+        &[
+            "send(cx.key().split(':').next().unwrap()).await",
+            "send(cx.key().split_once(':').unwrap().0).await",
+            "send(cx.key().rsplit_once(':').unwrap().0).await",
+            "send(cx.key().split_once(':').map_or(cx.key(), |(run, _)| run)).await",
+            "let Some((run, _)) = cx.key().split_once(\":\") else { return Err(No) }; send(run).await",
+            "if let Some(run) = cx.key().splitn(2, ':').next() { send(run).await }",
+            "let parts: Vec<_> = cx.key().split(':').collect(); send(parts[0]).await",
+            "send(cx.key_in(KeyForm::Uuid).split('-').last()).await",
+            "send(&cx.key().chars().take_while(|c| *c != ':').collect::<String>()).await",
+        ],
+    );
+}
+
+#[test]
+fn a_cut_is_found_after_the_key_was_built_into_a_text() {
+    assert_steps(
+        "truncated key",
+        &[
+            r#"let k = "o-".to_owned() + cx.key(); send(&k[..32]).await"#,
+            r#"let mut k = String::from("o-"); k.push_str(cx.key()); k.truncate(32); send(&k).await"#,
+            r#"let mut k = String::new(); write!(k, "{}", cx.key()); send(&k[..32]).await"#,
+            r#"let k = ["o", cx.key()].join("-"); send(&k[..32]).await"#,
+            r#"let parts = vec!["o", cx.key()]; send(&parts.concat()[..32]).await"#,
+            r#"let k = cx.key().replacen(':', "", 2); send(&k[..32]).await"#,
+            "let (k, n) = (cx.key(), 32); send(&k[..n]).await",
+            "let k = if id > 0 { cx.key() } else { other() }; send(&k[..32]).await",
+            r#"let mut k = format!("order-{}", cx.key_in(KeyForm::Short)); k.truncate(35); send(&k).await"#,
+        ],
+    );
+}
+
+#[test]
+fn every_way_to_cut_is_found() {
+    assert_steps(
+        "truncated key",
+        &[
+            "let mut k = cx.key().to_owned(); while k.len() > 32 { k.pop(); } send(&k).await",
+            r#"let mut k = cx.key().to_owned(); k.replace_range(32.., ""); send(&k).await"#,
+            "let mut k = cx.key().to_owned(); k.drain(32..); send(&k).await",
+            "let mut k = cx.key().to_owned(); k = k[..32].to_owned(); send(&k).await",
+            "let k: String = cx.key().char_indices().take(32).map(|(_, c)| c).collect(); send(&k).await",
+            "let k = cx.key().as_bytes().to_vec().into_iter().take(32).collect(); send(from_utf8(&k)?).await",
+            "let mut k = String::new(); for c in cx.key().chars().take(32) { k.push(c); } send(&k).await",
+            "let k = if cx.key().len() > 40 { &cx.key()[..40] } else { cx.key() }; send(k).await",
+            "let k = cx.key(); send(&k[..k.len().min(40)]).await",
+            "send(cx.key().get(..32).unwrap_or(cx.key())).await",
+            "send(truncate(cx.key(), 32)).await",
+            "send(Sha256::digest(&cx.key()[..32])).await",
+            "let mut k = cx.key_in(KeyForm::Uuid); k.truncate(SEPA); send(&k).await",
+            "Request { id: &cx.key()[..32] }.send().await",
+        ],
+    );
+}
+
+#[test]
+fn the_whole_key_elsewhere_does_not_excuse_a_cut_idempotency_key() {
+    assert_steps(
+        "truncated key",
+        &[
+            r#"info!("{}", cx.key()); send(&cx.key()[..32]).await"#,
+            "audit(cx.key()); send(cx.key().split(':').next()).await",
+            "store(cx.key()); send(&cx.key()[..32]).await",
+            "send(cx, &cx.key()[..32]).await",
+            "let key = cx.key(); send(&key[..32], key).await",
+            "post(cx.key(), &cx.key()[..32]).await",
+            "cx.env().wire(cx.key(), &cx.key()[..32]).await",
+            "let reference = &cx.key()[..18]; send(cx.key(), reference).await",
+            r#"send(json!({"metadata": {"idempotency_key": cx.key()}, "id": &cx.key()[..32]})).await"#,
+            r#"client.body(cx.key()).header("Idempotency-Key", &cx.key()[..32]).send().await"#,
+            r#"client.metadata("saga_key", cx.key()).send(&cx.key()[..32]).await"#,
+            r#"send(cx.key(), format!("Idempotency-Key: {:.32}", cx.key())).await"#,
+            r#"send(&[("order", cx.key()), ("requestId", &cx.key()[..32])]).await"#,
+            "let message = Pay { note: cx.key(), idempotency_key: &cx.key()[..32] }; send(message).await",
+            r#"send(format!("Order {}", &cx.key()[..8])).await"#,
+        ],
+    );
+}
+
+#[test]
+fn a_cut_for_people_to_read_is_accepted() {
+    assert_steps(
+        "accepted",
+        &[
+            r#"let note = format!("Order {}", &cx.key()[..8]); send(cx.key(), &note).await"#,
+            r#"send(format!("Order {:.8}", cx.key()), cx.key()).await"#,
+            r#"let mut note = format!("{id} {}", cx.key()); note.truncate(140); send(&note, cx.key()).await"#,
+            r#"let tag = &cx.key()[..8]; eprintln!("{tag}"); send(cx.key()).await"#,
+            r#"send(json!({"description": &cx.key()[..8], "idempotency_key": cx.key()})).await"#,
+            r#"client.header("Idempotency-Key", cx.key()).query(&cx.key()[..8]).send().await"#,
+            "post(&cx.key()[..8], cx.key()).await",
+            "send(cx.key(), &cx.key()[..8]).await",
+            r#"send(format!("{}/{}", &cx.key()[..2], cx.key())).await"#,
+            r#"let text = "hello"; send(text, cx.key(), &cx.key()[..8]).await"#,
+            "count(cx.key().split(':').next()); send(cx.key()).await",
+            r#"let url = format!("https://x/{}", cx.key()); send(&url).await; let _host = &url[..9]"#,
+            r#"send(cx.key()).await.map_err(|_| No { reference: cx.key()[..8].to_owned() })?"#,
+        ],
+    );
+    let line = r#"let run = cx.key().split(':').next().unwrap(); let line = format!("{id} {run}\n"); write(line)"#;
+    assert_eq!(verdict_in(&expansion("read_only, idempotent", line, "")), "accepted");
+    assert_companions(
+        "accepted",
+        &[
+            ("send(cx.key()).await", r#"find(cx.effect_key(), &format!("Refund {:.8}", cx.effect_key())).await"#),
+            ("send(cx.key()).await", r#"find(id, &format!("Refund {:.8}", cx.effect_key())).await"#),
+        ],
+    );
+}
+
+#[test]
+fn what_is_not_the_key_may_be_cut() {
+    assert_steps(
+        "accepted",
+        &[
+            "let key = cx.key(); send(key).await?; for key in names { send(&key[..3]).await?; }",
+            "let key = cx.key(); send(names.iter().map(|key| &key[..3]), key).await",
+            "let key = cx.key(); send(key).await; if let Some(key) = name { other(&key[..3]) }",
+            "let key = cx.key(); send(key).await; match name { Some(key) => other(&key[..3]), None => {} }",
+            "let (key, name) = (cx.key(), name()); send(&name[..3], key).await",
+            "let request = Pay { key: cx.key(), name }; send(&request.name[..3], &request).await",
+            r#"for page in 0..3 { let mut query = format!("key={}&", cx.key()); query.pop(); send(query).await?; }"#,
+            "let keys = [cx.key(), other()]; send(keys[0]).await",
+            r#"let body = json!({"key": cx.key()}); send(&body["key"]).await"#,
+        ],
+    );
+    assert_steps("truncated key", &["let key = cx.key(); send(key).await; { let key = 1; } send(&key[..3]).await"]);
+}
+
+#[test]
+fn a_cut_that_removes_nothing_is_accepted() {
+    assert_steps(
+        "accepted",
+        &[
+            "let mut k = cx.key_in(KeyForm::Short); k.truncate(35); send(&k).await",
+            "let mut k = cx.key_in(SHORT); k.truncate(SEPA); send(&k).await",
+            "let max = 36; let k = cx.key_in(KeyForm::Uuid); send(&k[..k.len().min(max)]).await",
+            "let mut k = cx.key_in(SHORT); while k.len() > 35 { k.pop(); } send(&k).await",
+            r#"let mut k = "o-".to_owned() + &cx.key_in(SHORT); k.truncate(35); send(&k).await"#,
+            r#"send(["o", &cx.key_in(SHORT)].join("-").chars().take(34)).await"#,
+            r#"let mut text = format!("{} {id}", cx.key_in(SHORT)); text.truncate(140); send(&text).await"#,
+            r#"send(&format!("{:.255}", cx.key())).await"#,
+            "send(cx.key_in(SHORT).split(':').next()).await",
+            r#"send(format!("{}?a", cx.key()).split('?').next()).await"#,
+            r#"send(cx.key().split(':').collect::<Vec<_>>().join("-")).await"#,
+            r#"let (run, rest) = cx.key().split_once(':').unwrap(); send(format!("{run}-{rest}")).await"#,
+            r#"let mut k = format!("{},", cx.key()); k.pop(); send(&k).await"#,
+        ],
+    );
+}
+
+#[test]
+fn a_signature_beside_the_key_is_accepted() {
+    assert_steps(
+        "accepted",
+        &[
+            r#"let body = format!("k={}", cx.key()); let sig = sha256(&body); send(&(body + "&x"), &sig).await"#,
+            r#"let body = json!({"k": cx.key()}).to_string(); send(sha256(&body), body).await"#,
+            "send(cx, sha256(cx.key())).await",
+        ],
+    );
+}
+
+#[test]
+fn mixed_forms_are_found() {
+    assert_companions(
+        "another form",
+        &[
+            ("send(&cx.key_in(SHORT)).await", "find(cx.effect_key()).await"),
+            ("send(&cx.key_in(ALIAS)).await", "find(cx.effect_key_in(LONG)).await"),
+            ("send(cx.key()).await", "find(cx.effect_key_in(SHORT)).await"),
+            ("let form = KeyForm::Uuid; send(&cx.key_in(form)).await", "find(cx.effect_key()).await"),
+            ("send(&cx.key_in(KeyForm::Short)).await", r#"find(&format!("/pay/{}", cx.effect_key())).await"#),
+            ("send(&cx.key_in(SHORT)).await", r#"let key = cx.effect_key(); find(id, &format!("/pay/{key}")).await"#),
+            (r#"send(json!({"k": cx.key_in(KeyForm::Short)})).await"#, "find(cx.effect_key()).await"),
+            ("use KeyForm::*; send(&cx.key_in(Short)).await", "use KeyForm::*; find(&cx.effect_key_in(Uuid)).await"),
+            (r#"info!("{}", cx.key()); send(cx.key_in(SHORT)).await"#, "find(cx.effect_key()).await"),
+            ("send(cx.key_in(SHORT)).await", "list().await.any(|paid| paid.reference == cx.effect_key())"),
+        ],
+    );
+}
+
+#[test]
+fn forms_that_may_agree_are_accepted() {
+    assert_companions(
+        "accepted",
+        &[
+            ("send(&cx.key_in(LONG)).await", "find(cx.effect_key()).await"),
+            ("send(&cx.key_in(SHORT)).await", "find(cx.effect_key_in(KeyForm::Short)).await"),
+            ("send(&cx.key_in(FORM)).await", "find(cx.effect_key_in(FORM)).await"),
+            ("send(&cx.key_in(cx.env().form)).await", "find(cx.effect_key()).await"),
+            ("send(cx.key_in(SHORT), cx).await", "find(cx.effect_key()).await"),
+            (r#"send(json!({"key": cx.key_in(SHORT), "metadata": cx.key()})).await"#, "find(cx.effect_key()).await"),
+            ("send(cx.key(), cx.key_in(SHORT)).await", "find(cx.effect_key_in(SHORT)).await"),
+            ("send(cx.key_in(SHORT)).await", r#"find(id, format!("Refund of {}", cx.effect_key())).await"#),
+            ("send(cx.key_in(SHORT)).await", r#"find(id, json!({"metadata": {"key": cx.effect_key()}})).await"#),
+            ("use other::FORM; send(cx.key_in(FORM)).await", "find(cx.effect_key()).await"),
+        ],
+    );
+}
+
+#[test]
+fn the_compiler_compares_a_constant_that_the_file_does_not_define_once() {
+    for constant in ["FORM", "bank::SHORT", "TWICE"] {
+        let expansion = with_undo(&format!("send(cx.key_in({constant})).await"), "find(cx.effect_key()).await");
+        let expansion = expansion.replace(' ', "");
+        let condition = format!("const__IS:bool=!::core::matches!({constant},::saga_core::KeyForm::Long);");
+        assert!(expansion.contains(&condition), "{constant}");
+    }
 }

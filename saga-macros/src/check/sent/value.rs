@@ -1,0 +1,217 @@
+//! What is known of the value of an expression: the keys in it, and what has happened to them.
+
+use super::role::Role;
+use proc_macro2::Span;
+use syn::Path;
+
+/// Where a key comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::check) enum Origin {
+    /// `key` or `undo_key`.
+    Own,
+    /// `effect_key`.
+    Effect,
+    /// The context itself. Whoever gets it may use any key in any form.
+    Context,
+}
+
+/// The `KeyForm` of a key.
+#[derive(Clone, PartialEq)]
+pub(in crate::check) enum Form {
+    Long,
+    Short,
+    Uuid,
+    /// A constant whose value the file does not tell.
+    Constant(Path),
+    Unknown,
+}
+
+impl Form {
+    /// Whether a separator can occur in a key of this form. An unknown one may be any punctuation.
+    pub(super) fn contains(&self, separator: Option<&str>) -> bool {
+        let punctuation: &[char] = match self {
+            Form::Short => &[],
+            Form::Uuid => &['-'],
+            _ => &[':', '-', '_'],
+        };
+        separator.map_or(!punctuation.is_empty(), |separator| separator.contains(punctuation))
+    }
+}
+
+/// Where a key was truncated.
+#[derive(Clone, Copy)]
+pub(in crate::check) struct Cut {
+    pub(in crate::check) at: Span,
+    /// Set for a part between separators, such as the run's ID. The number tells it from other parts.
+    pub(in crate::check) part: Option<usize>,
+}
+
+/// How a value holds a key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// As a text, or as its characters or bytes.
+    Text,
+    /// As all the parts that a split returns.
+    Parts,
+    /// In a struct or a collection, where an index does not cut it.
+    Packed,
+}
+
+/// A key inside of a value.
+#[derive(Clone)]
+pub(in crate::check) struct Key {
+    pub(in crate::check) origin: Origin,
+    pub(in crate::check) form: Form,
+    pub(in crate::check) cut: Option<Cut>,
+    pub(in crate::check) role: Role,
+    /// Whether the role comes from a field or a parameter. That of a variable or a text is only a first guess.
+    pub(super) is_placed: bool,
+    pub(super) shape: Shape,
+    /// The offset in the text at which the key ends at the latest.
+    pub(super) end: Option<usize>,
+}
+
+impl Key {
+    pub(super) fn new(origin: Origin, form: Form, end: Option<usize>) -> Key {
+        let shape = if origin == Origin::Context { Shape::Packed } else { Shape::Text };
+        Key { origin, form, cut: None, role: Role::Unknown, is_placed: false, shape, end }
+    }
+
+    /// A description stays one, but a part of a variable called `reference` is not that reference.
+    pub(super) fn truncate(&mut self, cut: Cut) {
+        self.cut.get_or_insert(cut);
+        self.role = self.role.min(Role::Unknown);
+    }
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Value {
+    pub(super) keys: Vec<Key>,
+    /// The greatest length of the text.
+    pub(super) len: Option<usize>,
+    /// The text, if it is a literal.
+    pub(super) literal: Option<String>,
+    pub(super) is_context: bool,
+    pub(super) is_hasher: bool,
+}
+
+impl Value {
+    pub(super) fn literal(text: String) -> Value {
+        Value { len: Some(text.len()), literal: Some(text), ..Value::default() }
+    }
+
+    /// A value that contains all of these.
+    pub(super) fn any(values: impl IntoIterator<Item = Value>) -> Value {
+        Value { keys: values.into_iter().flat_map(|value| value.keys).collect(), ..Value::default() }
+    }
+
+    /// One of these values. A key that is whole in only some of them counts as truncated.
+    pub(super) fn either(values: impl IntoIterator<Item = Value>) -> Value {
+        let mut value = Value::any(values);
+        if value.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_some()) {
+            value.keys.retain(|key| key.shape == Shape::Packed || key.cut.is_some());
+        }
+        value
+    }
+
+    /// These texts, one after another. The literals among them tell what the keys are for.
+    pub(super) fn concat(mut values: Vec<Value>) -> Value {
+        rejoin(&mut values);
+        let literals: String = values.iter().filter_map(|value| value.literal.as_deref()).collect();
+        let is_prose = literals.contains(' ') && !literals.contains(['"', '=']);
+        let mut text = Value { len: Some(0), ..Value::default() };
+        let mut before = None;
+        for mut value in values {
+            let named = before.as_deref().filter(|_| !value.keys.is_empty()).and_then(name_at_end).map(Role::of);
+            let role = named.filter(|role| *role != Role::Unknown).or(is_prose.then_some(Role::Description));
+            value.guess(role.unwrap_or(Role::Unknown));
+            value.keys.iter_mut().for_each(|key| key.end = sum(text.len, key.end));
+            text.keys.append(&mut value.keys);
+            text.len = sum(text.len, value.len);
+            before = value.literal;
+        }
+        // A text with a whole key is unique, also if it repeats a part of the key.
+        if text.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_none() && key.role != Role::Metadata) {
+            text.keys.retain(|key| key.cut.is_none() || key.role > Role::Unknown);
+        }
+        text.reshaped(Shape::Parts, Shape::Text)
+    }
+
+    pub(super) fn has(&self, shape: Shape) -> bool {
+        self.keys.iter().any(|key| key.shape == shape)
+    }
+
+    pub(super) fn reshaped(mut self, from: Shape, to: Shape) -> Value {
+        self.keys.iter_mut().filter(|key| key.shape == from).for_each(|key| key.shape = to);
+        self
+    }
+
+    pub(super) fn packed(self) -> Value {
+        Value::any([self]).reshaped(Shape::Text, Shape::Packed).reshaped(Shape::Parts, Shape::Packed)
+    }
+
+    /// The same keys in a text of unknown length.
+    pub(super) fn unbounded(mut self) -> Value {
+        self.keys.iter_mut().for_each(|key| key.end = None);
+        Value::any([self])
+    }
+
+    /// What is left after a cut. `kept` is the length that stays, if the cut keeps the start of the text.
+    pub(super) fn cut(mut self, at: Span, kept: Option<usize>) -> Value {
+        for key in &mut self.keys {
+            let fits = key.shape == Shape::Text && key.end.zip(kept).is_some_and(|(end, kept)| end <= kept);
+            if key.shape != Shape::Packed && !fits {
+                key.truncate(Cut { at, part: None });
+            }
+        }
+        Value { len: self.len.into_iter().chain(kept).min(), ..Value::any([self]) }
+    }
+
+    /// Notes the role of the field or parameter that gets this value.
+    pub(super) fn placed(mut self, role: Role) -> Value {
+        self.guess(role);
+        self.keys.iter_mut().for_each(|key| key.is_placed |= role != Role::Unknown);
+        self
+    }
+
+    /// Notes the name of the variable that holds this value. That a whole key is called `key` tells nothing.
+    pub(super) fn stored(mut self, variable: &str) -> Value {
+        // Keeps `text = text + &text` from doubling the work with each statement.
+        self.keys.truncate(64);
+        if !self.keys.is_empty() {
+            let role = Role::of(variable);
+            if role != Role::Key || self.keys.iter().any(|key| key.cut.is_some()) {
+                self.guess(role);
+            }
+        }
+        self
+    }
+
+    fn guess(&mut self, role: Role) {
+        for key in &mut self.keys {
+            if role == Role::Metadata || role != Role::Unknown && !key.is_placed {
+                key.role = role;
+            }
+        }
+    }
+}
+
+/// Different parts of a key that are used together may be all of it.
+pub(super) fn rejoin(values: &mut [Value]) {
+    let part = |key: &Key| key.cut.and_then(|cut| cut.part);
+    let parts: Vec<usize> = values.iter().filter_map(|value| value.keys.iter().find_map(part)).collect();
+    if parts.windows(2).any(|pair| pair[0] != pair[1]) {
+        let keys = values.iter_mut().flat_map(|value| &mut value.keys);
+        keys.filter(|key| part(key).is_some()).for_each(|key| key.cut = None);
+    }
+}
+
+/// `reference` in `?reference=`, `Reference: ` or `{"reference": "`.
+fn name_at_end(text: &str) -> Option<&str> {
+    let name = text.trim_end_matches([' ', '"', '\'']).strip_suffix([':', '='])?.trim_end_matches([' ', '"']);
+    name.rsplit([' ', '"', '&', '?', '/', '\n']).next()
+}
+
+fn sum(left: Option<usize>, right: Option<usize>) -> Option<usize> {
+    left?.checked_add(right?)
+}
