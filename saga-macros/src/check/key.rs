@@ -262,6 +262,16 @@ impl Finder {
         })
     }
 
+    fn store(&mut self, place: &Expr, value: &Expr) {
+        match place {
+            _ if !self.holds(value) => {}
+            Expr::Path(path) => self.holders.extend(path.path.get_ident().map(ToString::to_string)),
+            Expr::Infer(_) => {}
+            // A field of a request, or a place that is borrowed from one.
+            _ => self.sent = true,
+        }
+    }
+
     /// Remembers the variables that a pattern binds to what holds the key.
     fn bind(&mut self, pat: &Pat) {
         self.holders.extend(names(pat));
@@ -363,13 +373,13 @@ impl Visit<'_> for Finder {
 
     fn visit_expr_assign(&mut self, assign: &ExprAssign) {
         visit::visit_expr_assign(self, assign);
-        if self.holds(&assign.right) {
-            match &*assign.left {
-                Expr::Path(path) => self.holders.extend(path.path.get_ident().map(ToString::to_string)),
-                Expr::Infer(_) => {}
-                // A field of a request, or a place that is borrowed from one.
-                _ => self.sent = true,
-            }
+        self.store(&assign.left, &assign.right);
+    }
+
+    fn visit_expr_binary(&mut self, binary: &syn::ExprBinary) {
+        visit::visit_expr_binary(self, binary);
+        if matches!(binary.op, BinOp::AddAssign(_)) {
+            self.store(&binary.left, &binary.right);
         }
     }
 

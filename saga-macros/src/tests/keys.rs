@@ -338,3 +338,9 @@ fn the_compiler_compares_a_constant_that_the_file_does_not_define_once() {
         assert!(expansion.contains(&condition), "{constant}");
     }
 }
+
+#[test]
+fn a_key_that_is_appended_to_a_text_is_sent_with_it() {
+    let body = r#"let mut id = String::from("o-"); id += cx.key(); cx.env().pay(&id).await?"#;
+    assert_eq!(verdict("idempotent(key)", body), "accepted");
+}
