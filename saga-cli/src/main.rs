@@ -1,7 +1,14 @@
 //! The `saga` command as it is installed.
 
 use std::process::ExitCode;
+use tracing::Level;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::prelude::*;
 
 fn main() -> ExitCode {
+    let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).without_time().with_target(false);
+    // The command reports all other failures itself.
+    let about_connecting = ["saga_postgres::options", "saga_postgres::connect"].map(|target| (target, Level::WARN));
+    tracing_subscriber::registry().with(lines).with(Targets::from_iter(about_connecting)).init();
     saga_cli::run(std::env::args_os(), |client| client)
 }

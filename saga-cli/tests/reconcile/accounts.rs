@@ -55,9 +55,10 @@ async fn a_line_is_matched_by_a_short_key_a_label_or_an_output_on_postgres_and_s
         (serde_json::from_slice(&output.stdout).unwrap_or(Value::Null), why)
     };
     let (keys, undo) = (shop.remote.keys("collect"), shop.remote.keys("cancel").remove(0));
-    let run = ["--store", &url, "run", "show", &keys[0]];
-    let shown = shop.command(env!("CARGO_BIN_EXE_saga")).args(run).output().unwrap().stdout;
-    assert!(String::from_utf8_lossy(&shown).contains(&format!("short {}, UUID ", keys[0])));
+    let address = format!("{url}{}schema=sekret", if url.contains('?') { '&' } else { '?' });
+    let (_, shown, warned) = shop.saga(&["--store", &address, "run", "show", &keys[0]]);
+    assert!(shown.contains(&format!("short {}, UUID ", keys[0])), "{shown}");
+    assert!(warned.contains("`schema`") && !warned.contains("sekret"), "{warned}");
     let split = format!("Ref {} {}", &keys[0][..20].to_lowercase(), &keys[0][20..]);
     let (short, on_shards) = ([&split, &keys[1], &keys[2], &undo].map(String::as_str), ["--shards", "shards.json"]);
     let (labels, outputs) =
