@@ -44,7 +44,10 @@ pub(super) fn emit(row: Row, visit: Visit<'_>) -> Result<(), Stop> {
 }
 
 pub(super) fn header() -> Row {
-    let cells = ["Date", "Amount", "Currency", "Status", "Type", "Reference", "Text"].map(str::to_owned).into();
+    let cells =
+        ["Date", "Amount", "Currency", "Status", "Type", "Reference", "Text", "Original amount", "Original currency"]
+            .map(str::to_owned)
+            .into();
     Row { line: 0, cells, numbers: Vec::new() }
 }
 
@@ -146,6 +149,9 @@ pub(super) struct Booking {
     pub(super) currency: String,
     pub(super) status: Status,
     pub(super) is_fee: bool,
+    pub(super) is_reversal: bool,
+    /// The amount and the currency before a conversion.
+    pub(super) original: Option<(Amount, String)>,
     pub(super) reference: String,
     /// The fields with remittance text and other references.
     pub(super) texts: Vec<String>,
@@ -160,16 +166,22 @@ impl Booking {
         };
         let texts: Vec<&str> = self.texts.iter().map(|text| text.trim()).filter(|text| is_given(text)).collect();
         let reference = Some(self.reference.trim()).filter(|text| is_given(text)).unwrap_or_default();
-        let cells = vec![
+        let kind = match (self.is_fee, self.is_reversal) {
+            (true, _) => "fee",
+            (false, true) => "reversal",
+            (false, false) => "",
+        };
+        let mut cells = vec![
             self.date,
             self.amount.to_string(),
             self.currency.trim().to_uppercase(),
             status.to_owned(),
-            if self.is_fee { "fee" } else { "" }.to_owned(),
+            kind.to_owned(),
             clean(reference),
             clean(&texts.join(" ").replace('\n', "")),
         ];
-        emit(Row { line: self.line, cells, numbers: vec![1] }, visit)
+        cells.extend(self.original.into_iter().flat_map(|(amount, currency)| [amount.to_string(), currency]));
+        emit(Row { line: self.line, cells, numbers: vec![1, 7] }, visit)
     }
 }
 

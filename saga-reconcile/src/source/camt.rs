@@ -105,6 +105,7 @@ struct Entry {
     /// Whether it is outside of any statement. Only such an entry may lack a direction.
     is_fragment: bool,
     status: Status,
+    is_reversal: bool,
     booked: Option<String>,
     valued: Option<String>,
     /// The number of transactions that its batches announce.
@@ -128,6 +129,7 @@ impl Entry {
                     other => return Err(unexpected(leaf.line, "the status `BOOK`, `PDNG`, `FUTR` or `INFO`", other)),
                 }
             }
+            ["RvslInd"] => self.is_reversal = matches!(leaf.text.trim(), "true" | "1"),
             ["BookgDt", _] => self.booked = Some(leaf.date()?),
             // Some banks give value dates such as 30 February.
             ["ValDt", _] => self.valued = leaf.date().ok(),
@@ -148,6 +150,8 @@ impl Entry {
     fn booking(&self, part: Item, amount: Amount, currency: String) -> Booking {
         let is_fee = part.is_fee.or(self.item.is_fee).unwrap_or(false);
         let date = self.booked.clone().or_else(|| self.valued.clone()).unwrap_or_default();
+        let of_entry = self.item.amounts.iter().rev().filter(|_| self.transactions <= 1);
+        let original = part.amounts.iter().rev().chain(of_entry).flatten().find(|(_, own)| *own != currency).cloned();
         let texts = std::iter::once(part.remittance).chain(part.texts).collect();
         Booking {
             line: part.line,
@@ -156,6 +160,8 @@ impl Entry {
             currency,
             status: self.status,
             is_fee,
+            is_reversal: self.is_reversal,
+            original,
             reference: part.reference,
             texts,
         }

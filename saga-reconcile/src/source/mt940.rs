@@ -117,6 +117,7 @@ fn statement_line(text: &str) -> Option<Booking> {
     let (value, rest) = first.trim_start().split_at_checked(6)?;
     let entry = rest.get(..4).filter(|entry| entry.bytes().all(|byte| byte.is_ascii_digit()));
     let rest = rest[entry.map_or(0, str::len)..].trim_start();
+    let is_reversal = rest.starts_with('R');
     let marks = [("RC", true), ("RD", false), ("C", false), ("D", true)];
     let (rest, is_debit) = marks.iter().find_map(|(mark, is_debit)| Some((rest.strip_prefix(*mark)?, *is_debit)))?;
     let rest = rest.strip_prefix(|funds: char| funds.is_ascii_alphabetic()).unwrap_or(rest);
@@ -129,10 +130,19 @@ fn statement_line(text: &str) -> Option<Booking> {
         date: booking_date(value, entry)?.to_string(),
         amount: Amount::parse(amount)?.negated_if(is_debit),
         is_fee: matches!(kind.get(1..), Some("CHG" | "COM" | "INT" | "BRF" | "ODC")),
+        is_reversal,
+        original: original(details),
         reference: if is_pointer { "" } else { customer }.to_owned(),
         texts: vec![bank.to_owned(), details.to_owned()],
         ..Booking::default()
     })
+}
+
+/// Finds the amount before a conversion, such as `/OCMT/USD31,16/`.
+fn original(text: &str) -> Option<(Amount, String)> {
+    let (currency, rest) = text.split_once("/OCMT/")?.1.split_at_checked(3)?;
+    let amount = rest.split(|character: char| !character.is_ascii_digit() && character != ',').next()?;
+    Some((Amount::parse(amount)?, currency.to_owned()))
 }
 
 /// Splits a structured `:86:` such as `166?00GUTSCHRIFT?20..` into its numbered subfields.
@@ -151,6 +161,7 @@ fn subfields(details: &str) -> Option<Vec<(u8, String)>> {
 }
 
 fn add_details(booking: &mut Booking, details: &str) {
+    booking.original = booking.original.take().or_else(|| original(details));
     let (mut texts, reference);
     if let Some(fields) = subfields(details.trim_start()) {
         // German business transaction codes: account closing, fees, commission and interest.

@@ -12,6 +12,8 @@ struct Transaction {
     amount: Option<Amount>,
     /// Whether the latest currency aggregate is `CURRENCY`. With `ORIGCURRENCY`, the amount is already converted.
     is_foreign: bool,
+    /// Some banks leave out the minus of a `DEBIT`.
+    is_debit: bool,
     size: usize,
 }
 
@@ -23,6 +25,7 @@ impl Transaction {
             _ if value.is_empty() => {}
             "CURSYM" if self.is_foreign => booking.currency = value.to_owned(),
             "TRNTYPE" if value.eq_ignore_ascii_case("HOLD") => booking.status = Status::Pending,
+            "TRNTYPE" if value.eq_ignore_ascii_case("DEBIT") => self.is_debit = true,
             "TRNTYPE" => booking.is_fee = ["FEE", "SRVCHG", "INT"].iter().any(|code| value.eq_ignore_ascii_case(code)),
             "DTPOSTED" | "DTTRAN" => {
                 booking.date = date(value).ok_or_else(|| unexpected(line, "a date such as 20260314", value))?;
@@ -31,7 +34,7 @@ impl Transaction {
             "TRNAMT" => {
                 let amount = Amount::parse(value.strip_prefix(['+', '-']).unwrap_or(value));
                 let amount = amount.ok_or_else(|| unexpected(line, "an amount such as -1250.50", value))?;
-                self.amount = Some(amount.negated_if(value.starts_with('-')));
+                self.amount = Some(amount.negated_if(value.starts_with('-') || self.is_debit));
             }
             "CORRECTFITID" => {
                 let why = "this transaction corrects another one (`CORRECTFITID`), which is not supported: export the period again";

@@ -31,7 +31,7 @@ fn refused(bytes: impl AsRef<[u8]>, why: &str) {
     assert!(error.contains(why), "expected `{why}`: {error}");
 }
 
-const HEADER: &str = "0|Date|Amount|Currency|Status|Type|Reference|Text";
+const HEADER: &str = "0|Date|Amount|Currency|Status|Type|Reference|Text|Original amount|Original currency";
 
 const CAMT: &str = r#"<?xml version="1.0" encoding="ISO-8859-15"?>
 <Document><BkToCstmrStmt><Stmt>
@@ -61,7 +61,7 @@ fn camt_has_a_row_for_each_transaction_in_every_encoding_and_with_prefixes() {
     let expected = [
         HEADER,
         "6|2026-03-14|25|EUR|booked||e-1|abc & €",
-        "7|2026-03-14|-5|EUR|booked|||t-2",
+        "7|2026-03-14|-5|EUR|booked|||t-2|6|USD",
         "9|2026-03-15T00:30:00+01:00|-1.5|EUR|booked|fee||March",
         "11|2026-03-16|7|EUR|pending|||",
     ];
@@ -81,9 +81,9 @@ fn mt940_joins_wrapped_text_and_follows_reversals_and_year_ends() {
     let expected = [
         HEADER,
         "5|2026-01-02|25|EUR|booked||e-1|EREF+e-1 SVWZ+abcd CREDIT Ann b-1",
-        "8|2025-12-31|-5|EUR|booked||r-2|at 10:20:30",
+        "8|2025-12-31|-5|EUR|booked|reversal|r-2|at 10:20:30",
         "15|2026-02-28|-1.5|EUR|booked|fee||",
-        "16|2026-03-01|2|EUR|booked||e-3|/EREF/e-3/REMI/x",
+        "16|2026-03-01|2|EUR|booked|reversal|e-3|/EREF/e-3/REMI/x",
     ];
     assert_eq!(rows(MT940).unwrap(), expected);
 }
