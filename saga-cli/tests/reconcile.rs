@@ -2,6 +2,7 @@
 
 mod accounts;
 mod changes;
+mod meanings;
 
 use saga_core::store::Page;
 use saga_core::{Engine, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};

@@ -37,6 +37,8 @@ pub(crate) enum Entry {
     /// A refund, or a refund that came back.
     Reversal,
     RefundReturned,
+    /// It cancels a payment or an authorization.
+    Void,
     Failed,
     Pending,
 }

@@ -14,6 +14,7 @@ use futures_util::future::join_all;
 use saga_core::operator::{Effect, EffectDetails, EffectState, Operator};
 use saga_core::{ClientError, KeyForm, Timestamp};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// So many keys are looked up in the store at once.
 const TOGETHER: usize = 25;
@@ -148,15 +149,21 @@ impl Matcher<'_> {
                 return Ok(found);
             }
         }
-        let mut words: Vec<&str> = texts().flat_map(str::split_whitespace).collect();
-        words.iter_mut().for_each(|word| *word = word.trim_matches(|character: char| !character.is_alphanumeric()));
-        words.retain(|word| word.len() >= SHORTEST_WORD);
-        words.sort_unstable();
-        words.dedup();
-        let mut found = words.iter().map(|word| spill.effects_with_alias(word)).collect::<Result<Vec<_>, _>>()?;
-        found.retain(|effects| !effects.is_empty());
-        // A line that names several effects cannot be divided among them.
-        Ok(if found.len() == 1 { found.remove(0) } else { Vec::new() })
+        // A reference may have punctuation within it, or stand directly after a label: `SVWZ+order-17`.
+        for separators in [&[][..], &[':', ';', ',', '.', '/', '+', '#']] {
+            let words = texts().flat_map(|text| text.split(|it: char| it.is_whitespace() || separators.contains(&it)));
+            let words = words.map(|word| word.trim_matches(|character: char| !character.is_alphanumeric()));
+            let words: BTreeSet<&str> = words.filter(|word| word.len() >= SHORTEST_WORD).collect();
+            let mut found = words.iter().map(|word| spill.effects_with_alias(word)).collect::<Result<Vec<_>, _>>()?;
+            found.retain(|effects| !effects.is_empty());
+            match found.len() {
+                0 => {}
+                1 => return Ok(found.remove(0)),
+                // A line that names several effects cannot be divided among them.
+                _ => break,
+            }
+        }
+        Ok(Vec::new())
     }
 
     /// The owner of a line whose effect is not in the temporary file, by the answer of the store.
@@ -264,7 +271,9 @@ impl Matcher<'_> {
             let is_taken = effects.len() > 1 && statement.spill.has_match(known.id, movement)?;
             let fits_the_state = match movement {
                 Movement::Payment => effect.state != EffectState::NotThere,
-                Movement::Refund | Movement::Return | Movement::RefundAttempt => effect.state == EffectState::Undone,
+                Movement::Refund | Movement::Return | Movement::RefundAttempt | Movement::Void => {
+                    effect.state == EffectState::Undone
+                }
                 Movement::Nothing => effect.state == EffectState::NotThere,
             };
             let is_due = statement.scope.period.contains(&effect.at);
@@ -281,7 +290,7 @@ impl Matcher<'_> {
 }
 
 fn signed(amount: &Money, movement: Movement) -> Money {
-    amount.times(if movement == Movement::Refund { -amount.units.signum() } else { 1 })
+    amount.times(if matches!(movement, Movement::Refund | Movement::Void) { -amount.units.signum() } else { 1 })
 }
 
 /// The effect of a key in the store, and whether the key is that of its undo.

@@ -27,6 +27,8 @@ pub(crate) enum Meaning {
     RefundReturned,
     /// It is a failed attempt or, with the sign of a refund, takes back a payment that failed later.
     Failure,
+    /// It cancels the payment or the authorization before it.
+    Void,
     Fee,
     /// It moves money between the account and the owner's bank.
     Payout,

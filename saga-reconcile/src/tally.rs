@@ -19,6 +19,8 @@ pub(crate) enum Movement {
     Nothing,
     /// A refund that has failed or is pending.
     RefundAttempt,
+    /// A void without the sign of a refund. It takes money back only if the statement has the payment.
+    Void,
 }
 
 impl Movement {
@@ -36,6 +38,7 @@ impl Movement {
             }
             Entry::Failed | Entry::Pending => Movement::Nothing,
             _ if booking.is_negative() => Movement::Refund,
+            Entry::Void => Movement::Void,
             Entry::RefundReturned => Movement::Return,
             Entry::Plain | Entry::Captured | Entry::Settled if !has_undo_key => Movement::Payment,
             _ if booking.amount.as_ref().is_none_or(|amount| amount.units == 0) => Movement::Refund,
@@ -91,7 +94,12 @@ pub(crate) struct Tally {
     since: Option<Since>,
     /// The captures, which count unless each has a settlement.
     captures: (i64, Vec<Money>),
-    settlements: i64,
+    settlements: (i64, Vec<Money>),
+    /// The voids, which are refunds unless they cancel only an authorization.
+    voids: (i64, Vec<Money>),
+    has_negative_void: bool,
+    /// The parts that payments list as refunded, less the refunds that have lines.
+    unlisted_refunds: Vec<Money>,
 }
 
 fn add_to(sums: &mut Vec<Money>, amount: Money) {
@@ -114,8 +122,14 @@ impl Tally {
                 return self.unbooked = Some(line.entry);
             }
             Movement::RefundAttempt => return self.has_refund_attempt = true,
+            Movement::Void | Movement::Refund if line.entry == Entry::Void => {
+                self.has_negative_void |= line.movement == Movement::Refund;
+                self.voids.0 += 1;
+                return line.amount.iter().for_each(|amount| add_to(&mut self.voids.1, amount.abs().times(-1)));
+            }
             Movement::Return => self.returns += 1,
-            Movement::Refund => {
+            Movement::Refund | Movement::Void => {
+                line.amount.iter().for_each(|amount| add_to(&mut self.unlisted_refunds, amount.clone()));
                 (self.refunds, self.first_refund) = (self.refunds + 1, earliest(self.first_refund));
                 self.has_refund_line = true;
                 if line.since == Some(Since::Reversed) {
@@ -127,7 +141,10 @@ impl Tally {
             Movement::Payment => {
                 (self.first_payment, self.since) = (earliest(self.first_payment), line.since.or(self.since));
                 self.paid.clone_from(&line.amount);
-                self.settlements += i64::from(line.entry == Entry::Settled);
+                if line.entry == Entry::Settled {
+                    self.settlements.0 += 1;
+                    line.amount.iter().for_each(|amount| add_to(&mut self.settlements.1, amount.clone()));
+                }
                 if line.entry == Entry::Captured {
                     self.captures.0 += 1;
                     sums = &mut self.captures.1;
@@ -137,18 +154,26 @@ impl Tally {
             }
         }
         line.amount.into_iter().for_each(|amount| add_to(sums, amount));
-        if let Some(refunded) = line.refunded {
-            self.refunds += 1;
-            add_to(&mut self.net, refunded.times(-1));
-        }
+        line.refunded.into_iter().for_each(|refunded| add_to(&mut self.unlisted_refunds, refunded));
     }
 
     /// Call it after the last line.
     pub(crate) fn finish(&mut self) {
-        let (captures, sums) = std::mem::take(&mut self.captures);
-        if captures > self.settlements {
+        let ((captures, captured), (settlements, settled)) = (std::mem::take(&mut self.captures), &self.settlements);
+        let differs = |one: &Money| settled.iter().any(|other| other.currency == one.currency && other != one);
+        if captures > *settlements {
             self.payments += captures;
-            sums.into_iter().for_each(|sum| add_to(&mut self.net, sum));
+            captured.into_iter().for_each(|sum| add_to(&mut self.net, sum));
+        } else if captures == *settlements && captured.iter().any(differs) {
+            self.unclear = Some("a capture, and a settlement of another amount");
+        }
+        if self.payments > 0 || self.has_negative_void && self.unbooked != Some(Entry::Pending) {
+            self.refunds += self.voids.0;
+            self.voids.1.drain(..).for_each(|sum| add_to(&mut self.net, sum));
+        }
+        for rest in self.unlisted_refunds.drain(..).filter(|rest| rest.units > 0) {
+            self.refunds += 1;
+            add_to(&mut self.net, rest.times(-1));
         }
         if self.has_refund_attempt && !self.has_refund_line {
             self.unclear = Some("a refund or a reversal that has failed or is pending");

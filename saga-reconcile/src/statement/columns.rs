@@ -95,6 +95,20 @@ impl Columns {
         self.get(role).map_or("", |column| row.cell(column))
     }
 
+    /// Whether an empty cell in this status column is unusual. The exports of providers have such cells.
+    pub(super) fn needs_a_status(&self, column: usize) -> bool {
+        self.profile.name.is_empty()
+            && !self.empty.contains(&column)
+            && names::kind(self.header.cell(column)) == Some(Name::Status)
+    }
+
+    /// Whether the row is a header that gives a column with a role another name.
+    pub(super) fn is_renamed_by(&self, row: &Row) -> bool {
+        let used = || (0..self.roles.len()).filter(|column| self.roles[*column].is_some());
+        used().filter(|column| names::kind(row.cell(*column)).is_some()).count() > 1
+            && used().any(|column| row.cell(column) != self.header.cell(column))
+    }
+
     /// The name of a column, or its number.
     pub(super) fn name(&self, column: usize) -> String {
         header::name(&self.header, column)
@@ -310,7 +324,11 @@ impl Finder<'_> {
             let is_a_region = plain(name) == "state" && !self.cells(column).any(|cell| words::status(cell).is_some());
             named.contains(&column) && !is_a_region
                 || all(&|cell| words::flag(name, cell).is_some())
-                || named.is_empty() && has_statuses && !names::is_unrelated(name) && !plain(name).contains("payout")
+                || named.is_empty()
+                    && has_statuses
+                    && !names::is_unrelated(name)
+                    && !names::is_adverse(name)
+                    && !plain(name).contains("payout")
         })
     }
 }

@@ -68,10 +68,7 @@ impl<'a> Watch<'a> {
                 is_currency: names::mentions_a_currency(name) || mostly(&currency::is_iso_code),
                 is_status: names::mentions_a_status(name) && !is_about_the_payout,
                 is_about_the_payout,
-                is_adverse: has_any(
-                    "refund*|chargeback*|dispute*|voided|reversed|cancel*|failed|erstatt*|retour|storno*",
-                    &words,
-                ) && !has_any("refundable|policy", &words),
+                is_adverse: names::is_adverse(name),
                 is_paid_part: has_any("captured|paid|settled", &words),
                 may_be_direction: columns.empty.contains(&column) || mostly(&|cell| words::direction(cell).is_some()),
                 last: (String::new(), None),
@@ -158,11 +155,8 @@ impl<'a> Watch<'a> {
             }
             Some(Meaning::Refund | Meaning::Reversal) if !is_refunded => unless_named(Role::Type),
             Some(Meaning::RefundReturned) if booking.entry != Entry::RefundReturned => unless_named(Role::Type),
-            None if watched.is_adverse && !is_refunded && !words::is_unset(cell)
-                || watched.is_status && has_no_status =>
-            {
-                unless_named(Role::Status)
-            }
+            _ if watched.is_adverse && !is_refunded && !words::is_unset(cell) => unless_named(Role::Status),
+            None if watched.is_status && has_no_status && !watched.is_adverse => unless_named(Role::Status),
             _ => None,
         }
     }

@@ -47,6 +47,8 @@ pub(super) struct Lines<'a> {
     watch: Watch<'a>,
     /// The columns that may say what a line is for.
     texts: Vec<usize>,
+    /// The line of a later header with other columns.
+    other_header: Option<u64>,
     /// All amounts so far. A total without a label has this sum.
     sum: i128,
 }
@@ -57,21 +59,26 @@ fn passed_over(why: PassedOverAs) -> Line {
 
 impl<'a> Lines<'a> {
     pub(super) fn new(source: &'a Source, columns: &'a Columns, sample: &[Row], options: &'a Options) -> Lines<'a> {
+        let mut meanings = MeaningReader::new(columns, options);
+        meanings.begin_section(&source.sheet().unwrap_or_default());
         Lines {
             source,
             columns,
             options,
             amounts: AmountReader::new(source, columns, options),
             days: DayReader::new(source, columns, options),
-            meanings: MeaningReader::new(columns, options),
+            meanings,
             watch: Watch::new(columns, sample, options),
             texts: (0..columns.roles.len()).filter(|it| !names::is_about_the_party(columns.header.cell(*it))).collect(),
+            other_header: None,
             sum: 0,
         }
     }
 
     pub(super) fn read(&mut self, row: &Row) -> Result<Line, Error> {
         let columns = self.columns;
+        let found = key::in_row(row, &self.options.step);
+        self.follow_sections(row, !found.is_empty())?;
         match row.line.cmp(&columns.header.line) {
             std::cmp::Ordering::Less => return Ok(passed_over(PassedOverAs::Title)),
             std::cmp::Ordering::Equal => return Ok(Line::Header),
@@ -80,53 +87,38 @@ impl<'a> Lines<'a> {
             }
             _ => {}
         }
-        let found = key::in_row(row, &self.options.step);
         let (key, meanings) = (self.key(row, &found)?, self.meanings.read(row));
         let cells =
             columns.all(Role::Key).map(|column| row.cell(column)).filter(|cell| key.is_none() && !cell.is_empty());
         let references: Vec<String> = cells.map(|cell| cell.chars().take(LONGEST_REFERENCE).collect()).collect();
-        let is_unbooked = meanings.has(Meaning::Failed) || meanings.has(Meaning::Pending);
-        let own = [(Meaning::Fee, PassedOverAs::Fee), (Meaning::Internal, PassedOverAs::Internal)];
-        let is_a_payout = meanings.has(Meaning::Payout) && self.options.negative != Some(true);
-        let own = own.into_iter().find(|(meaning, _)| meanings.has(*meaning)).map(|(_, why)| why);
-        let own = own.or(columns.profile.is_a_fee(row).then_some(PassedOverAs::Fee));
         let has_a_reference = key.is_some() || !columns.has_keys && !references.is_empty();
+        let mut booking = Booking { line: row.line, key, references, ..Booking::default() };
         let has_no_amount = self.amounts.cells(row).next().is_none();
-        let is_anonymous = key.is_none() && (references.is_empty() || has_no_amount);
-        if let Some(why) = own.or((is_a_payout && is_anonymous).then_some(PassedOverAs::Payout)) {
-            let amounts = self.amounts.read(row).ok().flatten().filter(|read| read.amount.units != 0);
-            let amount = amounts.map(|read| directed(&read.amount, &meanings)).or_else(|| self.amounts.net(row));
-            self.sum += amount.as_ref().map_or(0, |amount| amount.units);
-            let day = self.days.read(row).ok().flatten();
-            // The effects may be fees themselves, such as those of a membership.
-            if let (Some(column), Some(amount)) =
-                (meanings.guessed_fee.filter(|_| has_a_reference && !is_unbooked), &amount)
-            {
-                let booking = Booking {
-                    line: row.line,
-                    key,
-                    references,
-                    amount: Some(amount.times(if self.options.negative == Some(true) { -1 } else { 1 })),
-                    if_unmatched: Some((why, row.excerpt())),
-                    is_probably_a_fee: amount.units > 0 || !words::ends_with_a_refund(row.cell(column)),
-                    ..Booking::default()
-                };
-                let (is_debit, question) = (amount.units < 0, Some(meanings::fee_question(row, column)));
-                return Ok(Line::Booking(Box::new(Read { booking, day, is_debit, question, unknown_type: None })));
-            }
-            return Ok(Line::PassedOver { why, amount: amount.filter(|_| !is_unbooked), day });
+        let is_anonymous = booking.key.is_none() && (booking.references.is_empty() || has_no_amount);
+        let is_a_payout = meanings.has(Meaning::Payout)
+            && self.options.negative != Some(true)
+            && !booking.references.iter().any(|text| words::mentions_a_refund(text));
+        let own = match () {
+            () if meanings.has(Meaning::Fee) => Some(PassedOverAs::Fee),
+            () if meanings.has(Meaning::Internal) => Some(PassedOverAs::Internal),
+            () if is_a_payout && is_anonymous => Some(PassedOverAs::Payout),
+            () => columns.profile.own_line(row),
+        };
+        if let Some(why) = own {
+            return Ok(self.own_line(row, why, &meanings, Some(booking).filter(|_| has_a_reference)));
         }
         if found.is_empty()
-            && let Some(why) = self.no_booking(row, &references)
+            && let Some(why) = self.no_booking(row, &booking.references)
         {
             return Ok(passed_over(why));
         }
+        let is_unbooked = meanings.is_unbooked() || has_no_amount && meanings.has(Meaning::Failure);
         let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
         if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
             amounts = self.amounts.of_chargeback(row)?;
         }
         let units = amounts.as_ref().map(|read| directed(&read.amount, &meanings).units);
-        if key.is_none() && day.is_none() && references.is_empty() && units == Some(self.sum) && self.sum != 0 {
+        if is_anonymous && day.is_none() && units == Some(self.sum) && self.sum != 0 {
             return Ok(passed_over(PassedOverAs::Total));
         }
         self.sum += units.unwrap_or(0);
@@ -144,7 +136,6 @@ impl<'a> Lines<'a> {
             }
             return Ok(Line::PassedOver { why: PassedOverAs::Zero, amount: None, day });
         }
-        let mut booking = Booking { line: row.line, key, references, ..Booking::default() };
         if booking.key.is_none() {
             let texts = self.texts.iter().map(|column| row.cell(*column));
             let texts = texts.filter(|cell| units.is_some() && !cell.is_empty() && cell.len() <= LONGEST_REFERENCE);
@@ -157,6 +148,47 @@ impl<'a> Lines<'a> {
             booking.if_unmatched = why.map(|why| (why, row.excerpt()));
         }
         Ok(Line::Booking(Box::new(self.interpret(row, booking, day, amounts, meanings))))
+    }
+
+    /// Notes a title or a header in the middle of the file, because it changes what the lines below it mean.
+    fn follow_sections(&mut self, row: &Row, has_a_key: bool) -> Result<(), Error> {
+        if has_a_key {
+            let why = "another table with other columns begins here: save each table as a file, and give all of them";
+            return self.other_header.map_or(Ok(()), |line| Err(Error::line(line, why)));
+        }
+        let mut filled = row.filled();
+        match (filled.next(), filled.next()) {
+            // The page number is no title.
+            (Some(title), None) if !title.contains(|it: char| it.is_ascii_digit()) => {
+                self.meanings.begin_section(title)
+            }
+            _ if row.line <= self.columns.header.line || self.columns.profile.record.is_some() => {}
+            _ if row.filled().eq(self.columns.header.filled()) => self.other_header = None,
+            _ if self.columns.is_renamed_by(row) => self.other_header = Some(row.line),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// A fee, a payout or an internal transfer. `booking` is there if the line may refer to an effect.
+    fn own_line(&mut self, row: &Row, why: PassedOverAs, meanings: &Meanings, booking: Option<Booking>) -> Line {
+        let amounts = self.amounts.read(row).ok().flatten().filter(|read| read.amount.units != 0);
+        let amount = amounts.map(|read| directed(&read.amount, meanings)).or_else(|| self.amounts.net(row));
+        self.sum += amount.as_ref().map_or(0, |amount| amount.units);
+        let (amount, day) = (amount.filter(|_| !meanings.is_unbooked()), self.days.read(row).ok().flatten());
+        // The effects may be fees themselves, such as those of a membership.
+        let (Some(column), Some(booking), Some(money)) = (meanings.guessed_fee, booking, &amount) else {
+            return Line::PassedOver { why, amount, day };
+        };
+        let is_debit = money.units < 0;
+        let booking = Booking {
+            amount: Some(money.times(if self.options.negative == Some(true) { -1 } else { 1 })),
+            if_unmatched: Some((why, row.excerpt())),
+            is_probably_a_fee: !is_debit || !words::ends_with_a_refund(row.cell(column)),
+            ..booking
+        };
+        let question = Some(meanings::fee_question(row, column));
+        Line::Booking(Box::new(Read { booking, day, is_debit, question, unknown_type: None }))
     }
 
     /// Applies the direction, the type and the status to a booking.
@@ -200,6 +232,7 @@ impl<'a> Lines<'a> {
         booking.entry = match () {
             () if has(Meaning::Failed) => Entry::Failed,
             () if has(Meaning::Pending) => Entry::Pending,
+            () if has(Meaning::Void) => Entry::Void,
             // A refund that fails shows either as an attempt, or as a line that books it back.
             () if has(Meaning::Failure) && !is_negative || has(Meaning::RefundReturned) && is_negative => Entry::Failed,
             () if has(Meaning::RefundReturned) => Entry::RefundReturned,
@@ -217,7 +250,10 @@ impl<'a> Lines<'a> {
             (Meaning::Refunded, Since::Refunded),
         ];
         booking.since = marks.into_iter().find(|(meaning, _)| has(*meaning)).map(|(_, since)| since);
-        booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal);
+        booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal) || booking.entry == Entry::Void;
+        if booking.entry == Entry::Void && !is_negative {
+            booking.if_unmatched = Some((PassedOverAs::Failed, row.excerpt()));
+        }
         let question = match booking.is_booked() {
             true => meanings.unknown.or(conflict).or_else(|| self.watch.check(row, &booking, is_debit).err()),
             false => None,
@@ -294,7 +330,10 @@ impl<'a> Lines<'a> {
             (true, _) => {
                 references.iter().any(|it| names::is_total(it)) || !has_a_text && row.filled().any(names::is_total)
             }
-            (false, Some(_)) => row.filled().any(names::begins_with_total),
+            (false, Some(_)) => {
+                let lacks_its_currency = columns.get(Role::Currency).is_some() && row.filled().count() == 1;
+                row.filled().any(names::begins_with_total) || has_an_amount && lacks_its_currency
+            }
             (false, None) => row.filled().any(names::is_total),
         };
         let is_booking = match columns.get(Role::Amount) {

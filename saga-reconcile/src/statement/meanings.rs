@@ -26,6 +26,10 @@ impl Meanings {
     pub(super) fn has(&self, meaning: Meaning) -> bool {
         self.all.contains(&meaning)
     }
+
+    pub(super) fn is_unbooked(&self) -> bool {
+        self.has(Meaning::Failed) || self.has(Meaning::Pending)
+    }
 }
 
 pub(super) struct MeaningReader<'a> {
@@ -33,6 +37,8 @@ pub(super) struct MeaningReader<'a> {
     options: &'a Options,
     /// Each column with its role, its last value and the meaning of that.
     read: Vec<(usize, Role, String, Option<Meaning>)>,
+    /// What the latest title says about the lines below it.
+    section: Option<Meaning>,
 }
 
 impl<'a> MeaningReader<'a> {
@@ -42,14 +48,26 @@ impl<'a> MeaningReader<'a> {
             columns,
             options,
             read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(of).collect(),
+            section: None,
         }
     }
 
+    /// Begins a section with this title, such as the name of a sheet.
+    pub(super) fn begin_section(&mut self, title: &str) {
+        self.section = of_user(title, self.options).or_else(|| words::title(title));
+    }
+
     pub(super) fn read(&mut self, row: &Row) -> Meanings {
-        let mut meanings = Meanings::default();
+        let mut meanings = Meanings { all: Vec::from_iter(self.section), ..Meanings::default() };
         for (column, role, last, meaning) in &mut self.read {
             let cell = row.cell(*column);
             if cell.is_empty() {
+                if *role == Role::Status && self.columns.needs_a_status(*column) {
+                    match of_user("", self.options) {
+                        Some(meaning) => meanings.all.push(meaning),
+                        None => meanings.unknown = Some(question(row, *column, *role, self.columns)),
+                    }
+                }
                 continue;
             }
             if last != cell {
@@ -64,11 +82,18 @@ impl<'a> MeaningReader<'a> {
                     meanings.all.push(Meaning::Fee);
                     meanings.guessed_fee = Some(*column);
                 }
+                // It may be the effect, or take it back.
+                (Some(Meaning::Payout), Role::Type) if of_user(cell, self.options).is_none() => {
+                    meanings.all.push(Meaning::Payout);
+                    meanings.unknown_type = ask();
+                }
                 (Some(meaning), _) => meanings.all.push(meaning),
                 (None, Role::Type) => meanings.unknown_type = ask(),
                 (None, _) => meanings.unknown = ask(),
             }
         }
+        let first_word = self.columns.cell(row, Role::Key).split([' ', ':']).next().unwrap_or_default();
+        meanings.all.extend(first_word.eq_ignore_ascii_case("pending").then_some(Meaning::Pending));
         meanings
     }
 }
@@ -132,7 +157,10 @@ fn question(row: &Row, column: usize, role: Role, columns: &Columns) -> Error {
         ],
     };
     let cell = excerpt(row.cell(column));
-    let text =
-        format!("the {} `{cell}` in line {} of column `{}` is unknown", role.name(), row.line, columns.name(column));
+    let (name, line, role) = (columns.name(column), row.line, role.name());
+    let text = match cell.is_empty() {
+        true => format!("line {line} has no {role} in column `{name}`"),
+        false => format!("the {role} `{cell}` in line {line} of column `{name}` is unknown"),
+    };
     Error::ask(Setting::Meaning, text, choices.iter().map(|(name, meaning)| (format!("{cell}={name}"), *meaning)))
 }

@@ -35,7 +35,7 @@ const NAMES: [(Name, &str); 15] = [
     (
         Name::Amount,
         "amount|transaction amount|gross|gross amount|gross transaction amount|amount total|credit debit amount|cents|betrag|\
-         betrag transaktion|umsatz|brutto|montant|avant commission|importe|importo|lordo|bedrag|valor",
+         betrag transaktion|umsatz|brutto|montant|avant commission|importe|importo|lordo|bruto|bedrag|valor",
     ),
     (
         Name::Debit,
@@ -61,7 +61,7 @@ const NAMES: [(Name, &str); 15] = [
         Name::Direction,
         "direction|debit credit|credit debit|credit debet|debit or credit|transaction debit or credit|d c|c d|d k|dr cr|cr dr|s h|\
          soll haben|soll haben kennzeichen|af bij|richtung|balance impact|impact sur le solde|impatto sul saldo|\
-         auswirkung auf guthaben",
+         auswirkung auf guthaben|repercusiones en el saldo|effect op saldo",
     ),
     (
         Name::Status,
@@ -80,7 +80,7 @@ const NAMES: [(Name, &str); 15] = [
          datetime|day|datum|transactiedatum|datum des beginns|erstellt am|fecha|data|data transazione",
     ),
     (Name::Time, "time|transaction time|uhrzeit|zeit|heure|orario|hora|tijd"),
-    (Name::TimeZone, "time zone|timezone|zeitzone|fuseau horaire|fuso orario|zona horaria"),
+    (Name::TimeZone, "time zone|timezone|zeitzone|fuseau horaire|fuso orario|zona horaria|tijdzone"),
     (
         Name::Currency,
         "currency|currency code|gross currency|gross transaction currency|payment currency|ccy|währung|waehrung|devise|moneda|\
@@ -90,7 +90,7 @@ const NAMES: [(Name, &str); 15] = [
 
 /// Words that say that a column is about something other than the payment itself.
 const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commission|markup|interchange|discount|tip|shipping|\
-                     insurance|quantity|converted|exchange|deduction|reserve|payable|original|orig|local|foreign|address|cvc|avs|\
+                     insurance|quantity|size|converted|exchange|deduction|reserve|payable|original|orig|local|foreign|address|cvc|avs|\
                      secure|trace|review|protection|card|funding|method|counterparty|billing|*gebühr|*gebühren|saldo|*saldo|\
                      kontostand|guthaben|*kurs|*kosten|rabatt|ursprungsbetrag|auslagenersatz|solde|tva|frais|assurance|adresse|\
                      tariffa|commissione|imposte|spese|assicurazione|sconto|cambio|indirizzo|controparte|\
@@ -98,7 +98,8 @@ const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commis
 
 const MONEY: &str = "amount|gross|*betrag|montant|importe|importo|bedrag";
 
-const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance|opening balance|closing balance|turnover|summe|\
+const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance|opening balance|closing balance|balance brought forward|balance carried forward|\
+                      turnover|summe|\
                       zwischensumme|gesamt|gesamtsumme|gesamtbetrag|saldo|anfangssaldo|endsaldo|kontostand|solde|totale|totaal";
 
 /// The kind of a column with this name, and the rank of the name within its kind. A unit or a time zone after the name does not
@@ -144,7 +145,15 @@ pub(super) fn mentions_a_currency(name: &str) -> bool {
 }
 
 pub(super) fn mentions_a_status(name: &str) -> bool {
-    has_any("*status|statut|stato|estado", &plain(name))
+    has_any("*status|sts|statut|stato|estado|response|result", &plain(name))
+}
+
+/// Whether any value in the column is bad news, as in `Refunded at` or `Decline reason`.
+pub(super) fn is_adverse(name: &str) -> bool {
+    let name = plain(name);
+    let adverse = "refund*|chargeback*|dispute*|voided|reversed|reversal|returned|cancel*|fail*|decline*|reject*|error|erstatt*|\
+                   retour|storno*|rückgabe*|ablehnung*";
+    has_any(adverse, &name) && !has_any("refundable|policy|url", &name)
 }
 
 pub(super) fn says_cents(name: &str) -> bool {

@@ -1,7 +1,8 @@
 //! The built-in profiles: what the exports of Stripe, PayPal, Adyen and Wise do not say about themselves.
 
-use super::text::{plain, position};
+use super::text::{has_any, plain, position};
 use crate::error::Error;
+use crate::finding::PassedOverAs;
 use crate::meaning::Meaning;
 use crate::options::{DateOrder, Options};
 use crate::role::Role;
@@ -31,8 +32,8 @@ pub(super) struct Profile {
     pub(super) infers_sign: bool,
     /// The column with the amount of a chargeback, if the amount column is empty for those.
     chargeback_amount: &'static str,
-    /// The text of a fee, in any language, ends with the ID in its first column.
-    has_ids_in_fees: bool,
+    /// The ID in the first column begins with the kind of the line, and the text of a fee ends with it in any language.
+    has_typed_ids: bool,
 }
 
 pub(super) const GENERIC: Profile = Profile {
@@ -48,8 +49,13 @@ pub(super) const GENERIC: Profile = Profile {
     is_unsigned: false,
     infers_sign: false,
     chargeback_amount: "",
-    has_ids_in_fees: false,
+    has_typed_ids: false,
 };
+
+const STRIPE_TYPES: &[(&str, Meaning)] = &[
+    ("tax|contribution|climate order purchase|climate order refund", Meaning::Fee),
+    ("topup reversal|payout reversal|payout cancel|payout failure", Meaning::Payout),
+];
 
 const ADYEN_TYPES: &[(&str, Meaning)] = &[
     ("invoice deduction|manual corrected|payment cost|settle cost", Meaning::Fee),
@@ -64,6 +70,7 @@ const PROFILES: [Profile; 9] = [
         signature: &["id", "amount", "amount refunded", "currency", "status"],
         columns: &[
             (Role::Key, "id"),
+            (Role::Key, "description"),
             (Role::Status, "status"),
             (Role::Status, "captured"),
             (Role::Status, "dispute status"),
@@ -79,22 +86,23 @@ const PROFILES: [Profile; 9] = [
         provider: "stripe",
         name: "Stripe balance report",
         signature: &["balance transaction id", "gross", "reporting category"],
-        columns: &[(Role::Key, "charge id|source id|description")],
-        meanings: &[("tax", Meaning::Fee), ("topup reversal|payout reversal", Meaning::Payout)],
+        columns: &[(Role::Key, "charge id|source id"), (Role::Key, "description")],
+        meanings: STRIPE_TYPES,
         ..GENERIC
     },
     Profile {
         provider: "stripe",
         name: "Stripe balance history",
         signature: &["id", "type", "source", "amount", "fee", "net"],
-        columns: &[(Role::Key, "source")],
+        columns: &[(Role::Key, "source"), (Role::Key, "description")],
+        meanings: STRIPE_TYPES,
         ..GENERIC
     },
     Profile {
         provider: "paypal",
         name: "PayPal settlement or transaction report",
         signature: &["ch", "transaction event code", "gross transaction amount"],
-        columns: &[(Role::Key, "invoice id")],
+        columns: &[(Role::Key, "invoice id"), (Role::Key, "custom field")],
         ignored: "ch",
         meanings: &[
             ("s|t00*", Meaning::Booked),
@@ -116,16 +124,23 @@ const PROFILES: [Profile; 9] = [
         provider: "paypal",
         name: "PayPal activity",
         signature: &[
-            "time zone|zeitzone|fuseau horaire|fuso orario",
-            "gross|brutto|avant commission|lordo",
-            "transaction id|transaktionscode|numéro de transaction|codice transazione",
+            "time zone|zeitzone|fuseau horaire|fuso orario|zona horaria|tijdzone",
+            "gross|brutto|avant commission|lordo|bruto",
+            "transaction id|transaktionscode|numéro de transaction|codice transazione|id de transacción|transactiereferentie",
         ],
-        columns: &[(
-            Role::Key,
-            "invoice number|rechnungsnummer|numéro de facture|transaction id|transaktionscode|codice transazione",
-        )],
+        columns: &[
+            (Role::Key, "invoice number|invoice id|rechnungsnummer|numéro de facture|número de factura|factuurnummer"),
+            (Role::Key, "custom number"),
+            (
+                Role::Key,
+                "transaction id|transaktionscode|numéro de transaction|codice transazione|id de transacción|transactiereferentie",
+            ),
+            // The monthly statement has its types in the description.
+            (Role::Type, "type|typ|tipo|description|beschreibung"),
+        ],
         meanings: &[(
-            "bank deposit to pp account|general credit card deposit|allgemeine abbuchung|approvisionnement pour virement électronique",
+            "bank deposit to pp account|general credit card deposit|allgemeine abbuchung|approvisionnement pour virement électronique|\
+             virement standard|retirada general|algemene opname",
             Meaning::Payout,
         )],
         ..GENERIC
@@ -157,8 +172,13 @@ const PROFILES: [Profile; 9] = [
         provider: "wise",
         name: "Wise statement",
         signature: &["transfer wise id", "amount", "currency"],
-        columns: &[(Role::Key, "payment reference"), (Role::Fee, "total fees")],
-        has_ids_in_fees: true,
+        columns: &[
+            (Role::Key, "payment reference"),
+            (Role::Fee, "total fees"),
+            (Role::OriginalAmount, "exchange to amount"),
+            (Role::OriginalCurrency, "exchange to"),
+        ],
+        has_typed_ids: true,
         date_order: Some(DateOrder::Dmy),
         infers_sign: true,
         ..GENERIC
@@ -174,6 +194,8 @@ const PROFILES: [Profile; 9] = [
             (Role::OriginalAmount, "source amount after fees|ausgangsbetrag nach gebühren"),
             (Role::OriginalCurrency, "source currency|ausgangswährung"),
         ],
+        // The transfer came back, also if it was a refund.
+        meanings: &[("refunded", Meaning::Reversed)],
         infers_sign: true,
         ..GENERIC
     },
@@ -210,14 +232,25 @@ impl Profile {
         find(header, self.chargeback_amount).filter(|_| !self.chargeback_amount.is_empty())
     }
 
-    pub(super) fn is_a_fee(&self, row: &Row) -> bool {
+    /// Recognizes a line of the account itself in an export without types.
+    pub(super) fn own_line(&self, row: &Row) -> Option<PassedOverAs> {
+        let id = Some(row.cell(0)).filter(|_| self.has_typed_ids)?;
         let names_the_id =
-            |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, id)| id.contains('-') && row.cell(0).ends_with(id));
-        self.has_ids_in_fees && row.filled().any(names_the_id)
+            |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, own)| own.contains('-') && id.ends_with(own));
+        match id.split_once('-')?.0 {
+            _ if row.filled().any(names_the_id) => Some(PassedOverAs::Fee),
+            "FEE" | "BALANCE_CASHBACK" | "BALANCE_INTEREST" => Some(PassedOverAs::Fee),
+            "BALANCE" => Some(PassedOverAs::Internal),
+            _ => None,
+        }
     }
 
     /// The columns of the header that it gives this role.
     pub(super) fn columns(&self, header: &Row, role: Role) -> Vec<usize> {
-        self.columns.iter().filter(|(own, _)| *own == role).filter_map(|(_, names)| find(header, names)).collect()
+        let named = self.columns.iter().filter(|(own, _)| *own == role).filter_map(|(_, names)| find(header, names));
+        let has_metadata = role == Role::Key && self.provider == "stripe";
+        let metadata =
+            (0..header.cells.len()).filter(|column| has_metadata && has_any("metadata", &plain(header.cell(*column))));
+        named.chain(metadata).collect()
     }
 }

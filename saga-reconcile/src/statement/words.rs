@@ -4,12 +4,12 @@ use super::text::{has_any, is_among, plain};
 use crate::meaning::Meaning;
 
 const BOOKED: &str = "paid|paidout|captured|settled|confirmed|succeeded|success|successful|complete|completed|booked|posted|cleared|processed|approved|executed|\
-                      done|ok|won|gebucht|abgeschlossen|bezahlt|ausgeführt|erfolgreich|terminé|payé|réussi|effectué|completato|\
+                      done|ok|won|book|acsc|gebucht|abgeschlossen|bezahlt|ausgeführt|erfolgreich|terminé|payé|réussi|effectué|completato|\
                       completata|approvato|pagato|completado|pagado|voltooid|geboekt|betaald";
-const FAILED: &str = "failed|failure|declined|denied|refused|rejected|cancelled|canceled|void|voided|expired|error|blocked|\
+const FAILED: &str = "failed|failure|rjct|declined|denied|refused|rejected|cancelled|canceled|void|voided|expired|error|blocked|\
                       reverted|abandoned|unpaid|unsuccessful|fehlgeschlagen|abgelehnt|storniert|abgebrochen|refusé|annulé|échoué|\
                       rifiutato|annullato|fallito|rechazado|cancelado|fallido|mislukt|geweigerd|geannuleerd";
-const PENDING: &str = "pending|processing|open|created|initiated|scheduled|uncaptured|incomplete|unclaimed|held|hold|progress|\
+const PENDING: &str = "pending|pdng|processing|open|created|initiated|scheduled|uncaptured|incomplete|unclaimed|held|hold|progress|\
                        requires|information|memo|vorgemerkt|ausstehend|offen|attente|sospeso|pendiente";
 const AUTHORIZED: &str =
     "authorized|authorised|authorization|authorisation|preauthorization|autorisierung|autorisation";
@@ -25,10 +25,10 @@ const REVERSAL: &str = "reversal|reversed|return|returned|storno|stornierung|rü
                         rueckueberweisung|rücklastschrift|ruecklastschrift|retoure|retour|\
                         rückbelastung|rueckbelastung|rückgabe|rueckgabe|rejet|impayé|annulation";
 const FEE: &str = "fee|fees|cost|costs|commission|interest|*gebühr|*gebühren|*gebuehr|*gebuehren|*entgelt|*entgelte|entgeltabschluss|\
-                   abschluss|kontoabrechnung|zinsen|frais|commissione|comisión|kosten|bijdrage|rente";
+                   abschluss|kontoabrechnung|zinsen|frais|commissione|comisión|kosten|bijdrage|rente|commissioni|kontoführung";
 const INTEREST: &str = "interest|zinsen|habenzinsen|rente";
 const PAYOUT: &str = "payout|payouts|withdrawal|topup|auszahlung";
-const INTERNAL: &str = "conversion|exchange|neutral|reserve|reserved|hold|währungsumrechnung|conversione";
+const INTERNAL: &str = "conversion|exchange|neutral|reserve|reserved|hold|release|währungsumrechnung|conversione";
 const PAYMENT: &str = "payment|charge|sale|purchase|transfer|deposit|credit|debit|card|*zahlung|gutschrift|*lastschrift|\
                        *überweisung|*ueberweisung|paiement|pagamento|pago|betaling";
 
@@ -37,7 +37,7 @@ const DIRECTIONS: [(&str, &str); 9] = [
     ("h", "s"),
     ("cr", "dr|db"),
     ("crdt", "dbit"),
-    ("credit|crédit|accredito", "debit|débit|debet|addebito"),
+    ("credit|crédit|crédito|accredito", "debit|débit|débito|debet|addebito|cargo"),
     ("haben|gutschrift|eingang", "soll|belastung|ausgang"),
     ("bij", "af"),
     ("in|incoming|inbound", "out|outgoing|outbound"),
@@ -49,6 +49,9 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
     let text = plain(cell);
     let count = |list| text.split(' ').filter(|word| is_among(list, word)).count();
     let lists = [BOOKED, FAILED, PENDING, AUTHORIZED, REFUNDED, REVERSED, PARTLY, FILLERS];
+    if text.strip_prefix("not ").is_some_and(|rest| is_among(BOOKED, rest.trim_start_matches("yet "))) {
+        return Some(Meaning::Pending);
+    }
     if text == "partial refund" {
         return Some(Meaning::PartlyRefunded);
     }
@@ -66,15 +69,36 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
     })
 }
 
-pub(super) fn is_unset(cell: &str) -> bool {
+fn is_false(cell: &str) -> bool {
     is_among("false|no|n|nein|falsch|non", &cell.to_lowercase())
+}
+
+/// Whether the cell says that there is nothing.
+pub(super) fn is_unset(cell: &str) -> bool {
+    is_false(cell) || is_among("none|null|n a|na", &plain(cell)) || cell.chars().all(|it| "0-.,".contains(it))
+}
+
+/// The meaning of a title above lines, or of the name of a sheet, such as `Pending transactions`.
+pub(super) fn title(cell: &str) -> Option<Meaning> {
+    let text = plain(cell);
+    let is_filler = |word: &&str| is_among("transactions|payments|transfers|charges|items|umsätze|zahlungen", word);
+    match text.split(' ').filter(|word| !is_filler(word)).collect::<Vec<_>>()[..] {
+        [word] if is_among(FAILED, word) => Some(Meaning::Failed),
+        [word] if is_among("pending|vorgemerkt*|ausstehend*|authorizations|authorisations", word) => {
+            Some(Meaning::Pending)
+        }
+        [word] if is_among("refunds|chargebacks|disputes|returns|*erstattungen|rücklastschriften", word) => {
+            Some(Meaning::Refund)
+        }
+        _ => None,
+    }
 }
 
 /// The meaning of `true` or `false` in a column whose name is a status, such as `Captured` or `Refunded`.
 pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
     let cell = cell.to_lowercase();
     let is_set = is_among("true|yes|y|ja|wahr|oui", &cell);
-    if !is_set && !is_unset(&cell) {
+    if !is_set && !is_false(&cell) {
         return None;
     }
     let name = plain(name);
@@ -90,17 +114,21 @@ pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
 pub(super) fn kind(cell: &str) -> Option<Meaning> {
     let text = plain(cell);
     let has = |list| has_any(list, &text);
+    // `Chargeback fee` is a fee, and `Chargeback and fee` is not.
+    let is_combined =
+        (has(REFUND) || has(REVERSAL)) && (cell.contains(['+', '&']) || has("and|with|plus|of|und|mit|inkl|zzgl"));
     Some(match text.as_str() {
-        _ if has(FEE) && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
+        _ if has(FEE) && !is_combined && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
         // The money is gone until the hold is released.
         _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
-        _ if has(INTERNAL) => Meaning::Internal,
-        _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,
+        _ if has(INTERNAL) && !has(REFUND) || has("void") && has(AUTHORIZED) => Meaning::Internal,
+        _ if text.starts_with("sent for") || text == "received" || has("pending|request") => Meaning::Pending,
         // Stripe takes back a payment that has failed with this type.
         "payment failure refund" => Meaning::Refund,
         _ if has(REFUND) && (has(REVERSAL) || has(FAILED) || has("won")) => Meaning::RefundReturned,
         _ if has(REFUND) => Meaning::Refund,
         _ if has(REVERSAL) => Meaning::Reversal,
+        _ if has("void|voided") => Meaning::Void,
         _ if has(FAILED) => Meaning::Failure,
         _ if has(AUTHORIZED) && !has(PAYMENT) => Meaning::Pending,
         _ if has(PAYOUT) => Meaning::Payout,
@@ -134,7 +162,9 @@ pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool)
     }
     texts.iter().find_map(|text| {
         let starts_with = |list| text.split(' ').take(3).any(|word| is_among(list, word));
-        match starts_with(FEE) || text.starts_with("wise charges for") || text.starts_with("service charge") {
+        match starts_with(FEE)
+            || ["wise charges for", "service charge", "bank charge"].iter().any(|it| text.starts_with(it))
+        {
             _ if !is_debit => is_among(INTEREST, text).then_some(Meaning::Fee),
             true => Some(Meaning::Fee),
             false => starts_with("payout|payouts|auszahlung").then_some(Meaning::Payout),

@@ -141,9 +141,9 @@ fn what_has_two_readings_is_asked_and_the_answer_settles_it() {
         ("date;key;amount;one;two\n2026-03-01;{a};1;EUR;JPY", Setting::CurrencyColumn, "two", "a 1 JPY"),
         ("date;key;amount;status\n2026-03-01;{a};1 EUR;Issued", Setting::Meaning, "issued=booked", "a 1.00 EUR"),
         (
-            "date;key;amount;status\n2026-03-01;{a};1 EUR;not paid",
+            "date;key;amount;status\n2026-03-01;{a};1 EUR;barely paid",
             Setting::Meaning,
-            "Not Paid=failed",
+            "Barely Paid=failed",
             "a 1.00 EUR unbooked",
         ),
         (
