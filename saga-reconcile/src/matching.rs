@@ -58,8 +58,8 @@ fn reference(details: &EffectDetails, by: &Match) -> Option<String> {
 
 /// The amount of a line that is compared with this effect: one that equals its amount, or else one in its currency.
 fn amount_for<'a>(booking: &'a Booking, effect: &Effect) -> Option<&'a Money> {
-    let (own, all) =
-        (effect.amount.as_ref().map(Money::of), [&booking.amount, &booking.original, &booking.without_fee]);
+    let own = effect.amount.as_ref().map(Money::of);
+    let all = [&booking.amount, &booking.original, &booking.without_fee];
     let find = |fits: fn(&Money, &Money) -> bool| {
         all.into_iter().flatten().find(|it| own.as_ref().is_some_and(|own| fits(it, own)))
     };

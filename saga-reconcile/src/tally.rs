@@ -98,6 +98,9 @@ pub(crate) struct Tally {
     /// The voids, which are refunds unless they cancel only an authorization.
     voids: (i64, Vec<Money>),
     has_negative_void: bool,
+    has_empty_void: bool,
+    /// The day of the previous line, if that is an authorization.
+    authorized: Option<Option<Timestamp>>,
     /// The parts that payments list as refunded, less the refunds that have lines.
     unlisted_refunds: Vec<Money>,
 }
@@ -115,8 +118,11 @@ impl Tally {
             self.places.push(line.place);
         }
         let earliest = |known: Option<Timestamp>| known.into_iter().chain(line.at).min();
+        let is_authorization = line.movement == Movement::Nothing && line.entry == Entry::Pending;
+        let authorized = std::mem::replace(&mut self.authorized, is_authorization.then_some(line.at));
         let mut sums = &mut self.net;
         match line.movement {
+            _ if line.entry == Entry::Void && authorized.is_some_and(|day| day <= line.at) => return,
             Movement::Nothing => {
                 self.last_failure = self.last_failure.max(line.at.filter(|_| line.entry == Entry::Failed));
                 return self.unbooked = Some(line.entry);
@@ -125,6 +131,7 @@ impl Tally {
             Movement::Void | Movement::Refund if line.entry == Entry::Void => {
                 self.has_negative_void |= line.movement == Movement::Refund;
                 self.voids.0 += 1;
+                self.has_empty_void |= line.amount.as_ref().is_some_and(|amount| amount.units == 0);
                 return line.amount.iter().for_each(|amount| add_to(&mut self.voids.1, amount.abs().times(-1)));
             }
             Movement::Return => self.returns += 1,
@@ -169,7 +176,14 @@ impl Tally {
         }
         if self.payments > 0 || self.has_negative_void && self.unbooked != Some(Entry::Pending) {
             self.refunds += self.voids.0;
-            self.voids.1.drain(..).for_each(|sum| add_to(&mut self.net, sum));
+            for sum in self.voids.1.drain(..) {
+                add_to(&mut self.unlisted_refunds, sum.clone());
+                add_to(&mut self.net, sum);
+            }
+            // A void without an amount cancels all of the payment.
+            if let Some(paid) = self.paid.as_ref().filter(|_| self.has_empty_void) {
+                add_to(&mut self.net, paid.times(-1));
+            }
         }
         for rest in self.unlisted_refunds.drain(..).filter(|rest| rest.units > 0) {
             self.refunds += 1;

@@ -48,6 +48,9 @@ async fn a_fee_of_an_effect_is_no_difference_and_hides_none() {
         ("{a},-29.00,Payment hold;{a},29.00,Payment release", AGREES),
         ("Refund to Erna,-30.00,Withdrawal", DIFFERS),
         ("{u},45.00,Withdrawal", ASKS),
+        ("{u},45.00,Payment request", ASKS),
+        ("{u},45.00,Funds release;,-1.00,fee;{a},-5.00,Refund;{a},5.00,Refund failure", DIFFERS),
+        ("{a},-10.00,Refund shipping cost", DIFFERS),
     ];
     assert_exits(&shop, cases.map(|(lines, code)| (typed(lines), code)));
     shop.statement(&typed("{a},30.00,Application fee"));
@@ -59,6 +62,10 @@ async fn a_fee_of_an_effect_is_no_difference_and_hides_none() {
 async fn the_stages_of_a_payment_count_once() {
     let cases = [
         ("{a},30.00,Void", DIFFERS),
+        ("{a},0.00,Void", DIFFERS),
+        ("{a},-30.00,Void of authorized payment", DIFFERS),
+        ("{u},45.00,Sale;{u},45.00,Void declined", DIFFERS),
+        ("{u},45.00,Authorization;{u},45.00,Void;{u},45.00,Sale", DIFFERS),
         ("{a},-5.00,Void of Authorization", AGREES),
         ("{u},45.00,Sale;{u},45.00,Void", AGREES),
         ("{u},45.00,Authorization;{u}:undo,45.00,Void", AGREES),
@@ -77,9 +84,16 @@ async fn titles_and_ignored_columns_cannot_hide_a_failure() {
     let cases = [
         (below("Page 2"), AGREES),
         (below("Pending transactions"), DIFFERS),
+        (below("Declined card payments (1)\nAcme Ltd\nPage 2"), DIFFERS),
+        (below("Pending transactions\nPosted transactions, May 2021"), AGREES),
+        (below("Payments & Refunds"), AGREES),
+        (format!("Refunds: 1\nPending,0.00\n{}", below("")), AGREES),
+        (below("Pending transactions are not included"), AGREES),
         (below("Refunds\ndate,key,amount EUR"), DIFFERS),
         (below("date,key,amount USD"), ASKS),
-        (beside("Error code", "0"), AGREES),
+        (beside("Error code,Failure reason,Error,Refund status", "0,-,No error,Not refunded"), AGREES),
+        (beside("Salutation,Return URL,Captured", "Dr.,https://shop.example/return,1"), AGREES),
+        ("date,key,amount EUR,original amount,original currency\n{0},{a},20,30,EUR".to_owned(), DIFFERS),
         (beside("Failure code", "insufficient_funds"), ASKS),
         (beside("Refund status", "succeeded"), ASKS),
         (beside("Response code", "05"), ASKS),
@@ -141,4 +155,14 @@ async fn a_bank_file_has_reversals_and_amounts_before_a_conversion() {
         (ofx, ASKS),
     ];
     assert_exits(&shop, cases);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_key_column_is_found_by_cut_keys_and_by_the_previous_file() {
+    let shop = shop().await;
+    shop.statement(&format!("date,ref,note,amount EUR\n{{0}},{},x,30", &shop.keys["a"][..35]));
+    std::fs::write(shop.folder.path().join("fees.csv"), format!("date,ref,note,amount EUR\n{},,Fee,-1", shop.day(1)))
+        .unwrap();
+    let (code, printed, why) = shop.reconcile(&["fees.csv"]);
+    assert_eq!(code, AGREES, "{printed}{why}");
 }

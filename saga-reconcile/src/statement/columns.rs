@@ -209,9 +209,11 @@ impl Finder<'_> {
         }
         let found: Vec<_> = self.rows.iter().flat_map(|row| key::in_row(row, &self.options.step)).collect();
         let holding = self.free(|column| found.iter().any(|found| found.columns.contains(&column)));
+        let cut = || self.free(|column| self.cells(column).any(key::is_cut));
         match (holding.is_empty(), self.named(Name::Key)) {
             (false, _) => Ok(holding),
             (true, named) if named.len() == 1 => Ok(named),
+            _ if let [column] = cut()[..] => Ok(vec![column]),
             _ => {
                 let text = "no column has an effect key in its first rows, so the column that refers to the effects is unknown";
                 Err(self.ask(Setting::KeyColumn, text, &self.free(|_| true), None))
@@ -301,8 +303,8 @@ impl Finder<'_> {
     fn direction(&self) -> Vec<usize> {
         let by_values = |column: usize| {
             let has = |meaning| self.cells(column).any(|cell| words::direction(cell) == Some(meaning));
-            let is_certain =
-                has(Meaning::Credit) && has(Meaning::Debit) || self.cells(column).all(|cell| cell.len() > 2);
+            let is_certain = has(Meaning::Credit) && has(Meaning::Debit)
+                || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
             let fits = |cell: &str| words::direction(cell).is_some();
             !names::is_unrelated(self.header(column))
                 && self.holds(column, fits)

@@ -52,6 +52,14 @@ fn has_two_decimals(cell: &str) -> bool {
     })
 }
 
+/// Whether a value in an adverse column says that nothing has happened, as `-`, `No error` and `Not refunded` do.
+fn denies(name: &str, cell: &str) -> bool {
+    let text = plain(cell);
+    words::is_unset(cell)
+        || text.split_once(' ').is_some_and(|(first, rest)| ["no", "not"].contains(&first) && names::is_adverse(rest))
+        || names::is_about_a_failure(name) && words::status(cell) == Some(Meaning::Booked)
+}
+
 impl<'a> Watch<'a> {
     pub(super) fn new(columns: &'a Columns, sample: &[Row], options: &'a Options) -> Watch<'a> {
         let watched = |column: usize| {
@@ -87,7 +95,8 @@ impl<'a> Watch<'a> {
         for watched in &mut self.watched {
             let cell = row.cell(watched.column);
             if !cell.is_empty() && watched.last.0 != cell {
-                let may_be_a_word = cell.len() <= LONGEST_VALUE && !cell.contains(|it: char| it.is_ascii_digit());
+                let may_be_a_word =
+                    cell.len() <= LONGEST_VALUE && !cell.contains(|it: char| it.is_ascii_digit() || it == '/');
                 // In a free text, only a single word counts as a type.
                 let kind = || words::kind(cell).filter(|_| watched.kind == Some(Name::Type) || !cell.contains(' '));
                 watched.last = (cell.to_owned(), may_be_a_word.then(|| words::status(cell).or_else(kind)).flatten());
@@ -143,6 +152,9 @@ impl<'a> Watch<'a> {
                 };
             }
         }
+        if watched.is_adverse && denies(self.columns.header.cell(watched.column), cell) {
+            return None;
+        }
         if watched.may_be_direction && words::direction(cell) == Some(Meaning::Debit) {
             return unless_named(Role::Direction).filter(|_| !is_debit);
         }
@@ -155,7 +167,7 @@ impl<'a> Watch<'a> {
             }
             Some(Meaning::Refund | Meaning::Reversal) if !is_refunded => unless_named(Role::Type),
             Some(Meaning::RefundReturned) if booking.entry != Entry::RefundReturned => unless_named(Role::Type),
-            _ if watched.is_adverse && !is_refunded && !words::is_unset(cell) => unless_named(Role::Status),
+            _ if watched.is_adverse && !is_refunded => unless_named(Role::Status),
             None if watched.is_status && has_no_status && !watched.is_adverse => unless_named(Role::Status),
             _ => None,
         }

@@ -125,6 +125,11 @@ pub(crate) fn fragments(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
+/// Whether a text has the beginning of a long key, and not a whole UUID, which may be any ID.
+pub(super) fn is_cut(text: &str) -> bool {
+    fragments(text).any(|fragment| fragment.len() != RUN.len())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

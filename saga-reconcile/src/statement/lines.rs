@@ -59,15 +59,13 @@ fn passed_over(why: PassedOverAs) -> Line {
 
 impl<'a> Lines<'a> {
     pub(super) fn new(source: &'a Source, columns: &'a Columns, sample: &[Row], options: &'a Options) -> Lines<'a> {
-        let mut meanings = MeaningReader::new(columns, options);
-        meanings.begin_section(&source.sheet().unwrap_or_default());
         Lines {
             source,
             columns,
             options,
             amounts: AmountReader::new(source, columns, options),
             days: DayReader::new(source, columns, options),
-            meanings,
+            meanings: MeaningReader::new(columns, options, &source.sheet().unwrap_or_default()),
             watch: Watch::new(columns, sample, options),
             texts: (0..columns.roles.len()).filter(|it| !names::is_about_the_party(columns.header.cell(*it))).collect(),
             other_header: None,
@@ -78,7 +76,9 @@ impl<'a> Lines<'a> {
     pub(super) fn read(&mut self, row: &Row) -> Result<Line, Error> {
         let columns = self.columns;
         let found = key::in_row(row, &self.options.step);
-        self.follow_sections(row, !found.is_empty())?;
+        if found.is_empty() {
+            self.follow_sections(row);
+        }
         match row.line.cmp(&columns.header.line) {
             std::cmp::Ordering::Less => return Ok(passed_over(PassedOverAs::Title)),
             std::cmp::Ordering::Equal => return Ok(Line::Header),
@@ -112,6 +112,11 @@ impl<'a> Lines<'a> {
         {
             return Ok(passed_over(why));
         }
+        if let Some(line) = self.other_header.filter(|line| has_a_reference && *line < row.line) {
+            let why = "another table with other columns begins here: save each table as a file, and give all of them";
+            return Err(Error::line(line, why));
+        }
+        self.meanings.note_booking();
         let is_unbooked = meanings.is_unbooked() || has_no_amount && meanings.has(Meaning::Failure);
         let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
         if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
@@ -130,7 +135,7 @@ impl<'a> Lines<'a> {
             let why = format!("column `{}` has no amount: fill it in, or remove the line", columns.name(column));
             return Err(Error::line(row.line, why));
         }
-        if units == Some(0) && !is_unbooked && !meanings.has(Meaning::Refund) {
+        if units == Some(0) && !is_unbooked && !meanings.has(Meaning::Refund) && !meanings.has(Meaning::Void) {
             if has_a_reference {
                 self.watch.check_zero(row)?;
             }
@@ -150,24 +155,17 @@ impl<'a> Lines<'a> {
         Ok(Line::Booking(Box::new(self.interpret(row, booking, day, amounts, meanings))))
     }
 
-    /// Notes a title or a header in the middle of the file, because it changes what the lines below it mean.
-    fn follow_sections(&mut self, row: &Row, has_a_key: bool) -> Result<(), Error> {
-        if has_a_key {
-            let why = "another table with other columns begins here: save each table as a file, and give all of them";
-            return self.other_header.map_or(Ok(()), |line| Err(Error::line(line, why)));
+    /// Notes a title or a header among the lines, because it changes what the lines below it mean.
+    fn follow_sections(&mut self, row: &Row) {
+        let (columns, filled) = (self.columns, row.filled().count());
+        let is_above = row.line < columns.header.line;
+        if filled == 1 || filled == 2 && !is_above && self.amounts.cells(row).next().is_none() {
+            row.filled().take(1).for_each(|title| self.meanings.begin_section(title));
+        } else if row.filled().eq(columns.header.filled()) {
+            self.other_header = None;
+        } else if !is_above && columns.profile.record.is_none() && columns.is_renamed_by(row) {
+            self.other_header = Some(row.line);
         }
-        let mut filled = row.filled();
-        match (filled.next(), filled.next()) {
-            // The page number is no title.
-            (Some(title), None) if !title.contains(|it: char| it.is_ascii_digit()) => {
-                self.meanings.begin_section(title)
-            }
-            _ if row.line <= self.columns.header.line || self.columns.profile.record.is_some() => {}
-            _ if row.filled().eq(self.columns.header.filled()) => self.other_header = None,
-            _ if self.columns.is_renamed_by(row) => self.other_header = Some(row.line),
-            _ => {}
-        }
-        Ok(())
     }
 
     /// A fee, a payout or an internal transfer. `booking` is there if the line may refer to an effect.
@@ -219,7 +217,8 @@ impl<'a> Lines<'a> {
             let sign = if is_inverted { -1 } else { 1 };
             booking.without_fee = self.amounts.without_fee(row, &amount).map(|amount| amount.times(sign));
             let amount = amount.times(sign);
-            booking.original = self.amounts.original(row).map(|original| original.times(amount.units.signum()));
+            let original = self.amounts.original(row).filter(|original| original.currency != amount.currency);
+            booking.original = original.map(|original| original.times(amount.units.signum()));
             booking.is_signed =
                 is_signed || has(Meaning::Credit) || has(Meaning::Debit) || self.source.is_bank_format();
             (booking.amount, booking.refunded) = (Some(amount), refunded);

@@ -37,28 +37,42 @@ pub(super) struct MeaningReader<'a> {
     options: &'a Options,
     /// Each column with its role, its last value and the meaning of that.
     read: Vec<(usize, Role, String, Option<Meaning>)>,
+    /// What the name of the sheet says about its lines.
+    sheet: Option<Meaning>,
     /// What the latest title says about the lines below it.
     section: Option<Meaning>,
+    section_has_bookings: bool,
 }
 
 impl<'a> MeaningReader<'a> {
-    pub(super) fn new(columns: &'a Columns, options: &'a Options) -> MeaningReader<'a> {
+    pub(super) fn new(columns: &'a Columns, options: &'a Options, sheet: &str) -> MeaningReader<'a> {
         let of = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
         MeaningReader {
             columns,
             options,
             read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(of).collect(),
+            sheet: of_title(sheet, options),
             section: None,
+            section_has_bookings: false,
         }
     }
 
-    /// Begins a section with this title, such as the name of a sheet.
+    /// Takes a line that may be a title. A page number, or an address below a title, does not end its section.
     pub(super) fn begin_section(&mut self, title: &str) {
-        self.section = of_user(title, self.options).or_else(|| words::title(title));
+        let meaning = of_title(title, self.options);
+        if meaning.is_some() || words::is_a_title(title) || self.section_has_bookings && !words::is_a_page_number(title)
+        {
+            (self.section, self.section_has_bookings) = (meaning, false);
+        }
+    }
+
+    pub(super) fn note_booking(&mut self) {
+        self.section_has_bookings = true;
     }
 
     pub(super) fn read(&mut self, row: &Row) -> Meanings {
-        let mut meanings = Meanings { all: Vec::from_iter(self.section), ..Meanings::default() };
+        let mut meanings = Meanings::default();
+        let mut section = self.section.or(self.sheet);
         for (column, role, last, meaning) in &mut self.read {
             let cell = row.cell(*column);
             if cell.is_empty() {
@@ -72,6 +86,9 @@ impl<'a> MeaningReader<'a> {
             }
             if last != cell {
                 (*last, *meaning) = (cell.to_owned(), meaning_of(cell, *column, *role, self.columns, self.options));
+            }
+            if *role == Role::Status && meaning.is_some() {
+                section = section.filter(|section| *section == Meaning::Refund);
             }
             let ask = || Some(question(row, *column, *role, self.columns));
             match (*meaning, *role) {
@@ -88,14 +105,23 @@ impl<'a> MeaningReader<'a> {
                     meanings.unknown_type = ask();
                 }
                 (Some(meaning), _) => meanings.all.push(meaning),
-                (None, Role::Type) => meanings.unknown_type = ask(),
+                (None, Role::Type) if !words::is_a_request(cell) => meanings.unknown_type = ask(),
                 (None, _) => meanings.unknown = ask(),
             }
         }
+        // `Voided` is no failure of the void itself.
+        if meanings.has(Meaning::Void) && self.columns.cell(row, Role::Status).eq_ignore_ascii_case("voided") {
+            meanings.all.retain(|meaning| *meaning != Meaning::Failed);
+        }
+        meanings.all.extend(section);
         let first_word = self.columns.cell(row, Role::Key).split([' ', ':']).next().unwrap_or_default();
         meanings.all.extend(first_word.eq_ignore_ascii_case("pending").then_some(Meaning::Pending));
         meanings
     }
+}
+
+fn of_title(title: &str, options: &Options) -> Option<Meaning> {
+    of_user(title, options).filter(|_| !title.is_empty()).or_else(|| words::title(title))
 }
 
 fn of_user(cell: &str, options: &Options) -> Option<Meaning> {

@@ -94,7 +94,8 @@ const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commis
                      secure|trace|review|protection|card|funding|method|counterparty|billing|*gebühr|*gebühren|saldo|*saldo|\
                      kontostand|guthaben|*kurs|*kosten|rabatt|ursprungsbetrag|auslagenersatz|solde|tva|frais|assurance|adresse|\
                      tariffa|commissione|imposte|spese|assicurazione|sconto|cambio|indirizzo|controparte|\
-                     fatturazione|carta|oorspr|koers";
+                     fatturazione|carta|oorspr|koers|comisión|neto|salutation|anrede|metadata|fulfillment|fulfilment|\
+                     delivery|subscription";
 
 const MONEY: &str = "amount|gross|*betrag|montant|importe|importo|bedrag";
 
@@ -153,7 +154,12 @@ pub(super) fn is_adverse(name: &str) -> bool {
     let name = plain(name);
     let adverse = "refund*|chargeback*|dispute*|voided|reversed|reversal|returned|cancel*|fail*|decline*|reject*|error|erstatt*|\
                    retour|storno*|rückgabe*|ablehnung*";
-    has_any(adverse, &name) && !has_any("refundable|policy|url", &name)
+    has_any(adverse, &name) && !has_any("refundable|policy|url|deadline|period|until", &name)
+}
+
+/// Whether a success in this adverse column is one of the payment, and not one of its refund.
+pub(super) fn is_about_a_failure(name: &str) -> bool {
+    has_any("fail*|decline*|reject*|error|ablehnung*", &plain(name))
 }
 
 pub(super) fn says_cents(name: &str) -> bool {

@@ -9,6 +9,7 @@ use crate::finding::{Money, PassedOver, PassedOverAs};
 use crate::options::Options;
 use crate::progress::{Progress, Stage};
 use crate::role::Role;
+use crate::setting::Setting;
 use crate::source::{Row, Source};
 use crate::spill::Spill;
 use jiff::civil::Date;
@@ -79,7 +80,7 @@ impl Reading<'_> {
         if sample.is_empty() {
             return Err(Error::file("the file is empty: export the statement again"));
         }
-        let columns = Columns::of(&sample, source.is_bank_format(), options)?;
+        let columns = self.columns(&sample, source)?;
         let (mut lines, mut seen) = (Lines::new(source, &columns, &sample, options), Seen::default());
         let declared = source.each(&mut |row| {
             self.position += 1;
@@ -112,6 +113,19 @@ impl Reading<'_> {
         let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
         self.tables.push(Table { layout, signs, lists_refunds: !columns.has_refunded_amounts(), infers_sign });
         Ok(())
+    }
+
+    /// A file without any key, such as one with only fees, has the key column of the one before.
+    fn columns(&self, sample: &[Row], source: &Source) -> Result<Columns, Error> {
+        let find = |options: &Options| Columns::of(sample, source.is_bank_format(), options);
+        match (find(self.options), self.tables.last()) {
+            (Err(Error::Ambiguous(question)), Some(earlier)) if question.setting == Setting::KeyColumn => {
+                let mut options = self.options.clone();
+                options.set(Setting::KeyColumn, &earlier.layout.key_column)?;
+                find(&options).map_err(|_| Error::Ambiguous(question))
+            }
+            (found, _) => found,
+        }
     }
 
     pub(super) fn pass_over(
@@ -167,6 +181,9 @@ impl Reading<'_> {
             let names_a_refund = booking.key.as_ref().is_some_and(Key::is_undo) || booking.has_refund_type;
             let has_chosen_sides = columns.get(Role::Refund).is_some() && self.options.names(Role::Amount);
             self.signs[usize::from(booking.is_negative())] += u64::from(!names_a_refund && !has_chosen_sides);
+        } else if !columns.has_keys && !is_debit && matches!(booking.if_unmatched, Some((PassedOverAs::Payout, _))) {
+            // Some banks call every incoming payment a top-up.
+            self.signs[usize::from(booking.is_negative())] += 1;
         }
         self.currencies.extend(booking.amount.as_ref().map(|amount| amount.currency.clone()));
         self.has_compact_keys |= matches!(booking.key, Some(Key::Compact(_)));

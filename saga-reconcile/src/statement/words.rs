@@ -28,7 +28,7 @@ const FEE: &str = "fee|fees|cost|costs|commission|interest|*gebühr|*gebühren|*
                    abschluss|kontoabrechnung|zinsen|frais|commissione|comisión|kosten|bijdrage|rente|commissioni|kontoführung";
 const INTEREST: &str = "interest|zinsen|habenzinsen|rente";
 const PAYOUT: &str = "payout|payouts|withdrawal|topup|auszahlung";
-const INTERNAL: &str = "conversion|exchange|neutral|reserve|reserved|hold|release|währungsumrechnung|conversione";
+const INTERNAL: &str = "conversion|exchange|neutral|reserve|reserved|hold|währungsumrechnung|conversione";
 const PAYMENT: &str = "payment|charge|sale|purchase|transfer|deposit|credit|debit|card|*zahlung|gutschrift|*lastschrift|\
                        *überweisung|*ueberweisung|paiement|pagamento|pago|betaling";
 
@@ -70,7 +70,7 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
 }
 
 fn is_false(cell: &str) -> bool {
-    is_among("false|no|n|nein|falsch|non", &cell.to_lowercase())
+    is_among("false|no|n|nein|falsch|non|0", &cell.to_lowercase())
 }
 
 /// Whether the cell says that there is nothing.
@@ -78,26 +78,54 @@ pub(super) fn is_unset(cell: &str) -> bool {
     is_false(cell) || is_among("none|null|n a|na", &plain(cell)) || cell.chars().all(|it| "0-.,".contains(it))
 }
 
-/// The meaning of a title above lines, or of the name of a sheet, such as `Pending transactions`.
+/// The meaning of a title above lines, or of the name of a sheet, such as `Pending card payments, April`.
 pub(super) fn title(cell: &str) -> Option<Meaning> {
-    let text = plain(cell);
-    let is_filler = |word: &&str| is_among("transactions|payments|transfers|charges|items|umsätze|zahlungen", word);
-    match text.split(' ').filter(|word| !is_filler(word)).collect::<Vec<_>>()[..] {
-        [word] if is_among(FAILED, word) => Some(Meaning::Failed),
-        [word] if is_among("pending|vorgemerkt*|ausstehend*|authorizations|authorisations", word) => {
-            Some(Meaning::Pending)
-        }
-        [word] if is_among("refunds|chargebacks|disputes|returns|*erstattungen|rücklastschriften", word) => {
-            Some(Meaning::Refund)
-        }
-        _ => None,
+    let of_part = |part: &str| {
+        plain(part).split(' ').take(2).find_map(|word| match word {
+            _ if is_among(FAILED, word) || is_among("declines|failures|fehlgeschlagen*|abgelehnt*|refusé*", word) => {
+                Some(Meaning::Failed)
+            }
+            _ if is_among("pending|vorgemerkt*|ausstehend*|authorizations|authorisations", word) => {
+                Some(Meaning::Pending)
+            }
+            _ => is_among("refunds|chargebacks|disputes|returns|*erstattungen|rücklastschriften", word)
+                .then_some(Meaning::Refund)
+                .or(is_among("returned|refunded|reversed", word).then_some(Meaning::Reversed)),
+        })
+    };
+    // A note, a company, or a line of a summary such as `Refunds: 3`.
+    if has_any(
+        "no|not|are|is|may|excl*|incl*|without|keine|nicht|ohne|inkl*|balance|total|amount|saldo|summe|policy|none|ltd|inc|gmbh",
+        &plain(cell),
+    ) || cell.split_once(':').is_some_and(|(_, value)| !value.contains(char::is_alphabetic) && !value.is_empty())
+    {
+        return None;
     }
+    // `Payments & Refunds` says nothing about a line. A date may have slashes too.
+    let parts = cell.to_lowercase().replace(" and ", "&").replace(" und ", "&");
+    let parts = parts.split(['&', '+', '/']).filter(|part| part.contains(char::is_alphabetic));
+    parts.map(of_part).collect::<Option<Vec<_>>>()?.into_iter().next()
+}
+
+/// Whether a line is a title of bookings of any kind.
+pub(super) fn is_a_title(cell: &str) -> bool {
+    let text = plain(cell);
+    has_any(BOOKED, &text) || has_any("transactions|payments|transfers|charges|payouts|umsätze|zahlungen", &text)
+}
+
+pub(super) fn is_a_page_number(cell: &str) -> bool {
+    plain(cell).split(' ').all(|word| is_among("page|of|seite|von", word) || word.chars().all(|it| it.is_ascii_digit()))
+}
+
+/// A payment request may or may not have been paid.
+pub(super) fn is_a_request(cell: &str) -> bool {
+    has_any("request", &plain(cell))
 }
 
 /// The meaning of `true` or `false` in a column whose name is a status, such as `Captured` or `Refunded`.
 pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
     let cell = cell.to_lowercase();
-    let is_set = is_among("true|yes|y|ja|wahr|oui", &cell);
+    let is_set = is_among("true|yes|y|ja|wahr|oui|1", &cell);
     if !is_set && !is_false(&cell) {
         return None;
     }
@@ -115,20 +143,24 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
     let text = plain(cell);
     let has = |list| has_any(list, &text);
     // `Chargeback fee` is a fee, and `Chargeback and fee` is not.
-    let is_combined =
-        (has(REFUND) || has(REVERSAL)) && (cell.contains(['+', '&']) || has("and|with|plus|of|und|mit|inkl|zzgl"));
+    let is_joined = cell.contains(['+', '&']) || has("and|with|plus|of|und|mit|inkl|zzgl|shipping");
+    let is_combined = is_joined && (has(REFUND) || has(REVERSAL));
+    let is_void = has("void|voided");
     Some(match text.as_str() {
         _ if has(FEE) && !is_combined && !has("payment|paiement|pagamento|incl|including") => Meaning::Fee,
         // The money is gone until the hold is released.
         _ if has("hold") && has("dispute|chargeback") => Meaning::Reversal,
-        _ if has(INTERNAL) && !has(REFUND) || has("void") && has(AUTHORIZED) => Meaning::Internal,
-        _ if text.starts_with("sent for") || text == "received" || has("pending|request") => Meaning::Pending,
+        _ if has(INTERNAL) && !has(REFUND) || is_void && has(AUTHORIZED) && !has(PAYMENT) => Meaning::Internal,
+        "payment release" | "payment review release" => Meaning::Internal,
+        "standard transfer" | "instant transfer" => Meaning::Payout,
+        _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,
+        _ if is_a_request(cell) => return None,
         // Stripe takes back a payment that has failed with this type.
         "payment failure refund" => Meaning::Refund,
         _ if has(REFUND) && (has(REVERSAL) || has(FAILED) || has("won")) => Meaning::RefundReturned,
         _ if has(REFUND) => Meaning::Refund,
         _ if has(REVERSAL) => Meaning::Reversal,
-        _ if has("void|voided") => Meaning::Void,
+        _ if is_void && text.split(' ').filter(|word| is_among(FAILED, word)).count() == 1 => Meaning::Void,
         _ if has(FAILED) => Meaning::Failure,
         _ if has(AUTHORIZED) && !has(PAYMENT) => Meaning::Pending,
         _ if has(PAYOUT) => Meaning::Payout,
@@ -167,7 +199,8 @@ pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool)
         {
             _ if !is_debit => is_among(INTEREST, text).then_some(Meaning::Fee),
             true => Some(Meaning::Fee),
-            false => starts_with("payout|payouts|auszahlung").then_some(Meaning::Payout),
+            false => (starts_with("payout|payouts|auszahlung") || text.contains("to bank account"))
+                .then_some(Meaning::Payout),
         }
     })
 }
