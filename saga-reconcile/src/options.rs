@@ -201,6 +201,12 @@ impl Options {
         self.columns.iter().filter(move |(known, _)| *known == role).map(|(_, name)| name.as_str())
     }
 
+    /// The meaning that the user has given a value.
+    pub(crate) fn meaning(&self, cell: &str) -> Option<Meaning> {
+        let lower = cell.to_lowercase();
+        self.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning)
+    }
+
     pub(crate) fn names(&self, role: Role) -> bool {
         self.columns(Some(role)).next().is_some()
     }

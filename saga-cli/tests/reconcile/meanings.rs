@@ -84,7 +84,7 @@ async fn titles_and_ignored_columns_cannot_hide_a_failure() {
     let cases = [
         (below("Page 2"), AGREES),
         (below("Pending transactions"), DIFFERS),
-        (below("Declined card payments (1)\nAcme Ltd\nPage 2"), DIFFERS),
+        (below("Declined card payments, May (1)\nAcme Ltd\nPage 2"), DIFFERS),
         (below("Pending transactions\nPosted transactions, May 2021"), AGREES),
         (below("Payments & Refunds"), AGREES),
         (format!("Refunds: 1\nPending,0.00\n{}", below("")), AGREES),

@@ -6,6 +6,7 @@ use super::days::DayReader;
 use super::ignored::Watch;
 use super::key::{self, Found};
 use super::meanings::{self, MeaningReader, Meanings};
+use super::sections::Sections;
 use super::{date, names, number, words};
 use crate::booking::{Booking, Entry, Key, Since};
 use crate::error::Error;
@@ -44,6 +45,7 @@ pub(super) struct Lines<'a> {
     pub(super) amounts: AmountReader<'a>,
     pub(super) days: DayReader<'a>,
     meanings: MeaningReader<'a>,
+    sections: Sections<'a>,
     watch: Watch<'a>,
     /// The columns that may say what a line is for.
     texts: Vec<usize>,
@@ -65,7 +67,8 @@ impl<'a> Lines<'a> {
             options,
             amounts: AmountReader::new(source, columns, options),
             days: DayReader::new(source, columns, options),
-            meanings: MeaningReader::new(columns, options, &source.sheet().unwrap_or_default()),
+            meanings: MeaningReader::new(columns, options),
+            sections: Sections::new(source.sheet().as_deref(), options),
             watch: Watch::new(columns, sample, options),
             texts: (0..columns.roles.len()).filter(|it| !names::is_about_the_party(columns.header.cell(*it))).collect(),
             other_header: None,
@@ -87,7 +90,7 @@ impl<'a> Lines<'a> {
             }
             _ => {}
         }
-        let (key, meanings) = (self.key(row, &found)?, self.meanings.read(row));
+        let (key, meanings) = (self.key(row, &found)?, self.meanings.read(row, self.sections.meaning()));
         let cells =
             columns.all(Role::Key).map(|column| row.cell(column)).filter(|cell| key.is_none() && !cell.is_empty());
         let references: Vec<String> = cells.map(|cell| cell.chars().take(LONGEST_REFERENCE).collect()).collect();
@@ -116,7 +119,7 @@ impl<'a> Lines<'a> {
             let why = "another table with other columns begins here: save each table as a file, and give all of them";
             return Err(Error::line(line, why));
         }
-        self.meanings.note_booking();
+        self.sections.note_booking();
         let is_unbooked = meanings.is_unbooked() || has_no_amount && meanings.has(Meaning::Failure);
         let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
         if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
@@ -160,7 +163,7 @@ impl<'a> Lines<'a> {
         let (columns, filled) = (self.columns, row.filled().count());
         let is_above = row.line < columns.header.line;
         if filled == 1 || filled == 2 && !is_above && self.amounts.cells(row).next().is_none() {
-            row.filled().take(1).for_each(|title| self.meanings.begin_section(title));
+            row.filled().take(1).for_each(|title| self.sections.take(title));
         } else if row.filled().eq(columns.header.filled()) {
             self.other_header = None;
         } else if !is_above && columns.profile.record.is_none() && columns.is_renamed_by(row) {

@@ -37,47 +37,26 @@ pub(super) struct MeaningReader<'a> {
     options: &'a Options,
     /// Each column with its role, its last value and the meaning of that.
     read: Vec<(usize, Role, String, Option<Meaning>)>,
-    /// What the name of the sheet says about its lines.
-    sheet: Option<Meaning>,
-    /// What the latest title says about the lines below it.
-    section: Option<Meaning>,
-    section_has_bookings: bool,
 }
 
 impl<'a> MeaningReader<'a> {
-    pub(super) fn new(columns: &'a Columns, options: &'a Options, sheet: &str) -> MeaningReader<'a> {
+    pub(super) fn new(columns: &'a Columns, options: &'a Options) -> MeaningReader<'a> {
         let of = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
         MeaningReader {
             columns,
             options,
             read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(of).collect(),
-            sheet: of_title(sheet, options),
-            section: None,
-            section_has_bookings: false,
         }
     }
 
-    /// Takes a line that may be a title. A page number, or an address below a title, does not end its section.
-    pub(super) fn begin_section(&mut self, title: &str) {
-        let meaning = of_title(title, self.options);
-        if meaning.is_some() || words::is_a_title(title) || self.section_has_bookings && !words::is_a_page_number(title)
-        {
-            (self.section, self.section_has_bookings) = (meaning, false);
-        }
-    }
-
-    pub(super) fn note_booking(&mut self) {
-        self.section_has_bookings = true;
-    }
-
-    pub(super) fn read(&mut self, row: &Row) -> Meanings {
+    /// `section` is what its title says about the row. The row's own status decides whether it has failed or is pending.
+    pub(super) fn read(&mut self, row: &Row, mut section: Option<Meaning>) -> Meanings {
         let mut meanings = Meanings::default();
-        let mut section = self.section.or(self.sheet);
         for (column, role, last, meaning) in &mut self.read {
             let cell = row.cell(*column);
             if cell.is_empty() {
                 if *role == Role::Status && self.columns.needs_a_status(*column) {
-                    match of_user("", self.options) {
+                    match self.options.meaning("") {
                         Some(meaning) => meanings.all.push(meaning),
                         None => meanings.unknown = Some(question(row, *column, *role, self.columns)),
                     }
@@ -88,7 +67,7 @@ impl<'a> MeaningReader<'a> {
                 (*last, *meaning) = (cell.to_owned(), meaning_of(cell, *column, *role, self.columns, self.options));
             }
             if *role == Role::Status && meaning.is_some() {
-                section = section.filter(|section| *section == Meaning::Refund);
+                section = section.filter(|section| !matches!(section, Meaning::Failed | Meaning::Pending));
             }
             let ask = || Some(question(row, *column, *role, self.columns));
             match (*meaning, *role) {
@@ -100,7 +79,7 @@ impl<'a> MeaningReader<'a> {
                     meanings.guessed_fee = Some(*column);
                 }
                 // It may be the effect, or take it back.
-                (Some(Meaning::Payout), Role::Type) if of_user(cell, self.options).is_none() => {
+                (Some(Meaning::Payout), Role::Type) if self.options.meaning(cell).is_none() => {
                     meanings.all.push(Meaning::Payout);
                     meanings.unknown_type = ask();
                 }
@@ -120,20 +99,11 @@ impl<'a> MeaningReader<'a> {
     }
 }
 
-fn of_title(title: &str, options: &Options) -> Option<Meaning> {
-    of_user(title, options).filter(|_| !title.is_empty()).or_else(|| words::title(title))
-}
-
-fn of_user(cell: &str, options: &Options) -> Option<Meaning> {
-    let lower = cell.to_lowercase();
-    options.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning)
-}
-
 /// The meaning that the user or the profile gives a value.
 fn stated(cell: &str, columns: &Columns, options: &Options) -> Option<Meaning> {
     let words = plain(cell);
     let of_profile = || columns.profile.meanings.iter().find(|(list, _)| is_among(list, &words)).map(|(_, it)| *it);
-    of_user(cell, options).or_else(of_profile)
+    options.meaning(cell).or_else(of_profile)
 }
 
 fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
@@ -146,7 +116,7 @@ fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options:
             .or_else(|| words::status(cell))
             .or_else(of_dated_event),
         Role::Type => stated(cell, columns, options).or_else(|| words::direction(cell)).or_else(|| words::kind(cell)),
-        _ => of_user(cell, options).or_else(|| words::direction(cell)).or(match plain(cell).as_str() {
+        _ => options.meaning(cell).or_else(|| words::direction(cell)).or(match plain(cell).as_str() {
             "memo" => Some(Meaning::Pending),
             "neutral" => Some(Meaning::Internal),
             _ => None,

@@ -15,6 +15,7 @@ mod meanings;
 mod names;
 mod number;
 mod providers;
+mod sections;
 mod table;
 #[cfg(test)]
 mod tests;

@@ -3,10 +3,10 @@
 use super::text::{has_any, is_among, plain};
 use crate::meaning::Meaning;
 
-const BOOKED: &str = "paid|paidout|captured|settled|confirmed|succeeded|success|successful|complete|completed|booked|posted|cleared|processed|approved|executed|\
+pub(super) const BOOKED: &str = "paid|paidout|captured|settled|confirmed|succeeded|success|successful|complete|completed|booked|posted|cleared|processed|approved|executed|\
                       done|ok|won|book|acsc|gebucht|abgeschlossen|bezahlt|ausgeführt|erfolgreich|terminé|payé|réussi|effectué|completato|\
                       completata|approvato|pagato|completado|pagado|voltooid|geboekt|betaald";
-const FAILED: &str = "failed|failure|rjct|declined|denied|refused|rejected|cancelled|canceled|void|voided|expired|error|blocked|\
+pub(super) const FAILED: &str = "failed|failure|rjct|declined|denied|refused|rejected|cancelled|canceled|void|voided|expired|error|blocked|\
                       reverted|abandoned|unpaid|unsuccessful|fehlgeschlagen|abgelehnt|storniert|abgebrochen|refusé|annulé|échoué|\
                       rifiutato|annullato|fallito|rechazado|cancelado|fallido|mislukt|geweigerd|geannuleerd";
 const PENDING: &str = "pending|pdng|processing|open|created|initiated|scheduled|uncaptured|incomplete|unclaimed|held|hold|progress|\
@@ -76,45 +76,6 @@ fn is_false(cell: &str) -> bool {
 /// Whether the cell says that there is nothing.
 pub(super) fn is_unset(cell: &str) -> bool {
     is_false(cell) || is_among("none|null|n a|na", &plain(cell)) || cell.chars().all(|it| "0-.,".contains(it))
-}
-
-/// The meaning of a title above lines, or of the name of a sheet, such as `Pending card payments, April`.
-pub(super) fn title(cell: &str) -> Option<Meaning> {
-    let of_part = |part: &str| {
-        plain(part).split(' ').take(2).find_map(|word| match word {
-            _ if is_among(FAILED, word) || is_among("declines|failures|fehlgeschlagen*|abgelehnt*|refusé*", word) => {
-                Some(Meaning::Failed)
-            }
-            _ if is_among("pending|vorgemerkt*|ausstehend*|authorizations|authorisations", word) => {
-                Some(Meaning::Pending)
-            }
-            _ => is_among("refunds|chargebacks|disputes|returns|*erstattungen|rücklastschriften", word)
-                .then_some(Meaning::Refund)
-                .or(is_among("returned|refunded|reversed", word).then_some(Meaning::Reversed)),
-        })
-    };
-    // A note, a company, or a line of a summary such as `Refunds: 3`.
-    if has_any(
-        "no|not|are|is|may|excl*|incl*|without|keine|nicht|ohne|inkl*|balance|total|amount|saldo|summe|policy|none|ltd|inc|gmbh",
-        &plain(cell),
-    ) || cell.split_once(':').is_some_and(|(_, value)| !value.contains(char::is_alphabetic) && !value.is_empty())
-    {
-        return None;
-    }
-    // `Payments & Refunds` says nothing about a line. A date may have slashes too.
-    let parts = cell.to_lowercase().replace(" and ", "&").replace(" und ", "&");
-    let parts = parts.split(['&', '+', '/']).filter(|part| part.contains(char::is_alphabetic));
-    parts.map(of_part).collect::<Option<Vec<_>>>()?.into_iter().next()
-}
-
-/// Whether a line is a title of bookings of any kind.
-pub(super) fn is_a_title(cell: &str) -> bool {
-    let text = plain(cell);
-    has_any(BOOKED, &text) || has_any("transactions|payments|transfers|charges|payouts|umsätze|zahlungen", &text)
-}
-
-pub(super) fn is_a_page_number(cell: &str) -> bool {
-    plain(cell).split(' ').all(|word| is_among("page|of|seite|von", word) || word.chars().all(|it| it.is_ascii_digit()))
 }
 
 /// A payment request may or may not have been paid.
