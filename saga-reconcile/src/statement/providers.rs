@@ -129,12 +129,12 @@ const PROFILES: [Profile; 9] = [
             "transaction id|transaktionscode|numéro de transaction|codice transazione|id de transacción|transactiereferentie",
         ],
         columns: &[
-            (Role::Key, "invoice number|invoice id|rechnungsnummer|numéro de facture|número de factura|factuurnummer"),
-            (Role::Key, "custom number"),
             (
                 Role::Key,
-                "transaction id|transaktionscode|numéro de transaction|codice transazione|id de transacción|transactiereferentie",
+                "invoice number|invoice id|rechnungsnummer|numéro de facture|número de factura|factuurnummer|transaction id|\
+                 transaktionscode|numéro de transaction|codice transazione|id de transacción|transactiereferentie",
             ),
+            (Role::Key, "custom number"),
             // The monthly statement has its types in the description.
             (Role::Type, "type|typ|tipo|description|beschreibung"),
         ],
