@@ -191,12 +191,14 @@ impl Run {
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
+                self.attempt_ended(*call, *phase, (report, error), again_in.map(|span| at.plus(span)), at)?;
                 self.note_failed_attempt(*call, *phase, report.class);
-                self.attempt_ended(*call, *phase, (report, error), again_in.map(|span| at.plus(span)), at)
+                Ok(())
             }
             Entry::AttemptDeferred { call, phase, report, error, again_in } => {
+                self.attempt_ended(*call, *phase, (report, error), Some(at.plus(*again_in)), at)?;
                 self.note_failed_attempt(*call, *phase, report.class);
-                self.attempt_ended(*call, *phase, (report, error), Some(at.plus(*again_in)), at)
+                Ok(())
             }
             Entry::AttemptLost { call, phase } => {
                 let step = self.running_mut(*call, *phase)?;
