@@ -2,10 +2,10 @@
 
 use crate::bytes::Bytes;
 use crate::entries::{call, calls, child_report, decision, entry, later, next_call, payload, report, span, started};
-use saga_core::decide::{Command, Item, Outcome, outcome};
-use saga_core::fuzzing::{
+use crate::internals::{
     AFTER_PIVOT, BEFORE_PIVOT, Body, BodyRequest, PIVOTS, Script, Walk, ask, consistent, to_perform, world,
 };
+use saga_core::decide::{Command, Item, Outcome, outcome};
 use saga_core::journal::{Phase, Run};
 use saga_core::{CallNumber, Found, RunId, Timestamp};
 use uuid::Uuid;

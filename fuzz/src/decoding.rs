@@ -3,7 +3,7 @@
 use crate::bytes::Bytes;
 use crate::deciding::script;
 use crate::entries::{entry, later, started};
-use saga_core::fuzzing::{Walk, decode, encode, fold, world};
+use crate::internals::{Walk, decode, encode, fold, world};
 use saga_core::journal::{Broken, Entry, Run};
 use saga_core::store::{NewEntry, StoredEntry};
 use saga_core::{RunId, Timestamp};

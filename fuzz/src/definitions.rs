@@ -3,11 +3,11 @@
 
 use crate::bodies::body;
 use crate::bytes::Bytes;
+use crate::internals::{DEADLINE, compile_error, may_undo_too_late};
 use crate::machines::{leaked, machine};
 use crate::paths::{Arrivals, all_paths, bit, is_undo, may_end_refused};
 use saga_core::contract::{Reversibility, StepContract, StepName};
 use saga_core::definition::{Checked, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
-use saga_core::fuzzing::{DEADLINE, compile_error, may_undo_too_late};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

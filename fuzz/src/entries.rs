@@ -2,9 +2,9 @@
 //! is refused at its second entry and explores nothing.
 
 use crate::bytes::Bytes;
+use crate::internals::world;
 use saga_core::contract::Class;
 use saga_core::definition::Fingerprint;
-use saga_core::fuzzing::world;
 use saga_core::journal::{
     Action, By, Cause, ChildReport, Decision, End, Entry, Look, Parent, Phase, Reason, Run, WaitKind,
 };

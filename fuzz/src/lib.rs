@@ -11,6 +11,7 @@ mod deciding;
 mod decoding;
 mod definitions;
 mod entries;
+mod internals;
 mod machines;
 mod paths;
 mod policy;

@@ -9,7 +9,7 @@ use crate::options::{Patience, Place};
 use crate::watch::Watch;
 use rusqlite::Connection;
 use saga_core::store::StoreError;
-use saga_core::store::group_commit::{CommitQueue, Grouping, Turn};
+use saga_store::group_commit::{CommitQueue, Grouping, Turn};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;

@@ -194,7 +194,7 @@ async fn a_stored_schedule_in_another_dialect_keeps_its_times_but_cannot_be_decl
 
 #[test]
 fn the_macro_has_the_same_rules_for_dialects() {
-    let core = include_str!("../../saga-core/src/schedule/dialects.rs");
+    let core = include_str!("../../saga-model/src/schedule/dialects.rs");
     assert!(core == include_str!("../../saga-macros/src/cron/dialects.rs"), "copy the file that you have changed");
     assert_eq!(parse("0 9 */2 * +MON", "UTC"), Ok(cron!("0 9 */2 * +MON", "UTC")));
 }

@@ -43,12 +43,12 @@ mod macros;
 pub use macros::{Environment, Failure, Signal, main, part, saga, step};
 // What the macros write, and former names. The names below go first.
 #[doc(inline)]
-pub use saga_core::Resolution;
-#[doc(inline)]
-pub use saga_core::documented::{
+pub use saga_core::__private::documented::{
     Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
     sleep_until, start_detached, undo,
 };
+#[doc(inline)]
+pub use saga_core::Resolution;
 #[cfg(feature = "simulate")]
 #[doc(inline)]
 pub use saga_core::simulate;
@@ -94,6 +94,6 @@ pub use saga_webhook as webhook;
 #[doc(hidden)]
 #[allow(clippy::expect_used, reason = "a program without threads cannot begin")]
 pub fn block_on<T>(program: impl Future<Output = T>) -> T {
-    speak_up();
+    __private::speak_up();
     tokio::runtime::Runtime::new().expect("the runtime gets its threads from the system").block_on(program)
 }

@@ -21,7 +21,16 @@ pub(crate) const ITEMS_TOOL: &str = "saga-items";
 const DOCUMENTATION: &str = "doc";
 
 /// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the model of ownership.
-const HOT_CRATES: &[&str] = &["saga_core", "saga_postgres", "saga_sqlite", "ownership"];
+const HOT_CRATES: &[&str] = &[
+    "saga_model",
+    "saga_store",
+    "saga_engine",
+    "saga_operator",
+    "saga_simulate",
+    "saga_postgres",
+    "saga_sqlite",
+    "ownership",
+];
 
 /// Inlines small functions and keeps variables in registers, with the fast code generator of a debug build. That halves the time of a
 /// simulation, for a ninth of the compile time that `opt-level = 1` adds. The names are LLVM's, and may change with the toolchain.
@@ -132,7 +141,7 @@ fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
         return None;
     }
     let mut folder = Path::new(value("--out-dir")?).with_file_name(DOCUMENTATION);
-    let mut options = vec!["-Zunstable-options", "--output-format=json", "-Dwarnings"];
+    let mut options = vec!["-Zunstable-options", "--output-format=json", "--document-hidden-items", "-Dwarnings"];
     if is_tested_program {
         options.push("--crate-type=bin");
     }
@@ -163,7 +172,7 @@ mod tests {
     fn a_library_is_documented_with_its_features_and_dependencies() {
         let line = "--crate-name a lib.rs --json=artifacts --crate-type lib --emit=link --cfg x --out-dir t/deps --extern b=b.rmeta";
         let expected = "--crate-name a lib.rs --crate-type lib --cfg x --out-dir t/doc --extern b=b.rmeta \
-                        -Zunstable-options --output-format=json -Dwarnings";
+                        -Zunstable-options --output-format=json --document-hidden-items -Dwarnings";
         assert_eq!(for_rustdoc(line).unwrap(), expected);
     }
 
@@ -176,9 +185,9 @@ mod tests {
     #[test]
     fn only_the_hot_crates_are_optimized() {
         let is_optimized = |line: &str| is_hot(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
-        assert!(is_optimized("--crate-name saga_core src/lib.rs --crate-type lib"));
+        assert!(is_optimized("--crate-name saga_engine src/lib.rs --crate-type lib"));
         assert!(is_optimized("--crate-name ownership tests/ownership/main.rs --test"));
-        assert!(!is_optimized("--crate-name saga_core src/lib.rs --test"));
+        assert!(!is_optimized("--crate-name saga_engine src/lib.rs --test"));
         assert!(!is_optimized("--crate-name saga_cli src/lib.rs --crate-type lib"));
     }
 

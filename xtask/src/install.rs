@@ -10,6 +10,12 @@ use std::process::{Command, Stdio};
 /// The packages that are meant for users, each behind those that it needs.
 const PACKAGES: &[&str] = &[
     "saga-macros",
+    "saga-model",
+    "saga-store",
+    "saga-store-suite",
+    "saga-engine",
+    "saga-operator",
+    "saga-simulate",
     "saga-core",
     "saga-sqlite",
     "saga-postgres",

@@ -9,6 +9,10 @@ use std::process::{Command, Stdio};
 /// With this variable, the largest tests play a sample of their cases, and only the published crates are documented.
 pub(crate) const SHORT: &str = "SAGA_SHORT_TESTS";
 
+/// The crates whose items `saga-core` re-exports. Each comes after its dependencies.
+pub(crate) const INTERNAL_CRATES: &[&str] =
+    &["saga-model", "saga-store", "saga-store-suite", "saga-engine", "saga-operator", "saga-simulate"];
+
 /// The workspace, as cargo describes it.
 #[derive(Debug)]
 pub(crate) struct Workspace {

@@ -74,7 +74,7 @@ impl Finder<'_> {
         self.timed.push(step.clone());
         let krate = self.callees.krate;
         if self.callees.is_part(step) {
-            let lasts = quote!(<#step as #krate::Part>::LONGEST_WAIT >= #deadline);
+            let lasts = quote!(<#step as #krate::__private::Part>::LONGEST_WAIT >= #deadline);
             self.errors.warn_if(step.span(), &lasts, messages::PART_OUTLASTS_THE_DEADLINE);
         }
         if deadline <= LONGEST_ATTEMPT_MICROS {

@@ -24,7 +24,7 @@ impl Callees<'_> {
     fn either(self, callee: &Path, of_part: TokenStream, of_step: TokenStream) -> TokenStream {
         let krate = self.krate;
         match self.is_part(callee) {
-            true => quote!(<#callee as #krate::Part>::#of_part),
+            true => quote!(<#callee as #krate::__private::Part>::#of_part),
             false => quote!((match <#callee as #krate::Step>::CONTRACT { contract => #of_step })),
         }
     }
@@ -58,7 +58,7 @@ impl Callees<'_> {
         self.either(
             callee,
             quote!(SUMMARY.longest_timeout),
-            quote!(#krate::definition::PartSummary::timeout_of(&contract)),
+            quote!(#krate::__private::PartSummary::timeout_of(&contract)),
         )
     }
 
@@ -111,19 +111,19 @@ impl Callees<'_> {
     pub(super) fn gives_an_answer(self, callee: &Path) -> Option<TokenStream> {
         let krate = self.krate;
         if self.is_part(callee) {
-            return Some(quote!(<#callee as #krate::Part>::RETURNS_AN_ANSWER));
+            return Some(quote!(<#callee as #krate::__private::Part>::RETURNS_AN_ANSWER));
         }
         let output = quote!(<#callee as #krate::Step>::Output);
         is_question(&callee.segments.last()?.ident).then(|| is(krate, &output, &quote!(BOOL)))
     }
 }
 
-/// Asks `saga_core::generated::Is` about a type.
+/// Asks `saga_core::__private::generated::Is` about a type.
 pub(crate) fn is(krate: &impl quote::ToTokens, ty: &impl quote::ToTokens, what: &TokenStream) -> TokenStream {
     quote!({
         #[allow(unused_imports)]
-        use #krate::generated::IsNot as _;
-        <#krate::generated::Is<#ty>>::#what
+        use #krate::__private::generated::IsNot as _;
+        <#krate::__private::generated::Is<#ty>>::#what
     })
 }
 

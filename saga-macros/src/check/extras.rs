@@ -83,14 +83,14 @@ pub(super) fn check_since(saga: &SagaModel, errors: &mut Errors) {
         if !(2..=version).contains(&since) {
             errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
         } else if since < version {
-            let own = quote!((#krate::definition::notes::SinceCalls { own: &[#since], removing: &[], parts: &[] }));
+            let own = quote!((#krate::__private::notes::SinceCalls { own: &[#since], removing: &[], parts: &[] }));
             errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
         }
     }
     for part in saga.parts().iter().filter(|_| version > 2) {
         errors.warn_of_flow(
             part.span(),
-            &is_stale(quote!(<#part as #krate::Part>::SINCE)),
+            &is_stale(quote!(<#part as #krate::__private::Part>::SINCE)),
             &messages::stale_since(version),
         );
     }

@@ -155,7 +155,7 @@ impl Finder<'_> {
         {
             self.errors.warn(at, messages::LAST_TURN_WAS_SILENT);
         } else if let Some(part) = self.tried_callee(value).filter(|part| self.callees.is_part(part)) {
-            let waits = quote::quote!(<#part as #krate::Part>::SUMMARY.awaits_a_signal);
+            let waits = quote::quote!(<#part as #krate::__private::Part>::SUMMARY.awaits_a_signal);
             self.errors.warn_if(at, &waits, messages::LAST_TURN_WAS_SILENT);
         }
     }

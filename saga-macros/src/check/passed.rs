@@ -47,7 +47,7 @@ impl Passed<'_> {
         let Expr::Await(wait) = &*attempt.expr else { return None };
         let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
         let (krate, name) = (self.callees.krate, &part.segments.last()?.ident);
-        let passes = quote!(<#part as #krate::Part>::IGNORES_A_REJECTION);
+        let passes = quote!(<#part as #krate::__private::Part>::IGNORES_A_REJECTION);
         self.before_an_effect(name.span(), &passes, messages::rejection_passes_a_part(name))
     }
 

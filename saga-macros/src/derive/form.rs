@@ -87,8 +87,8 @@ impl Asking {
         let remind = some(self.remind.map(|micros| quote!(::core::time::Duration::from_micros(#micros))));
         let matching = some(chosen.map(|name| quote!(#name)));
         quote! {
-            const FORM: #krate::SignalForm =
-                #krate::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, matching: #matching, docs: &[#(#docs),*] };
+            const FORM: #krate::__private::SignalForm =
+                #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, matching: #matching, docs: &[#(#docs),*] };
         }
     }
 }

@@ -72,7 +72,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let chosen_by = chosen.as_ref().map(|(member, _)| {
         quote! {
             fn chosen_by(&self) -> ::core::option::Option<::std::string::String> {
-                ::core::option::Option::Some(#krate::compared(&self.#member))
+                ::core::option::Option::Some(#krate::__private::compared(&self.#member))
             }
         }
     });

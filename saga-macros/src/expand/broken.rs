@@ -32,7 +32,7 @@ pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
             type Lookup = #wrong;
             type Output = <[(); #mistake] as ::core::iter::Iterator>::Item;
             type Error = #wrong;
-            fn act(_: #krate::Attempt<'_, Self>) -> #krate::Attempt<'_, Self> {
+            fn act(_: #krate::__private::Attempt<'_, Self>) -> #krate::__private::Attempt<'_, Self> {
                 #[allow(dead_code)]
                 #item
                 loop {}
@@ -62,18 +62,18 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
         const _: () = {
             impl #krate::SagaType for #name {
                 const OUTLINE: &'static str = #text;
-                const STEPS: #krate::definition::outline::Chain<#krate::definition::NodeKind> = #krate::nodes::<()>();
-                type Machine = #krate::Machine<0, 0>;
+                const STEPS: #krate::__private::outline::Chain<#krate::definition::NodeKind> = #krate::__private::nodes::<()>();
+                type Machine = #krate::__private::Machine<0, 0>;
                 type Output = <[(); #mistake] as ::core::iter::Iterator>::Item;
                 type Error = #wrong;
-                fn body<'a>(_: &'a mut #krate::Saga, _: &#krate::InputReader<'_>) -> #krate::Begun<'a, Self> {
+                fn body<'a>(_: &'a mut #krate::Saga, _: &#krate::__private::InputReader<'_>) -> #krate::__private::Begun<'a, Self> {
                     #[allow(dead_code)]
                     #item
                     loop {}
                 }
             }
             impl<P> #krate::RunsOn<P> for #name {
-                fn register(_: &mut #krate::StepTable<P>) {}
+                fn register(_: &mut #krate::__private::StepTable<P>) {}
             }
             impl<M> #krate::Awaits<M> for #name {}
             #site

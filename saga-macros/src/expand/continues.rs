@@ -48,10 +48,10 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;
-        type __Facts = (__Earlier, &'static str, fn() -> ::std::vec::Vec<__Earlier>, #krate::definition::notes::SinceCalls);
+        type __Facts = (__Earlier, &'static str, fn() -> ::std::vec::Vec<__Earlier>, #krate::__private::notes::SinceCalls);
         const __EARLIER: __Facts = {
             const fn of<S: #krate::SagaType>() -> __Facts {
-                (const { &S::DEFINITION }, S::SIGNATURE, #krate::continued::<S>, S::SINCE)
+                (const { &S::DEFINITION }, S::SIGNATURE, #krate::__private::continued::<S>, S::SINCE)
             }
             of::<#old>()
         };

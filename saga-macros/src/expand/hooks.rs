@@ -16,10 +16,10 @@ fn alone(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, (name, value)) = (&saga.krate, saga.settings.named("alone")?);
     let (name, inputs) = (inputs::journal_name(name), read_inputs(krate, &saga.inputs));
     let compared = krate_span(krate, value.span());
-    let value = quote_spanned!(value.span()=> #compared::compared(&(#value)));
+    let value = quote_spanned!(value.span()=> #compared::__private::compared(&(#value)));
     Some(quote! {
         #[allow(unused_parens)]
-        const ALONE: ::core::option::Option<#krate::Alone> = ::core::option::Option::Some((#name, |__inputs| {
+        const ALONE: ::core::option::Option<#krate::__private::Alone> = ::core::option::Option::Some((#name, |__inputs| {
             #inputs
             ::core::result::Result::Ok(#value)
         }));
@@ -32,7 +32,7 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     let worth = settings.inside("worth").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
     let worth = worth.map(|(amount, currency)| {
         let (inputs, at) = (read_inputs(krate, &step.inputs), krate_span(krate, amount.span()));
-        let amount = quote_spanned!(amount.span()=> #at::WholeNumber::units(&(#amount)));
+        let amount = quote_spanned!(amount.span()=> #at::__private::WholeNumber::units(&(#amount)));
         let currency = quote_spanned!(currency.span()=> ::std::string::ToString::to_string(&(#currency)));
         quote!(|__inputs| { #inputs ::core::result::Result::Ok(#krate::Amount::new(#amount, #currency)) })
     });
@@ -49,8 +49,8 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
             fields.map(|field| field.map_or_else(|| quote!(::core::option::Option::None), |field| quote!(::core::option::Option::Some(#field))));
         quote! {
             #[allow(unused_parens)]
-            const EXTRAS: ::core::option::Option<#krate::Extras> =
-                ::core::option::Option::Some(#krate::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link });
+            const EXTRAS: ::core::option::Option<#krate::__private::Extras> =
+                ::core::option::Option::Some(#krate::__private::Extras { worth: #worth, two_people_above: #above, limit: #limit, link: #link });
         }
     })
 }
@@ -67,7 +67,7 @@ fn labels(saga: &SagaModel) -> Option<TokenStream> {
     Some(quote! {
         const LABEL_NAMES: &'static [&'static str] = &[#(#names),*];
         #[allow(unused_parens)]
-        const LABELS: ::core::option::Option<#krate::Labels> = ::core::option::Option::Some(|__inputs| {
+        const LABELS: ::core::option::Option<#krate::__private::Labels> = ::core::option::Option::Some(|__inputs| {
             #inputs
             ::core::result::Result::Ok(::std::vec![#(#values),*])
         });
@@ -104,10 +104,9 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
     let why = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
     let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
     let at = krate_span(krate, path.span());
-    let call =
-        quote_spanned!(path.span()=> <#path as #at::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
+    let call = quote_spanned!(path.span()=> <#path as #at::__private::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
     Some(quote! {
-        const AFTER_UNDO: ::core::option::Option<#krate::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
+        const AFTER_UNDO: ::core::option::Option<#krate::__private::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
             #inputs
             let #why = __why;
             ::core::result::Result::Ok(#krate::Start::any(#call))
@@ -121,7 +120,7 @@ fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
         let (name, form) = (&input.name, inputs::form(krate, input));
         // The form of evidence does not name its step.
         let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
-        quote!(#[allow(unused_variables)] let #name #ty = #krate::Input::read(#form, __inputs)?;)
+        quote!(#[allow(unused_variables)] let #name #ty = #krate::__private::Input::read(#form, __inputs)?;)
     });
     read.collect()
 }

@@ -24,15 +24,15 @@ pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
     let of = |form: &str, ty: &Type| {
         let span = ty.span();
         let (krate, form) = (krate_span(krate, span), Ident::new(form, span));
-        quote_spanned!(span=> #krate::#form::<#ty>(#name))
+        quote_spanned!(span=> #krate::__private::#form::<#ty>(#name))
     };
     match &input.passed {
         Passed::Owned(ty) => of("owned", ty),
         Passed::Borrowed(Borrowed::Whole(ty)) => of("lent", ty),
         Passed::Borrowed(Borrowed::Items(item)) => of("items", item),
-        Passed::Borrowed(Borrowed::Text) => quote!(#krate::text(#name)),
-        Passed::Evidence(Evidence::Needed) => quote!(#krate::needed(#name)),
-        Passed::Evidence(Evidence::Consumed) => quote!(#krate::consumed(#name)),
+        Passed::Borrowed(Borrowed::Text) => quote!(#krate::__private::text(#name)),
+        Passed::Evidence(Evidence::Needed) => quote!(#krate::__private::needed(#name)),
+        Passed::Evidence(Evidence::Consumed) => quote!(#krate::__private::consumed(#name)),
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the macro knows of a body beyond its machine, as `saga_core::definition::notes` has it.
+//! What the macro knows of a body beyond its machine, as `saga_core::__private::notes` has it.
 
 use super::inputs::journal_name;
 use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Site, Source, alias};
@@ -17,7 +17,9 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
                 Source::Step(name) => format!("Of({name:?})"),
             };
             let (to, all) = (edge.to, settle.extent == Extent::All);
-            notes.push(format!("Settles {{ from: {from}, to: {to}, calls: ::saga_core::definition::notes::Calls::{calls}, all: {all} }}"));
+            notes.push(format!(
+                "Settles {{ from: {from}, to: {to}, calls: ::saga_core::__private::notes::Calls::{calls}, all: {all} }}"
+            ));
         }
         if let Kind::Site(site) = &node.kind {
             notes.extend(site.chooses.then(|| format!("Chooses({from})")));
@@ -30,7 +32,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
         let is_part = matches!(&graph.nodes[*call].kind, Kind::Site(site) if site.is_part);
         for (position, Inputs { terms, is_invariant }) in inputs.iter().enumerate() {
             let inputs =
-                format!("::saga_core::definition::notes::Inputs {{ terms: {terms:?}, is_invariant: {is_invariant} }}");
+                format!("::saga_core::__private::notes::Inputs {{ terms: {terms:?}, is_invariant: {is_invariant} }}");
             notes.push(match is_part {
                 true => format!("Argument {{ call: {call}, position: {position}, inputs: {inputs} }}"),
                 false => format!("Call {{ call: {call}, inputs: {inputs}, is_unused: {is_unused} }}"),
@@ -45,7 +47,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
     let kept = saga.settings.paths("keeps").into_iter().flatten().filter_map(|step| step.segments.last());
     notes.extend(kept.map(|step| format!("Keeps({:?})", journal_name(&step.ident))));
     notes.extend(graph.is_incomplete.then(|| "Incomplete".to_owned()));
-    notes.iter().map(|note| format!("::saga_core::definition::notes::Note::{note}, ")).collect()
+    notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }
 
 /// The constants of a reading that has these notes.
@@ -54,7 +56,7 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     let of_parts = graph.nodes.iter().enumerate().filter_map(|(node, kind)| match &kind.kind {
         Kind::Site(Site { undone: Some(path), .. }) if saga.parts().contains(&graph.paths[*path]) => {
             let part = alias(*path, graph.paths[*path].span());
-            Some((node, quote!(<#part as #krate::Part>::EVIDENCE)))
+            Some((node, quote!(<#part as #krate::__private::Part>::EVIDENCE)))
         }
         _ => None,
     });
@@ -62,12 +64,12 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
         graph.undone_parameters.iter().map(|(node, step)| (*node, quote!(<#step as #krate::Step>::EVIDENCE)));
     let undos = of_parts.chain(of_parameters).map(|(node, evidence)| {
         let node = Literal::usize_unsuffixed(node);
-        quote!(#krate::definition::notes::Note::Undoes(#node, #evidence),)
+        quote!(#krate::__private::notes::Note::Undoes(#node, #evidence),)
     });
     let undos: TokenStream = undos.collect();
     let own = (!own.is_empty() || !undos.is_empty()).then(|| {
         let own = super::text::code(&saga.settings, &own);
-        quote!(const NOTES: &'static [#krate::definition::notes::Note] = &[#own #undos];)
+        quote!(const NOTES: &'static [#krate::__private::notes::Note] = &[#own #undos];)
     });
     let calls = graph.nodes.iter().filter_map(|node| match &node.kind {
         Kind::Site(site) if site.is_part => Some(alias(site.path, graph.paths[site.path].span())),
@@ -75,7 +77,7 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     });
     let calls: Vec<_> = calls.collect();
     let of_parts = (!calls.is_empty()).then(|| {
-        quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::definition::notes::Note]] = &[#(<#calls as #krate::Part>::NOTES),*];)
+        quote!(const NOTES_OF_PARTS: &'static [&'static [#krate::__private::notes::Note]] = &[#(<#calls as #krate::__private::Part>::NOTES),*];)
     });
     quote!(#own #of_parts)
 }
@@ -88,8 +90,8 @@ pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let aliases = parts.iter().map(|path| alias(*path, graph.paths[*path].span()));
     (!graph.since.is_empty() || !parts.is_empty()).then(|| {
         quote! {
-            const SINCE: #krate::definition::notes::SinceCalls =
-                #krate::definition::notes::SinceCalls { own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::Part>::SINCE),*] };
+            const SINCE: #krate::__private::notes::SinceCalls =
+                #krate::__private::notes::SinceCalls { own: &[#(#own),*], removing: &[#(#removing),*], parts: &[#(<#aliases as #krate::__private::Part>::SINCE),*] };
         }
     })
 }

@@ -1,4 +1,4 @@
-//! The short form of a saga, as `saga_core::definition::outline` reads it, and what can be told of its steps without their contracts.
+//! The short form of a saga, as `saga_core::__private::outline` reads it, and what can be told of its steps without their contracts.
 
 use super::inputs::journal_name;
 use crate::model::{Graph, Kind, On, Returned, SagaModel};

@@ -21,7 +21,8 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(graph));
-    let steps = text::code(&part.settings, &format!("::saga_core::nodes::<{}>()", steps(&outline::steps(graph))));
+    let steps =
+        text::code(&part.settings, &format!("::saga_core::__private::nodes::<{}>()", steps(&outline::steps(graph))));
     let readings = [
         reading(part, graph, "__Recorded", "RECORDED", &steps),
         reading(part, precise, "__Reading", "PRECISE", &steps),
@@ -38,18 +39,18 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
         #marker
         #(#everywhere)*
         const _: () = { #fallback {
-            impl #krate::Part for #name {
+            impl #krate::__private::Part for #name {
                 type Recorded = __Recorded;
                 type Precise = __Reading;
                 #(#facts)*
-                fn signals() -> ::std::vec::Vec<#krate::SignalShape> {
+                fn signals() -> ::std::vec::Vec<#krate::__private::SignalShape> {
                     [::std::vec![#(#shapes),*] #(, #of_parts)*].concat()
                 }
             }
-            impl #krate::Site for #name {
+            impl #krate::__private::Site for #name {
                 const NODE: #krate::definition::NodeKind = #krate::definition::NodeKind::NotJournaled("part");
             }
-            impl<P> #krate::SiteOn<P> for #name #besides
+            impl<P> #krate::__private::SiteOn<P> for #name #besides
             #imports
             #(#readings)*
             #(#assertions)*
@@ -68,14 +69,14 @@ fn facts(part: &SagaModel) -> TokenStream {
     let output = arguments(result, "Result").and_then(|sides| sides.into_iter().next());
     let whole = output.as_ref().and_then(|output| arguments(output, "Done")?.into_iter().next());
     let whole = whole
-        .map(|step| quote!(const EVIDENCE: #krate::definition::notes::Evidence = <#step as #krate::Step>::EVIDENCE;));
+        .map(|step| quote!(const EVIDENCE: #krate::__private::notes::Evidence = <#step as #krate::Step>::EVIDENCE;));
     let answer = output.filter(|_| steps.is_empty()).and_then(|output| is_answer(krate, &output));
     let answer = answer.map(|is_answer| quote!(const RETURNS_AN_ANSWER: bool = #is_answer;));
     let rejection = (!rejections.is_empty())
         .then(|| quote!(#[allow(unused_parens, clippy::all)] const IGNORES_A_REJECTION: bool = #((#rejections))||*;));
     let (own, parts) = (part.facts.longest_wait, part.parts());
     let wait = (own > 0 || !parts.is_empty())
-        .then(|| quote!(const LONGEST_WAIT: u64 = #krate::generated::longest(&[#own #(, <#parts as #krate::Part>::LONGEST_WAIT)*]);));
+        .then(|| quote!(const LONGEST_WAIT: u64 = #krate::__private::generated::longest(&[#own #(, <#parts as #krate::__private::Part>::LONGEST_WAIT)*]);));
     quote!(#evidence #whole #answer #rejection #wait)
 }
 
@@ -87,7 +88,7 @@ fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
         _ if mentions(tokens.clone(), "Reply") => None,
         _ if arguments(output, "bool").or_else(|| arguments(output, "Option")).is_some() => Some(quote!(true)),
         _ => {
-            let summary = quote!(<Self as #krate::Part>::SUMMARY);
+            let summary = quote!(<Self as #krate::__private::Part>::SUMMARY);
             // A type with a lifetime cannot be named in a constant.
             let is_signal =
                 (!tokens.to_string().contains(['&', '\''])).then(|| is(krate, output, &quote!(SIGNAL))).into_iter();

@@ -9,7 +9,7 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{AngleBracketedGenericArguments, Path, Type};
 
-/// How many names `saga_core::fallback` has; `saga_core::fallback::more` has those behind them.
+/// How many names `saga_core::__private::fallback` has; `saga_core::__private::fallback::more` has those behind them.
 const FALLBACKS: usize = 8;
 
 /// The code of a saga, unless its signature is none. Its order is checked only if the macro itself found no mistake, so that one mistake is
@@ -35,7 +35,7 @@ fn caller(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
         #(#everywhere)* #(#shown)*
         #many
         #visibility fn #name(#(#names: #types),*) -> #krate::Start<#name> {
-            #krate::generated::#start(#forms #(#names),*)
+            #krate::__private::generated::#start(#forms #(#names),*)
         }
     }
 }
@@ -51,20 +51,21 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
         let signals = signals_of_parts(krate, graph);
         quote! {
             const HAS_PARTS: bool = true;
-            fn signals_of_parts() -> ::std::vec::Vec<#krate::SignalShape> { [#(#signals),*].concat() }
+            fn signals_of_parts() -> ::std::vec::Vec<#krate::__private::SignalShape> { [#(#signals),*].concat() }
         }
     });
     let steps = steps(&outline::steps(graph));
     let declared = text::code(&saga.settings, &declared(saga, &steps));
     let (waits, shapes) = (waits(krate, graph, "RECORDED"), shapes(graph));
-    let shapes = (!shapes.is_empty()).then(|| quote!(const SIGNALS: &'static [#krate::SignalShape] = &[#(#shapes),*];));
+    let shapes = (!shapes.is_empty())
+        .then(|| quote!(const SIGNALS: &'static [#krate::__private::SignalShape] = &[#(#shapes),*];));
     // At the saga's name: a body that cannot move to another thread is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
     // In an endless saga, the body's own name has to mean the function that makes a start.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
-    let begin = quote_spanned!(span=> #begun::generated::#begin(__saga, __inputs, #inner, #forms));
+    let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
     let (checked, since) = (saga.checked(), notes::since(saga));
     let warnings = sound.then(|| errors.flow_warnings()).filter(|warnings| !warnings.is_empty());
     let is_always_walked = is_always_walked(saga) || warnings.is_some();
@@ -124,14 +125,14 @@ fn is_always_walked(saga: &SagaModel) -> bool {
 
 pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
     let more = if saga.graph.paths.len() > FALLBACKS { ", more::*" } else { "" };
-    text::code(&saga.settings, &format!("#[allow(unused_imports)] use ::saga_core::fallback::{{*{more}}};"))
+    text::code(&saga.settings, &format!("#[allow(unused_imports)] use ::saga_core::__private::fallback::{{*{more}}};"))
 }
 
 /// The signals of each part, as a list.
 pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> {
     let of = |path: usize| {
         let alias = alias(path, graph.paths[path].span());
-        quote!(<#alias as #krate::Part>::signals())
+        quote!(<#alias as #krate::__private::Part>::signals())
     };
     graph.parts().into_iter().map(of).collect()
 }
@@ -142,9 +143,9 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
     let machine = machine(&saga.graph);
     format!(
         "const OUTLINE: &'static str = {outline:?};
-        const STEPS: ::saga_core::definition::outline::Chain<::saga_core::definition::NodeKind> = ::saga_core::nodes::<{steps}>();
+        const STEPS: ::saga_core::__private::outline::Chain<::saga_core::definition::NodeKind> = ::saga_core::__private::nodes::<{steps}>();
         type Machine = {machine};
-        fn body<'a>(__saga: &'a mut ::saga_core::Saga, __inputs: &::saga_core::InputReader<'_>) -> ::saga_core::Begun<'a, Self>"
+        fn body<'a>(__saga: &'a mut ::saga_core::Saga, __inputs: &::saga_core::__private::InputReader<'_>) -> ::saga_core::__private::Begun<'a, Self>"
     )
 }
 
@@ -152,9 +153,9 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
 pub(super) fn registers(graph: &Graph) -> String {
     let steps = steps(&[outline::steps(graph), graph.parts()].concat());
     format!(
-        "where {steps}: ::saga_core::StepsOn<P> {{
-            fn register(__table: &mut ::saga_core::StepTable<P>) {{
-                <{steps} as ::saga_core::StepsOn<P>>::register(__table);
+        "where {steps}: ::saga_core::__private::StepsOn<P> {{
+            fn register(__table: &mut ::saga_core::__private::StepTable<P>) {{
+                <{steps} as ::saga_core::__private::StepsOn<P>>::register(__table);
             }}
         }}"
     )
@@ -162,7 +163,9 @@ pub(super) fn registers(graph: &Graph) -> String {
 
 /// What stands where another body awaits this saga like a step: a fault of that body, with words of ours.
 pub(super) fn site(name: &Ident) -> String {
-    format!("impl ::saga_core::Site for {name} {{}} impl<P> ::saga_core::SiteOn<P> for {name} {{}} ")
+    format!(
+        "impl ::saga_core::__private::Site for {name} {{}} impl<P> ::saga_core::__private::SiteOn<P> for {name} {{}} "
+    )
 }
 
 /// What the assertions ask. A function's name is a new variable in this pattern and matches; the fallback of that name is a constant, and does
@@ -172,8 +175,8 @@ pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
     format!(
         "#[allow(unreachable_patterns, unused_variables)]
-        const __ORDER: ::saga_core::Order =
-            ::saga_core::Order::{of}(match ({numbers}) {{ ({names}) => true, _ => false }});"
+        const __ORDER: ::saga_core::__private::Order =
+            ::saga_core::__private::Order::{of}(match ({numbers}) {{ ({names}) => true, _ => false }});"
     )
 }
 
@@ -187,9 +190,9 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
     quote! {
         #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
         pub struct #name;
-        impl #krate::Reading for #name {
+        impl #krate::__private::Reading for #name {
             const OUTLINE: &'static str = #outline;
-            const STEPS: #krate::definition::outline::Chain<#krate::definition::NodeKind> = #steps;
+            const STEPS: #krate::__private::outline::Chain<#krate::definition::NodeKind> = #steps;
             #waits
             #notes
             type Machine = #machine;
@@ -200,8 +203,8 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
 /// The type that reads a machine with so many states and transitions.
 fn machine(graph: &Graph) -> String {
     let transitions: usize = graph.nodes.iter().map(|node| node.next.len()).sum();
-    let machine = format!("::saga_core::Machine<{}, {transitions}>", graph.nodes.len());
-    if graph.parts().is_empty() { machine } else { format!("::saga_core::WithParts<{machine}>") }
+    let machine = format!("::saga_core::__private::Machine<{}, {transitions}>", graph.nodes.len());
+    if graph.parts().is_empty() { machine } else { format!("::saga_core::__private::WithParts<{machine}>") }
 }
 
 /// Every awaited path as a type, under a fixed name. Where a path is only a function, it brings no type, and the fallback of
@@ -233,7 +236,7 @@ pub(super) fn steps(steps: &[usize]) -> String {
     let names: String = steps.iter().take(TUPLE).map(|path| format!("__s{path}, ")).collect();
     match steps.get(TUPLE..) {
         None | Some([]) => format!("({names})"),
-        Some(more) => format!("::saga_core::More<({names}), {}>", self::steps(more)),
+        Some(more) => format!("::saga_core::__private::More<({names}), {}>", self::steps(more)),
     }
 }
 
@@ -242,7 +245,7 @@ fn waits(krate: &Path, graph: &Graph, of_parts: &str) -> Option<TokenStream> {
     let places = graph.nodes.iter().filter_map(|node| match &node.kind {
         Kind::Site(site) if site.is_part => {
             let (alias, reading) = (alias(site.path, graph.paths[site.path].span()), format_ident!("{of_parts}"));
-            Some(quote!(<#alias as #krate::Part>::#reading))
+            Some(quote!(<#alias as #krate::__private::Part>::#reading))
         }
         Kind::Site(site) if !site.is_step() => Some(awaited(graph, site)),
         _ => None,

@@ -32,13 +32,14 @@ fn caller(step: &StepModel, forms: &TokenStream) -> TokenStream {
         #(#everywhere)* #(#shown)*
         #many
         #visibility fn #name<'saga>(#saga: &'saga mut #krate::Saga, #(#names: #types),*) -> #krate::Call<'saga, #name> {
-            #krate::generated::#call(#saga, #forms #(#names),*)
+            #krate::__private::generated::#call(#saga, #forms #(#names),*)
         }
     }
 }
 
 /// The head of the function that offers the step's functions.
-const ACT: &str = "fn act(__attempt: ::saga_core::Attempt<'_, Self>) -> ::saga_core::Attempt<'_, Self>";
+const ACT: &str =
+    "fn act(__attempt: ::saga_core::__private::Attempt<'_, Self>) -> ::saga_core::__private::Attempt<'_, Self>";
 
 fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &Type) -> TokenStream {
     let krate = &step.krate;
@@ -63,7 +64,7 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
             #extras
             #consumes
             type Env = #environment;
-            type Lookup = #krate::#lookup;
+            type Lookup = #krate::__private::#lookup;
             type Output = #output;
             type Error = #error;
             #declared {
@@ -162,7 +163,7 @@ fn worked(step: &StepModel, transaction: &Type, function: &TokenStream, made: Op
     let krate = krate_span(&step.krate, span);
     let [cx, tx] = ["cx", "tx"].map(inputs::local);
     let given = Ident::new(&cx.to_string(), cx.span().located_at(span));
-    let begun = quote_spanned!(span=> #krate::begin::<_, #transaction>(#given).await);
+    let begun = quote_spanned!(span=> #krate::__private::begin::<_, #transaction>(#given).await);
     let others = variables(step, made.clone());
     // All at the user's path, so that a wrong shape shows there.
     let at = function.clone().into_iter().next().map_or_else(Span::call_site, |tree| tree.span());
@@ -171,8 +172,8 @@ fn worked(step: &StepModel, transaction: &Type, function: &TokenStream, made: Op
         None => quote!(#cx, &mut #tx #others),
         Some(made) => {
             let inputs = variables(step, None);
-            let made = if needs_output { quote!(#made) } else { quote!(#krate::UndoOutput::of(#made)) };
-            quote!(#krate::UndoContext::of(#cx), &mut #tx #inputs, #made)
+            let made = if needs_output { quote!(#made) } else { quote!(#krate::__private::UndoOutput::of(#made)) };
+            quote!(#krate::__private::UndoContext::of(#cx), &mut #tx #inputs, #made)
         }
     };
     let call = spanned_call(function, &arguments, at);
@@ -295,11 +296,11 @@ pub(super) fn outline(step: &StepModel) -> String {
 fn node(krate: &Path, path: &Path) -> TokenStream {
     quote_spanned! {path.span()=> {
         #[allow(unused_imports)]
-        use #krate::fallback::*;
+        use #krate::__private::fallback::*;
         {
             #[allow(unused_imports)]
             use #path as __s0;
-            <__s0 as #krate::Site>::NODE
+            <__s0 as #krate::__private::Site>::NODE
         }
     }}
 }
@@ -324,7 +325,7 @@ fn assertions(step: &StepModel) -> TokenStream {
         let name = &step.item.signature.ident;
         quote_spanned! {limit.span()=>
             #(#everywhere)*
-            const _: () = if let ::core::option::Option::Some(#krate::Extras { limit: ::core::option::Option::Some(__limit), .. }) =
+            const _: () = if let ::core::option::Option::Some(#krate::__private::Extras { limit: ::core::option::Option::Some(__limit), .. }) =
                 <#name as #krate::Step>::EXTRAS
             {
                 #krate::Limit::check(__limit);

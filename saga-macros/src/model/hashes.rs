@@ -1,4 +1,4 @@
-//! The hashes of the inputs of a call, as `saga_core::definition::notes::Inputs` has them. `inputs` computes them.
+//! The hashes of the inputs of a call, as `saga_core::__private::notes::Inputs` has them. `inputs` computes them.
 
 /// A constant, a weight for the local variables, and one for each of the first six parameters.
 pub(crate) type Terms = [u32; 8];

@@ -328,7 +328,7 @@ fn result(output: &ReturnType, krate: &syn::Path) -> Option<(Type, Type)> {
     let part = |name: &str| {
         let name = Ident::new(name, ty.span());
         let krate = super::krate::krate_span(krate, ty.span());
-        syn::parse_quote_spanned!(ty.span()=> <#ty as #krate::generated::Ended>::#name)
+        syn::parse_quote_spanned!(ty.span()=> <#ty as #krate::__private::generated::Ended>::#name)
     };
     may_be_a_result(ty).then(|| (part("Output"), part("Error")))
 }

@@ -115,8 +115,7 @@ impl SagaModel {
         let is_generic = signature.generics.lifetimes().count() < signature.generics.params.len();
         let result = match &signature.output {
             ReturnType::Type(_, ty) if handle.is_some() && signature.asyncness.is_some() && !is_generic => {
-                let ended =
-                    |side: TokenStream| parse_quote_spanned!(ty.span()=> <#ty as #krate::generated::Ended>::#side);
+                let ended = |side: TokenStream| parse_quote_spanned!(ty.span()=> <#ty as #krate::__private::generated::Ended>::#side);
                 let error = parameters::arguments(ty, "Result").and_then(|sides| sides.get(1).cloned());
                 Some((ended(quote!(Output)), error.unwrap_or_else(|| ended(quote!(Error)))))
             }

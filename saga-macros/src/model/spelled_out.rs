@@ -62,7 +62,7 @@ impl VisitMut for Writer<'_> {
         visit_mut::visit_expr_mut(self, expr);
         if is_recorded {
             let (krate, handle) = (krate_span(self.krate, expr.span()), self.handle);
-            *expr = parse_quote_spanned!(expr.span()=> #krate::Compound::begin(#handle).end(#expr));
+            *expr = parse_quote_spanned!(expr.span()=> #krate::__private::Compound::begin(#handle).end(#expr));
             self.wrote = true;
         }
     }

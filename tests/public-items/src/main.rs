@@ -1,7 +1,12 @@
-//! Writes the public items of a crate, one a line, from rustdoc's JSON. Decides what belongs to an item's promise; knows nothing of what was promised.
+//! Lists the public items of a crate, one per line, from rustdoc's JSON.
 //!
-//! `saga-items <json> <list>`. An item of a module has its whole path. What belongs to a type is written with the type's name alone, and so are all
-//! types in signatures: where a type is defined may change, as long as its paths lead to it.
+//! `saga-items all|documented <list> <json>...`. The first JSON file describes the crate. The others describe internal
+//! crates whose items it re-exports. `documented` leaves out the items with `#[doc(hidden)]`.
+//!
+//! An item of a module has its full path. Members of a type, and the types in signatures, have only the type's name,
+//! so a definition can move as long as its released paths lead to it.
+
+mod inline;
 
 use public_api::{Builder, PublicItem};
 use rustdoc_types::{Attribute, Crate, Id, Item, ItemEnum, StructKind, Type, VariantKind};
@@ -11,13 +16,22 @@ use std::error::Error;
 /// The traits of the compiler's own that a user can miss.
 const AUTO_TRAITS: &[&str] = &["Send", "Sync"];
 
+const USAGE: &str = "usage: saga-items all|documented <list> <json>...";
+
 fn main() -> Result<(), Box<dyn Error>> {
-    let mut words = std::env::args().skip(1);
-    let (Some(json), Some(list), None) = (words.next(), words.next(), words.next()) else {
-        return Err("usage: saga-items <json> <list>".into());
-    };
-    let described: Crate = serde_json::from_str(&std::fs::read_to_string(&json)?)?;
-    let items = Builder::from_rustdoc_json(json).omit_blanket_impls(true).build()?;
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let [which, list, files @ ..] = &arguments[..] else { return Err(USAGE.into()) };
+    let read = |file| Ok(serde_json::from_str(&std::fs::read_to_string(file)?)?);
+    let crates = files.iter().map(read).collect::<Result<_, Box<dyn Error>>>()?;
+    let mut described: Crate = serde_json::from_value(inline::merge(crates).ok_or(USAGE)?)?;
+    match which.as_str() {
+        "all" => {}
+        "documented" => described.index.retain(|_, item| !is_hidden(item)),
+        _ => return Err(USAGE.into()),
+    }
+    // `public-api` reads only files. The list replaces this one.
+    std::fs::write(list, serde_json::to_vec(&described)?)?;
+    let items = Builder::from_rustdoc_json(list).omit_blanket_impls(true).build()?;
     let lines: BTreeSet<String> = items.items().flat_map(|item| lines(&described, item)).collect();
     std::fs::write(list, lines.into_iter().collect::<Vec<_>>().join("\n") + "\n")?;
     Ok(())
@@ -43,6 +57,10 @@ fn lines(described: &Crate, public: &PublicItem) -> Vec<String> {
         }
         _ => std::iter::once(short(&text, false)).chain(closed(described, item, &text)).collect(),
     }
+}
+
+fn is_hidden(item: &Item) -> bool {
+    item.attrs.iter().any(|attribute| matches!(attribute, Attribute::Other(text) if text == "#[doc(hidden)]"))
 }
 
 fn last(path: &str) -> &str {
@@ -77,13 +95,16 @@ fn closed(described: &Crate, item: &Item, text: &str) -> Option<String> {
         names.map(|names| names.into_iter().collect::<Vec<_>>().join(" "))
     };
     match &item.inner {
-        // Who has hidden items is implemented by the macros alone, and those are of the same release.
-        ItemEnum::Trait(asked) if names(&asked.items).is_some() => {
-            let has_to_be_given = |id: &Id| match &described.index[id].inner {
-                ItemEnum::Function(function) => !function.has_body,
-                ItemEnum::AssocType { type_, .. } => type_.is_none(),
-                ItemEnum::AssocConst { value, .. } => value.is_none(),
-                _ => false,
+        ItemEnum::Trait(asked) => {
+            // Only the macros implement hidden items, and they belong to the same release.
+            let documented = |id: &Id| described.index.get(id).filter(|item| !is_hidden(item));
+            let has_to_be_given = |id: &Id| {
+                documented(id).is_some_and(|item| match &item.inner {
+                    ItemEnum::Function(function) => !function.has_body,
+                    ItemEnum::AssocType { type_, .. } => type_.is_none(),
+                    ItemEnum::AssocConst { value, .. } => value.is_none(),
+                    _ => false,
+                })
             };
             let ids: Vec<Id> = asked.items.iter().copied().filter(has_to_be_given).collect();
             Some(format!("to implement {name}: {}", names(&ids)?))

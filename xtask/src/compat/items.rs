@@ -22,11 +22,18 @@ impl fmt::Display for Gone {
 
 /// Implementations that apply to more types than in a release: the released line, and today's. The lists cannot show that one
 /// bound follows from another.
-const WIDENED: &[(&str, &str)] = &[(
-    // A step without an environment runs in any. For all other steps, the new bound is the old one.
-    "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
-    "impl<S: Step<Lookupsaga_core::saga::environment::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
-)];
+const WIDENED: &[(&str, &str)] = &[
+    (
+        // A step without an environment runs in any. For all other steps, the new bound is the old one.
+        "impl<S: Step, P: Provides<<S as Step>::Env>> SiteOn<P> for S",
+        "impl<S: Step<Lookupsaga_core::__private::FindsEnvironment<<S as Step>::Env, P>>, P: Send + Sync + 'static> SiteOn<P> for S",
+    ),
+    (
+        // The engine cannot name `Operator`, which implements `Adopter`, as does every pointer to one.
+        "pub async fn Adoption<'_, P, S>::by(self, &Operator, &str) -> Result<Result<RunId, Answer>, ClientError>",
+        "pub async fn Adoption<'_, P, S>::by<O: Adopter>(self, &O, &str) -> Result<Result<RunId, <O as Adopter>::Refusal>, ClientError>",
+    ),
+];
 
 /// What is missing in today's lists. More than there was is no fault.
 pub(super) fn gone(kept: &Lists, today: &Lists) -> Vec<Gone> {

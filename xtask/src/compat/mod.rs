@@ -10,7 +10,7 @@ use crate::compiler::{self, FROZEN_PROGRAMS as FOLDER, ITEMS_TOOL};
 use crate::junit::counted;
 use crate::stage::{Count, Failed, succeed};
 use crate::tools;
-use crate::workspace::Workspace;
+use crate::workspace::{INTERNAL_CRATES, Workspace};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,9 +18,12 @@ use std::process::Command;
 /// The public items of one crate, one a line; by the crate's name.
 type Lists = BTreeMap<String, String>;
 
-/// The chore: both checks, and all that they find.
+/// Runs both checks, and writes the lists that a new release would promise.
 pub(crate) fn run(workspace: &Workspace) -> Outcome<()> {
     let count = check(workspace).map_err(|failed| failed.why)?;
+    let kept =
+        releases(workspace)?.iter().map(|release| lists(&release.join("public"))).collect::<Outcome<Vec<_>>>()?;
+    current_lists(workspace, &kept.iter().flat_map(Lists::keys).map(String::as_str).collect(), "documented")?;
     println!("\n{count}");
     Ok(())
 }
@@ -77,13 +80,16 @@ fn items_tool(workspace: &Workspace) -> Command {
     }
 }
 
-/// The lists of the current code. They stay in the target folder, from where those of a new release are copied.
-fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>) -> Outcome<Lists> {
-    let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat"));
-    std::fs::create_dir_all(&folder).map_err(|error| format!("{} cannot be made: {error}", folder.display()))?;
-    for name in crates {
+/// Lists `which` items of the current code, `all` or `documented`, in a folder of that name below `target/compat`.
+fn current_lists(workspace: &Workspace, crates: &BTreeSet<&str>, which: &str) -> Outcome<Lists> {
+    let (json, folder) = (compiler::documentation(workspace)?, workspace.target.join("compat").join(which));
+    std::fs::create_dir_all(&folder).map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
+    for &name in crates {
+        let inlined = if name == "saga_core" { INTERNAL_CRATES } else { &[] };
+        let files = std::iter::once(name.to_owned()).chain(inlined.iter().map(|name| name.replace('-', "_")));
         let mut items = items_tool(workspace);
-        items.arg(json.join(name).with_extension("json")).arg(folder.join(name).with_extension("txt"));
+        items.arg(which).arg(folder.join(name).with_extension("txt"));
+        items.args(files.map(|name| json.join(name).with_extension("json")));
         succeed(items)?;
     }
     lists(&folder)
@@ -96,7 +102,7 @@ fn public_items(workspace: &Workspace) -> Result<Count, Failed> {
         kept.push((release, lists));
     }
     let crates = kept.iter().flat_map(|(_, lists)| lists.keys().map(String::as_str)).collect();
-    let today = current_lists(workspace, &crates)?;
+    let today = current_lists(workspace, &crates, "all")?;
     let mut why = String::new();
     for (release, lists) in kept {
         let name = release.file_name().unwrap_or_default().to_string_lossy();

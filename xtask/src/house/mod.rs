@@ -1,6 +1,5 @@
 //! The rules of the house that no compiler checks, as tests: which way the arrows go, and what every file looks like.
 
-mod arrows;
 mod circles;
 mod compiled;
 mod files;

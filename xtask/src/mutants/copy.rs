@@ -5,13 +5,15 @@
 use super::list::Mutant;
 use crate::Outcome;
 use crate::files::{read, write};
-use crate::workspace::Workspace;
+use crate::workspace::{INTERNAL_CRATES, Workspace};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// What the copy consists of: the core, and what walks it. The macros are those of the checkout.
-const MEMBERS: [&str; 2] = ["saga-core", "tests/mutants"];
+fn members() -> Vec<&'static str> {
+    [INTERNAL_CRATES, &["saga-core", "tests/mutants"]].concat()
+}
 
 /// The switch, in the copy only.
 const SWITCH: &str = "//! Whether a fault is switched on: there is one at most.
@@ -29,7 +31,7 @@ pub(crate) fn is(name: &str) -> bool {
 pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf> {
     let copy = workspace.target.join("mutants");
     let mut texts = BTreeMap::new();
-    for member in MEMBERS {
+    for member in members() {
         let manifest = Path::new(member).join("Cargo.toml");
         texts.insert(manifest.clone(), read(&workspace.root.join(manifest))?);
         read_all(&workspace.root, &Path::new(member).join("src"), &mut texts)?;
@@ -38,14 +40,16 @@ pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf
     let macros = format!("path = {:?}", workspace.root.join("saga-macros"));
     texts.insert("Cargo.toml".into(), manifest.replace("path = \"saga-macros\"", &macros));
     texts.insert("Cargo.lock".into(), read(&workspace.root.join("Cargo.lock"))?);
-    let source = Path::new("saga-core/src");
     for mutant in mutants {
-        let text = texts.entry(source.join(mutant.file)).or_default();
+        let text = texts.entry(mutant.file.into()).or_default();
         *text = broken(text, mutant)?;
     }
-    let root = texts.entry(source.join("lib.rs")).or_default();
-    *root = format!("#![allow(warnings)]\n{root}\nmod mutant;\n");
-    texts.insert(source.join("mutant.rs"), SWITCH.to_owned());
+    for name in INTERNAL_CRATES {
+        let source = Path::new(name).join("src");
+        let root = texts.entry(source.join("lib.rs")).or_default();
+        *root = format!("#![allow(warnings)]\n{root}\nmod mutant;\n");
+        texts.insert(source.join("mutant.rs"), SWITCH.to_owned());
+    }
     update(&copy, &texts)?;
     Ok(copy)
 }
@@ -56,8 +60,8 @@ fn broken(text: &str, mutant: &Mutant) -> Outcome<String> {
     let remedy = "bring its text in `xtask/src/mutants/list.rs` up to date with the core";
     match text.matches(right).count() {
         1 => Ok(text.replacen(right, &wrong.replace("MUTANT", &format!("crate::mutant::is(\"{name}\")")), 1)),
-        0 => Err(format!("`{name}` is stale: what it replaces is not in saga-core/src/{file} any more; {remedy}")),
-        times => Err(format!("`{name}` replaces a text that is {times} times in saga-core/src/{file}; {remedy}")),
+        0 => Err(format!("`{name}` is stale: what it replaces is not in {file} any more; {remedy}")),
+        times => Err(format!("`{name}` replaces a text that is {times} times in {file}; {remedy}")),
     }
 }
 
@@ -67,7 +71,7 @@ fn written(manifest: &str) -> Outcome<String> {
     if manifest.lines().filter(|line| members(line)).count() != 1 {
         return Err("the workspace's Cargo.toml has no line `members = [..]`, or two".to_owned());
     }
-    let ours = format!("members = {MEMBERS:?}");
+    let ours = format!("members = {:?}", self::members());
     Ok(manifest.lines().map(|line| if members(line) { ours.as_str() } else { line }).collect::<Vec<_>>().join("\n")
         + "\n")
 }
@@ -120,19 +124,19 @@ mod tests {
         let stale = broken("x", &MUTANT).unwrap_err();
         assert!(stale.starts_with("`m` is stale") && stale.contains("list.rs"), "{stale}");
         let twice = broken("if a { if a {", &MUTANT).unwrap_err();
-        assert!(twice.contains("2 times in saga-core/src/f.rs"), "{twice}");
+        assert!(twice.contains("2 times in f.rs"), "{twice}");
     }
 
     #[test]
     fn the_copy_has_its_own_members() {
         let manifest = written("[workspace]\nmembers = [\"a\"]\nx = 1\n").unwrap();
-        assert_eq!(manifest, "[workspace]\nmembers = [\"saga-core\", \"tests/mutants\"]\nx = 1\n");
+        assert_eq!(manifest, format!("[workspace]\nmembers = {:?}\nx = 1\n", members()));
         assert!(written("[workspace]\n").is_err());
     }
 
     #[test]
     fn every_fault_fits_the_core_as_it_is() {
-        let source = crate::workspace::root().unwrap().join("saga-core/src");
+        let source = crate::workspace::root().unwrap();
         for (index, mutant) in super::super::list::MUTANTS.iter().enumerate() {
             broken(&read(&source.join(mutant.file)).unwrap(), mutant).unwrap();
             let names = super::super::list::MUTANTS.iter().take(index).map(|other| other.name);

@@ -76,7 +76,8 @@ impl Walk<'_> {
                 self.done.insert(name.clone());
             } else if let Some((part, _)) = step.filter(|(part, _)| self.parts.contains(part)) {
                 let krate = self.krate;
-                self.perhaps_done.insert(name.clone(), quote::quote!(<#part as #krate::Part>::RETURNS_EVIDENCE));
+                self.perhaps_done
+                    .insert(name.clone(), quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE));
             }
             self.tells_more |= step.is_some() && self.rebound.contains(&name) && self.follows_evidence;
             let step = match self.reading {

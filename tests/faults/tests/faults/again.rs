@@ -57,7 +57,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                 looked up, or a person looks.",
         tests: &[
             here![a_key_that_may_be_forgotten_is_asked_about_and_not_sent],
-            elsewhere!["saga-core/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
+            elsewhere!["saga-model/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
         ],
         waits: None,
     },

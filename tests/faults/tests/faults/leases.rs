@@ -58,7 +58,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         right: "No span is computed from two clocks; a negative one counts as none.",
         tests: &[
             here![no_clock_but_the_stores_decides],
-            elsewhere!["saga-core/src/run.rs": instants_print_as_rfc_3339_and_saturate],
+            elsewhere!["saga-model/src/run.rs": instants_print_as_rfc_3339_and_saturate],
         ],
         waits: None,
     },
@@ -99,7 +99,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[
             here![a_clock_that_jumps_takes_no_run_from_its_worker],
             elsewhere![
-                "saga-core/src/store/pace.rs": after_a_jump_leases_are_judged_by_the_old_time_until_they_could_be_renewed
+                "saga-store/src/pace.rs": after_a_jump_leases_are_judged_by_the_old_time_until_they_could_be_renewed
             ],
         ],
         waits: None,

@@ -191,8 +191,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         seen: "Inputs that a person typed are not looked at before the run starts, and one of the wrong type makes it fail for ever.",
         right: "What the saga cannot read is refused where it is typed, with the name of the field and an example. So is the result of a step.",
         tests: &[elsewhere![
-            "saga-core/src/shape/tests.rs": a_shape_never_refuses_what_the_type_reads,
-            "saga-core/src/shape/tests.rs": what_is_wrong_is_named_with_what_to_type,
+            "saga-model/src/shape/tests.rs": a_shape_never_refuses_what_the_type_reads,
+            "saga-model/src/shape/tests.rs": what_is_wrong_is_named_with_what_to_type,
             "saga-cli/tests/command/typed.rs": what_the_saga_cannot_read_is_refused_where_it_is_typed,
             "tests/tests/operators.rs": an_output_that_the_step_could_not_have_given_is_refused_before_anybody_agrees,
             "tests/tests/operators.rs": a_changed_input_is_a_new_run_and_one_of_the_wrong_type_is_refused,

@@ -29,7 +29,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         right: "Cuts fall between characters and leave a mark.",
         tests: &[
             here![a_long_text_is_cut_between_characters_with_a_mark],
-            elsewhere!["saga-core/src/exchange/failure.rs": text_is_cut_on_a_character_boundary_with_a_mark],
+            elsewhere!["saga-model/src/exchange/failure.rs": text_is_cut_on_a_character_boundary_with_a_mark],
         ],
         waits: None,
     },
@@ -60,7 +60,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         right: "No state depends on whether free text fits: it is cut, with a mark.",
         tests: &[
             here![a_failure_is_stored_however_long_its_words_are],
-            elsewhere!["saga-core/src/exchange/failure.rs": a_chain_of_sources_without_end_is_cut],
+            elsewhere!["saga-model/src/exchange/failure.rs": a_chain_of_sources_without_end_is_cut],
         ],
         waits: None,
     },

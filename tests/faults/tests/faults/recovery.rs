@@ -30,7 +30,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         seen: "Recovery refuses a journal that the engine itself wrote: one legal pair of states was missing.",
         right: "Every prefix that the engine can write is accepted and goes on to an end.",
         tests: &[
-            elsewhere!["saga-core/src/decide/tests.rs": every_prefix_is_accepted_and_goes_on_to_an_end],
+            elsewhere!["saga-model/src/decide/tests.rs": every_prefix_is_accepted_and_goes_on_to_an_end],
             here![a_join_that_was_never_reached_is_no_obstacle_to_recovery],
         ],
         waits: None,
@@ -58,7 +58,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         right: "What was lost before is tried with fewer and fewer beside it, in the end alone: only the culprit is asked about, with how often and when.",
         tests: &[
             here![of_all_that_was_lost_together_only_the_culprit_is_asked_about],
-            elsewhere!["saga-core/src/engine/suspects.rs": the_more_often_attempts_were_lost_the_fewer_begin_together],
+            elsewhere!["saga-engine/src/suspects.rs": the_more_often_attempts_were_lost_the_fewer_begin_together],
         ],
         waits: None,
     },

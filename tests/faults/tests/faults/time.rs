@@ -22,7 +22,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         right: "A delay saturates at its cap; it is never zero, never negative, and never panics.",
         tests: &[
             here![no_delay_is_ever_too_short_too_long_or_a_panic],
-            elsewhere!["saga-core/src/contract/policy.rs": delay_grows_and_stays_between_base_and_cap],
+            elsewhere!["saga-model/src/contract/policy.rs": delay_grows_and_stays_between_base_and_cap],
         ],
         waits: None,
     },

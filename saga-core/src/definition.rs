@@ -1,0 +1,10 @@
+//! The checked machine of a saga as a value: its states, transitions, waits and the class of every step.
+//!
+//! Decides what the shape of a saga is and what its fingerprint covers. Knows contracts; knows no journal and no run.
+//! `#[saga]` reads the control flow of the body and writes this as a constant; the compile-time rules, the console's
+//! picture and the guard of running instances all read the same value.
+
+pub use saga_model::definition::{
+    Blueprint, BlueprintEdge, BlueprintNode, Checked, Definition, Edge, Fault, Fingerprint, Flow, LONGEST_BODY, Node,
+    NodeKind, On, Promise, Returned, Shape, can_be_required, required,
+};

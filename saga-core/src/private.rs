@@ -1,0 +1,26 @@
+//! Items that the macros' generated code and `typed-sagas` use. They can change in any release.
+
+pub use saga_engine::aloud::speak_up;
+pub use saga_engine::authoring::transaction::{Begin, NoTransaction, Open, Worked, begin};
+pub use saga_engine::authoring::{
+    AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Extras,
+    FindsEnvironment, Given, Input, InputReader, InputWriter, Join, Labels, Machine, More, NoEnvironment, NotAStep,
+    Order, Part, ProvidedEnvironment, Race, Reading, SignalForm, SignalShape, Site, SiteOn, StepTable, Steps, StepsOn,
+    UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, fallback, generated, items,
+    lent, needed, nodes, owned, text,
+};
+#[cfg(feature = "schedules")]
+pub use saga_macros::checked_cron;
+pub use saga_model::definition::{PartSummary, notes, outline};
+pub use saga_model::shape::JsonShape;
+
+/// Traits without the derive macros of the same name, and functions without the marker types of the same name.
+/// `typed-sagas` documents them separately.
+pub mod documented {
+    pub use saga_engine::authoring::Signal;
+    pub use saga_engine::authoring::told::{answer_request, request, show_state};
+    pub use saga_engine::authoring::waits::{
+        again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
+    };
+    pub use saga_model::exchange::Failure;
+}

@@ -1,0 +1,99 @@
+//! How runs are stored, as a contract. A store keeps journals, heads, inboxes and leases; it decides nothing about sagas.
+//!
+//! # The contract
+//!
+//! 1. **Durable before acknowledged.** When [`Store::commit`] returns, everything it accepted survives a power failure.
+//! 2. **One commit, many runs.** All writes of one call are made durable together; each is accepted or refused on its own.
+//!    A refused write leaves no trace and does not disturb its neighbours.
+//! 3. **Fenced.** A claim raises the run's fence; every append names the fence it was claimed under and the length of the
+//!    journal it was computed from, and is refused if either is stale. Exactly one row changes, or none.
+//! 4. **The store's clock decides.** Due and expired are judged by the store's own clock; spans, never instants, come in.
+//!    All entries of a write have one time, never before the run's last entry, even if the clock steps back.
+//! 5. **Exact.** Bytes and texts come back as they were written, NUL and look-alike escapes included.
+//! 6. **Row by row.** A row that cannot be read never hides another: it is reported in its place.
+//! 7. **History is cheap.** Claims look at runnable runs only; their cost does not grow with the number of ended runs.
+//! 8. **Each in turn.** Claims serve one tenant after the other, and give none more than it may have, however many ask at once.
+//!
+//! What is refused, in which order, and when a run is due follows from [`rules`], which stores ask within their transaction.
+//!
+//! The conformance suite (feature `conformance`) checks all of this; a third-party store runs it in a ten-line test.
+
+#[allow(deprecated, reason = "released names")]
+pub use crate::legacy::{Poster, Then};
+pub use saga_store::{
+    Append, AsideDecision, BadLabelFilter, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock,
+    DeduplicationStore, DefinitionRow, Due, ExportedRun, Health, Heard, InboxItem, InboxKind, InboxPost, LabelFilter,
+    Lease, LeaseAction, Listener, MachineRow, ManualClock, MemoryStore, MessageAction, NewBatch, NewEntry, NewRun,
+    News, Notice, OperatorStore, Pace, Page, PausedRow, Proposal, Quarantined, QuestionFilter, QuestionRow, Refused,
+    RegisterStore, Relative, ReviewChange, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleRow, ScheduleStore,
+    ScheduleWrite, SetAside, Store, StoreError, StoreFuture, StoredEntry, SystemClock, TenantLimits,
+    TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written, in_turn,
+};
+
+/// The audit records: who did what, when, why, from where, and with which result.
+///
+/// Each record has a hash over its text and the hash of the record before it, so that a later change or removal is found. Knows no store: each
+/// store keeps the text exactly as it is made here.
+pub mod audit {
+    #[allow(deprecated, reason = "released names")]
+    pub use crate::legacy::Deed;
+    pub use saga_store::audit::{Actor, ActorKind, AuditEntry, AuditFilter, AuditRecord, Changed, Recorded};
+}
+
+/// The limits that every store keeps, with the same answers: checked here, before anything is stored.
+pub mod limits {
+    pub use saga_store::limits::{
+        LARGEST_ENTRY, LARGEST_PAYLOAD, LONGEST_BATCH, LONGEST_NAME, LONGEST_NOTE, check, deed, name, tenant,
+    };
+}
+
+/// The answers that every store gives to the same request: what is refused, in which order, and when a run is due next.
+///
+/// Decides from the few facts of a run's head that stand in [`Standing`]. Knows no database: a store reads the facts, asks
+/// here within its transaction, and writes what follows. So stores cannot disagree.
+pub mod rules {
+    pub use saga_store::rules::{
+        FORGET_WORKERS, LONGEST_NOTIFY_WAIT, OPERATORS, Ownership, REPAIRED, SET_ASIDE, Standing, begun, cause,
+        child_taken, decides, definition_missing, done_once, identity_taken, instant, is_no_crash, is_progress,
+        missing_since, no_such_batch, no_such_message, notify_again, on_its_way, open_review, ownership, page, propose,
+        purged, retired_key, same_run, set_aside_review, settled, stamp, wants,
+    };
+}
+
+/// The part of a store that some writes touch: loaded by a store with a database, judged here, and written back as differences.
+///
+/// Decides nothing of its own: the writes are done by the memory store's code, on what was loaded. So a database that locks the rows
+/// which [`Touched`] names, loads them, and stores the [`Changes`], gives the same answers as every other store, in a handful
+/// of statements however many writes there are. Knows no database.
+pub mod working {
+    pub use saga_store::working::{Changes, ItemKind, LoadedItem, LoadedRun, NewItem, ToTell, Touched, WorkingSet};
+}
+
+/// The suite that every store must pass, with the same answers. A third party runs it in a ten-line test:
+///
+/// ```
+/// use saga_core::store::conformance::{Fresh, run};
+/// use saga_core::store::{ManualClock, MemoryStore};
+///
+/// #[tokio::main(flavor = "current_thread")]
+/// async fn main() {
+///     run(async || {
+///         let clock = ManualClock::at(Fresh::START);
+///         Fresh::new(MemoryStore::with_clock(clock.clone())).with_clock(clock)
+///     })
+///     .await;
+/// }
+/// ```
+///
+/// Every case begins with a new, empty store and answers with a text, which is compared with the expected one; [`answers`]
+/// gives the texts, so that two stores can be compared line by line. A store whose clock cannot be moved leaves
+/// [`Fresh::with_clock`] out: then spans really pass, and the cases that turn the clock back are left out.
+#[cfg(feature = "conformance")]
+pub mod conformance {
+    pub use saga_store_suite::{Bench, Case, Fresh, answers, run, run_part, suite};
+
+    /// The usual requests, with as few words as possible: for the cases of the suite, and for what a store tests by itself.
+    pub mod requests {
+        pub use saga_store_suite::requests::{append, definition, entry, head_in, new_run, post, question, signal};
+    }
+}

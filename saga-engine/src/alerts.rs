@@ -1,0 +1,154 @@
+//! Tracks the alerts that a notifier may have raised, each in a register, until they are resolved. Knows no notifier.
+//!
+//! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed.
+//! An alert is recorded before and after each trigger, and removed only if it has not changed since its resolution
+//! began. So the last message about an alert is always a resolution.
+
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Notice, RegisterStore, Store, StoreError, limits, rules};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+const PREFIX: &str = "alert ";
+
+/// How long after its request a trigger may still take effect: pagers process their events asynchronously.
+const TRIGGER_DELAY: Duration = Duration::from_secs(60);
+
+/// Says that the review of a [`Notice`] has ended. All fields but `attempt` have the values of that notice.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Resolution {
+    /// The run.
+    pub run: RunId,
+    /// The number of the review in the run.
+    pub review: u32,
+    /// When the review was opened.
+    pub opened: Timestamp,
+    /// The owner who was notified.
+    pub owner: String,
+    /// The number of the reminder: 0 for the first notice.
+    pub reminder: u32,
+    /// The number of this attempt to resolve the alert: 1 for the first.
+    pub attempt: u32,
+}
+
+impl Resolution {
+    /// Returns the resolution of a notice.
+    pub fn of(notice: &Notice) -> Resolution {
+        let Notice { run, review, opened, reminder, .. } = *notice;
+        Resolution { run, review, opened, owner: notice.owner.clone(), reminder, attempt: 1 }
+    }
+}
+
+/// The value of a register.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct State {
+    run: RunId,
+    review: u32,
+    opened: Timestamp,
+    owner: String,
+    reminder: u32,
+    /// Until then a trigger or a resolution may be under way.
+    not_before: Timestamp,
+    /// A resolution that begins earlier is repeated at this time, in case a trigger took effect after it.
+    repeat_at: Timestamp,
+    /// Attempts to resolve the alert.
+    attempts: u32,
+    /// Makes each trigger change the value.
+    revision: u64,
+}
+
+/// An alert as it was read from its register.
+#[derive(Debug)]
+pub(crate) struct Alert {
+    name: String,
+    text: String,
+    state: State,
+}
+
+fn failed(error: impl std::fmt::Display) -> StoreError {
+    StoreError::Unavailable(format!("an alert cannot be recorded: {error}"))
+}
+
+fn registers(store: &dyn Store) -> Result<&dyn RegisterStore, StoreError> {
+    store.registers().ok_or_else(|| failed("the store has no registers"))
+}
+
+/// Records that this notice may have raised an alert, which must not be resolved during `hold`.
+pub(crate) async fn record(store: &dyn Store, notice: &Notice, hold: Duration) -> Result<(), StoreError> {
+    let Resolution { run, review, opened, owner, reminder, .. } = Resolution::of(notice);
+    let identity = Payload::written(&(run, review, opened, &owner, reminder)).map_err(failed)?;
+    let (registers, name) = (registers(store)?, format!("{PREFIX}{}", identity.digest()));
+    let not_before = store.now().await?.plus(hold);
+    let repeat_at = not_before.plus(TRIGGER_DELAY);
+    let mut state = State { run, review, opened, owner, reminder, not_before, repeat_at, attempts: 0, revision: 0 };
+    for _ in 0..8 {
+        let found = registers.registers_from(&name, 1).await?.pop();
+        let text = found.filter(|(found, _)| *found == name).map(|(_, text)| text);
+        if let Some(earlier) = text.as_deref().and_then(|text| serde_json::from_str::<State>(text).ok()) {
+            (state.repeat_at, state.revision) = (repeat_at.max(earlier.repeat_at), earlier.revision.wrapping_add(1));
+        }
+        if registers.swap_register(&name, text, Some(serde_json::to_string(&state).map_err(failed)?)).await? {
+            return Ok(());
+        }
+    }
+    Err(failed("other workers keep changing it"))
+}
+
+/// Reads one page of alerts, and returns those to resolve now. Moves `cursor` to the next page, or back to the start.
+pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Result<Vec<Alert>, StoreError> {
+    let from = cursor.as_deref().unwrap_or(PREFIX);
+    let mut page = registers(store)?.registers_from(from, limits::LONGEST_BATCH).await?;
+    page.retain(|(name, _)| name.starts_with(PREFIX));
+    *cursor = page.last().filter(|_| page.len() == limits::LONGEST_BATCH as usize).map(|(name, _)| format!("{name} "));
+    if page.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (now, mut alerts) = (store.now().await?, Vec::new());
+    for (name, text) in page {
+        match serde_json::from_str::<State>(&text) {
+            Ok(state) if state.not_before <= now => alerts.push(Alert { name, text, state }),
+            Ok(_) => {}
+            Err(error) => tracing::warn!(name, %error, "cannot read the register of an alert: it is not resolved"),
+        }
+    }
+    let review_of = |alert: &Alert| (alert.state.run, alert.state.review, alert.state.opened);
+    let ended = BTreeSet::from_iter(store.ended_reviews(alerts.iter().map(review_of).collect()).await?);
+    alerts.retain(|alert| ended.contains(&review_of(alert)));
+    Ok(alerts)
+}
+
+impl Alert {
+    /// Has `send` resolve the alert, unless another worker was first. `send` returns whether it succeeded; if not, the
+    /// alert is due again after `wait`, which doubles with each attempt.
+    pub(crate) async fn resolve<F: Future<Output = bool>>(
+        mut self,
+        store: &dyn Store,
+        wait: Duration,
+        send: impl FnOnce(Resolution) -> F,
+    ) -> Result<(), StoreError> {
+        let (began, attempt) = (store.now().await?, self.state.attempts.saturating_add(1));
+        (self.state.not_before, self.state.attempts) = (rules::notify_again(began, wait, attempt), attempt);
+        let State { run, review, opened, owner, reminder, repeat_at, .. } = self.state.clone();
+        if !self.save(store).await? || !send(Resolution { run, review, opened, owner, reminder, attempt }).await {
+            return Ok(());
+        }
+        // Either swap fails if a trigger was sent meanwhile. The alert is then resolved again.
+        if began < repeat_at {
+            (self.state.not_before, self.state.attempts) = (repeat_at, 0);
+            self.save(store).await?;
+        } else {
+            registers(store)?.swap_register(&self.name, Some(self.text), None).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns false if the register has changed since it was read.
+    async fn save(&mut self, store: &dyn Store) -> Result<bool, StoreError> {
+        let text = serde_json::to_string(&self.state).map_err(failed)?;
+        let expected = std::mem::replace(&mut self.text, text.clone());
+        registers(store)?.swap_register(&self.name, Some(expected), Some(text)).await
+    }
+}

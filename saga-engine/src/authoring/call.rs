@@ -1,0 +1,86 @@
+//! A call of a step in a body: named, must be awaited, asks once and is answered once.
+
+use super::evidence::{Done, recorded as evidence};
+use super::inputs::InputWriter;
+use super::step::Step;
+use saga_model::exchange::{Answer, BodyFault, RequestKind, Saga, StepError, StepErrorRecord, Unanswered};
+use saga_model::run::CallNumber;
+use std::future::Future;
+use std::marker::PhantomData;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+/// A call of step `S`. It does nothing until it is awaited.
+#[must_use = "a step that is not awaited does not run: add `.await`"]
+#[derive(Debug)]
+pub struct Call<'a, S: Step> {
+    saga: &'a mut Saga,
+    state: CallState,
+    step: PhantomData<fn() -> S>,
+}
+
+#[derive(Debug)]
+enum CallState {
+    Ready(InputWriter),
+    Asked(CallNumber),
+    Over,
+}
+
+impl CallState {
+    /// Asks for the step at the first poll. Returns the answer at the poll that finds it.
+    fn advance(&mut self, saga: &Saga, step: &'static str) -> Option<(CallNumber, Answer)> {
+        match std::mem::replace(self, CallState::Over) {
+            CallState::Ready(inputs) => match inputs.finish() {
+                Ok(inputs) => *self = CallState::Asked(saga.exchange.ask(RequestKind::Step { name: step, inputs })),
+                Err(source) => {
+                    let call = saga.exchange.next_call();
+                    saga.exchange.fail(BodyFault::Inputs { call, step, source });
+                }
+            },
+            CallState::Asked(call) => match saga.exchange.take_answer(call) {
+                Some(answer) => return Some((call, answer)),
+                None => *self = CallState::Asked(call),
+            },
+            CallState::Over => {}
+        }
+        None
+    }
+}
+
+impl<'a, S: Step> Call<'a, S> {
+    /// A call with its inputs, which `write` has written.
+    pub(super) fn with(saga: &'a mut Saga, write: impl FnOnce(&mut InputWriter)) -> Self {
+        let mut inputs = InputWriter::new(saga.exchange.run());
+        write(&mut inputs);
+        Call { saga, state: CallState::Ready(inputs), step: PhantomData }
+    }
+
+    fn answered(&self, call: CallNumber, answer: Answer) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
+        let recorded = |source| BodyFault::Recorded { call, source };
+        match answer {
+            Answer::Done(output) => Ok(Ok(evidence(self.saga.exchange.run(), call, output.read().map_err(recorded)?))),
+            Answer::Failed(StepErrorRecord::Failed(error)) => {
+                Ok(Err(StepError::Failed(error.read().map_err(recorded)?)))
+            }
+            Answer::Failed(StepErrorRecord::Unanswered(message)) => {
+                Ok(Err(StepError::Unanswered(Unanswered { message })))
+            }
+            _ => Err(BodyFault::Mismatch { call }),
+        }
+    }
+}
+
+impl<S: Step> Future for Call<'_, S> {
+    type Output = Result<Done<S>, StepError<S::Error>>;
+
+    fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
+        let Call { saga, state, .. } = &mut *self;
+        if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name) {
+            match self.answered(call, answer) {
+                Ok(result) => return Poll::Ready(result),
+                Err(fault) => self.saga.exchange.fail(fault),
+            }
+        }
+        Poll::Pending
+    }
+}

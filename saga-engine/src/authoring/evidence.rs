@@ -1,0 +1,142 @@
+//! Evidence that a step completed in this run. Only the runtime makes it: a journaled outcome is the only way to hold one.
+
+use super::inputs::{InputReader, InputWriter};
+use super::step::Step;
+use saga_model::exchange::{DecodeError, EncodeError};
+use saga_model::payload::decoded;
+use saga_model::run::{CallNumber, RunId};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::ops::Deref;
+
+/// Proof that the step `S` completed in *this* run, with its output.
+///
+/// Take it as a parameter of a later step, and the compiler checks the order of the steps:
+/// - A step with a `&Done<S>` parameter can only run after `S`.
+/// - A step with a `Done<S>` parameter also **consumes** it: once that step is confirmed, the engine no longer undoes `S`.
+///
+/// Only the engine can make a `Done`: it has no constructor and no `Clone`, and cannot be written to a journal. So ordinary ownership rules cover order, branches
+/// and use after consumption.
+pub struct Done<S: Step> {
+    run: RunId,
+    call: CallNumber,
+    output: S::Output,
+}
+
+/// Makes evidence of a recorded output. No associated function: the compiler would suggest it to whoever tries to forge one.
+pub(crate) fn recorded<S: Step>(run: RunId, call: CallNumber, output: S::Output) -> Done<S> {
+    Done { run, call, output }
+}
+
+impl<S: Step> Done<S> {
+    /// Returns the output and gives up the proof. The engine still undoes the step if the run is undone.
+    pub fn into_inner(self) -> S::Output {
+        self.output
+    }
+
+    pub(crate) fn run(&self) -> RunId {
+        self.run
+    }
+
+    pub(crate) fn call(&self) -> CallNumber {
+        self.call
+    }
+}
+
+/// Evidence that could be kept. There is none: whoever puts evidence into a type that is journaled is told so, by the derives of serde.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "evidence cannot be part of another type",
+    label = "evidence stands here",
+    note = "a step takes it as an input of its own, `hotel: Done<reserve>`, and a saga keeps it in a variable; to keep the data, take it out with `.into_inner()`"
+)]
+pub trait Kept {}
+
+impl<S: Step + Kept> Serialize for Done<S> {
+    fn serialize<W: serde::Serializer>(&self, _writer: W) -> Result<W::Ok, W::Error> {
+        Err(serde::ser::Error::custom("evidence cannot be kept"))
+    }
+}
+
+impl<'de, S: Step + Kept> Deserialize<'de> for Done<S> {
+    fn deserialize<R: serde::Deserializer<'de>>(_reader: R) -> Result<Self, R::Error> {
+        Err(serde::de::Error::custom("evidence cannot be kept"))
+    }
+}
+
+impl<S: Step> Deref for Done<S> {
+    type Target = S::Output;
+    fn deref(&self) -> &S::Output {
+        &self.output
+    }
+}
+
+/// Compares the output.
+impl<S: Step, T: ?Sized> PartialEq<T> for Done<S>
+where
+    S::Output: PartialEq<T>,
+{
+    fn eq(&self, other: &T) -> bool {
+        self.output == *other
+    }
+}
+
+/// Writes the output, as it would be written itself.
+impl<S: Step> fmt::Display for Done<S>
+where
+    S::Output: fmt::Display,
+{
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.output.fmt(f)
+    }
+}
+
+impl<S: Step> fmt::Debug for Done<S> {
+    /// Without the output: payloads stay out of logs.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Done<{}>(call {} of {})", S::CONTRACT.name, self.call, self.run)
+    }
+}
+
+/// How evidence stands in the inputs.
+#[derive(Serialize, Deserialize)]
+struct Reference {
+    done: CallNumber,
+}
+
+impl InputWriter {
+    /// Writes evidence that is needed and stays.
+    pub(super) fn needs<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
+        self.evidence(name, done);
+        self.needs.push(done.call());
+    }
+
+    /// Writes evidence that is consumed: when this call is confirmed, its undo obligation is discharged.
+    pub(super) fn consumes<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
+        self.evidence(name, done);
+        self.consumes.push(done.call());
+    }
+
+    fn evidence<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
+        if done.run() != self.run {
+            return self.fail(EncodeError::ForeignEvidence { name, other: done.run() });
+        }
+        self.value(name, &Reference { done: done.call() });
+    }
+}
+
+impl InputReader<'_> {
+    /// Lends evidence.
+    pub(super) fn lent_done<S: Step>(&self, name: &'static str) -> Result<&Done<S>, DecodeError> {
+        self.lend(name, self.done::<S>(name)?)
+    }
+
+    /// Reads evidence.
+    pub(super) fn done<S: Step>(&self, name: &'static str) -> Result<Done<S>, DecodeError> {
+        let Reference { done: call } = self.recalled(name, decoded)?;
+        let (_, payload) =
+            self.evidence.iter().find(|(known, _)| *known == call).ok_or(DecodeError::NoEvidence { name, call })?;
+        let output = payload.read::<S::Output>().map_err(|source| DecodeError::Input { name, source })?;
+        Ok(recorded(self.run, call, output))
+    }
+}

@@ -1,0 +1,163 @@
+//! The functions that generated code calls, one for each number of inputs.
+//!
+//! Decides nothing. They are free functions, because at one that belongs to a type a user's compiler checks that type once more.
+
+use super::by_number::by_number_of_inputs;
+use super::call::Call;
+use super::inputs::{Input, InputReader};
+use super::kind::{Begun, Body, SagaType, Start};
+use super::message::Signal;
+use super::step::Step;
+use super::told::Request;
+use saga_model::exchange::{DecodeError, Failure, Saga};
+use std::marker::PhantomData;
+
+/// Calls a step and starts a saga: the forms of the inputs, and then the values, each of which is named like its type.
+macro_rules! with {
+    ($name:ident ($($input:ident: $Input:ident),*) $Of:ident: $Kind:ident => $With:ty, $($saga:ident: $Saga:ty)?) => {
+        #[allow(clippy::too_many_arguments, missing_docs, non_snake_case, reason = "as many as the user's function has")]
+        #[allow(clippy::extra_unused_lifetimes, reason = "there may be no input, and a start borrows no saga")]
+        pub fn $name<'a, 'i, $Of: $Kind, $($Input: Input<'i>),*>(
+            $($saga: $Saga,)? $($input: $Input,)* $($Input: $Input::Given),*
+        ) -> $With {
+            <$With>::with($($saga,)? |_inputs| {
+                $($input.write(_inputs, $Input);)*
+            })
+        }
+    };
+}
+
+by_number_of_inputs! {
+    with! call0 call1 call2 call3 call4 call5 call6 call7 call8 call9 call10 call11 call12
+    Of: Step => Call<'a, Of>, saga: &'a mut Saga
+}
+
+by_number_of_inputs! {
+    with! start0 start1 start2 start3 start4 start5 start6 start7 start8 start9 start10 start11 start12
+    Of: SagaType => Start<Of>,
+}
+
+/// Begins the body of a saga.
+macro_rules! begin {
+    ($name:ident ($($input:ident: $Input:ident),*)) => {
+        #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
+        pub fn $name<'a, 'i, Of: SagaType, $($Input: Input<'i>,)* Future: Body<'a, Of::Output, Of::Error>>(
+            saga: &'a mut Saga,
+            _inputs: &'i InputReader<'i>,
+            function: impl FnOnce(&'a mut Saga $(, $Input::Given)*) -> Future
+            $(, $input: $Input)*
+        ) -> Begun<'a, Of> {
+            if let Some(_shapes) = _inputs.shapes() {
+                $(_shapes.add($input.shape());)*
+                return Begun(Err(DecodeError::NotAnObject("only its shape was asked for".to_owned())));
+            }
+            let body = || Ok(function(saga $(, $input.read(_inputs)?)*).boxed());
+            Begun(body())
+        }
+    };
+}
+
+by_number_of_inputs! {
+    begin! begin0 begin1 begin2 begin3 begin4 begin5 begin6 begin7 begin8 begin9 begin10 begin11 begin12
+}
+
+/// The two types of a `Result`, also behind an alias of the user's.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no `Result`: write `-> Result<Output, Error>`",
+    label = "says how it ends"
+)]
+pub trait Ended {
+    /// What is in its `Ok`.
+    type Output;
+    /// What is in its `Err`.
+    type Error;
+}
+
+impl<T, E> Ended for Result<T, E> {
+    type Output = T;
+    type Error = E;
+}
+
+/// Answers questions about a type in a constant. The compiler finds an inherent constant before that of [`IsNot`].
+#[derive(Debug)]
+pub struct Is<T>(PhantomData<fn() -> T>);
+
+/// The answers for all other types.
+#[allow(missing_docs)]
+pub trait IsNot {
+    const BOOL: bool = false;
+    const FAILURE: bool = false;
+    const SIGNAL: bool = false;
+    const MAY_SAY_NO: bool = false;
+    const REQUEST: bool = false;
+    const GIVES_A_BOOL: bool = false;
+    const GIVES_A_SIGNAL: bool = false;
+}
+
+impl<T> IsNot for Is<T> {}
+
+#[allow(missing_docs)]
+impl Is<bool> {
+    pub const BOOL: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<T: Failure> Is<T> {
+    pub const FAILURE: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<T: Signal> Is<T> {
+    pub const SIGNAL: bool = true;
+    pub const MAY_SAY_NO: bool = T::MAY_SAY_NO;
+}
+
+#[allow(missing_docs)]
+impl<T: Request> Is<T> {
+    pub const REQUEST: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<S: SagaType<Output = bool>> Is<S> {
+    pub const GIVES_A_BOOL: bool = true;
+}
+
+#[allow(missing_docs)]
+impl<S: SagaType<Output: Signal>> Is<S> {
+    pub const GIVES_A_SIGNAL: bool = true;
+}
+
+/// Returns the largest number, or 0.
+pub const fn longest(micros: &[u64]) -> u64 {
+    let [first, others @ ..] = micros else { return 0 };
+    let others = longest(others);
+    if *first > others { *first } else { others }
+}
+
+/// What `after_undo` may name. `F` is the function of the same name.
+#[diagnostic::on_unimplemented(
+    message = "`after_undo` starts a saga, and `{Self}` is not one",
+    label = "a step cannot be called here",
+    note = "write a saga that calls it, and name that saga here"
+)]
+pub trait FollowsAnUndo<F, Impl> {
+    /// `F`. If `Self` is no saga, the compiler does not know this type, and says nothing about the arguments of the call.
+    type Function;
+    /// Returns the function.
+    fn function(function: F) -> Self::Function;
+}
+
+#[diagnostic::do_not_recommend]
+impl<S: SagaType, F> FollowsAnUndo<F, ()> for S {
+    type Function = F;
+    fn function(function: F) -> F {
+        function
+    }
+}
+
+/// Never applies. With only one candidate, the compiler would take `Function` from it although its bound is not met.
+#[diagnostic::do_not_recommend]
+impl<S: SagaType + Iterator, F> FollowsAnUndo<F, bool> for S {
+    type Function = ();
+    fn function(_: F) {}
+}

@@ -1,0 +1,139 @@
+//! Labels as `#[saga(labels(..))]` declares them: which types they may have, and the conditions that fit each type.
+
+use super::inputs::InputReader;
+use saga_model::exchange::DecodeError;
+use saga_model::journal::LabelValue;
+use saga_model::run::Timestamp;
+use saga_store::LabelFilter;
+use saga_store::labels::time;
+use std::marker::PhantomData;
+use std::ops::RangeBounds;
+use uuid::Uuid;
+
+/// Computes the labels of a run from its inputs. Used by generated code.
+pub type Labels = fn(&InputReader<'_>) -> Result<Vec<(&'static str, Option<LabelValue>)>, DecodeError>;
+
+/// A type that a label may have: `String`, `bool`, `Uuid`, a whole number of up to 64 bits, [`Timestamp`], or an `Option` of one of these.
+#[diagnostic::on_unimplemented(
+    message = "a label cannot be a `{Self}`",
+    label = "give it a `String`, a `bool`, a `Uuid`, a whole number, a `Timestamp`, or an `Option` of one"
+)]
+pub trait Labelled {
+    /// What a search compares it with.
+    type Wanted<'a>;
+
+    /// Its value; none if the run does not get the label.
+    fn value(&self) -> Option<LabelValue>;
+
+    /// The value that a search asks for.
+    fn wanted(wanted: Self::Wanted<'_>) -> LabelValue;
+}
+
+/// A type of label that can be searched by a range: a number or an instant.
+pub trait Ordered: Labelled {
+    /// Makes a value of this type from a number.
+    #[doc(hidden)]
+    const OF: fn(i128) -> LabelValue;
+
+    /// The number that an end of a range stands for.
+    #[doc(hidden)]
+    fn number(end: &Self::Wanted<'_>) -> i128;
+}
+
+impl Labelled for String {
+    type Wanted<'a> = &'a str;
+
+    fn value(&self) -> Option<LabelValue> {
+        Some(Self::wanted(self))
+    }
+
+    fn wanted(wanted: &str) -> LabelValue {
+        LabelValue::Text(wanted.to_owned())
+    }
+}
+
+impl<T: Labelled> Labelled for Option<T> {
+    type Wanted<'a> = T::Wanted<'a>;
+
+    fn value(&self) -> Option<LabelValue> {
+        self.as_ref()?.value()
+    }
+
+    fn wanted(wanted: T::Wanted<'_>) -> LabelValue {
+        T::wanted(wanted)
+    }
+}
+
+impl<T: Ordered> Ordered for Option<T> {
+    const OF: fn(i128) -> LabelValue = T::OF;
+
+    fn number(end: &T::Wanted<'_>) -> i128 {
+        T::number(end)
+    }
+}
+
+macro_rules! copied {
+    ($($type:ty),* => $value:expr) => {$(
+        impl Labelled for $type {
+            type Wanted<'a> = $type;
+
+            fn value(&self) -> Option<LabelValue> {
+                Some(Self::wanted(*self))
+            }
+
+            fn wanted(wanted: $type) -> LabelValue {
+                let value: fn($type) -> LabelValue = $value;
+                value(wanted)
+            }
+        }
+    )*};
+}
+
+macro_rules! ordered {
+    ($($type:ty),* => $of:expr, $number:expr) => {$(
+        copied!($type => |value| Self::OF(Self::number(&value)));
+
+        impl Ordered for $type {
+            const OF: fn(i128) -> LabelValue = $of;
+
+            fn number(end: &$type) -> i128 {
+                let number: fn($type) -> i128 = $number;
+                number(*end)
+            }
+        }
+    )*};
+}
+
+copied!(bool, Uuid => |value| LabelValue::Text(value.to_string()));
+ordered!(u8, u16, u32, u64, i8, i16, i32, i64 => LabelValue::Number, i128::from);
+ordered!(Timestamp => time, |instant| instant.0.into());
+
+/// One label of a saga, whose values have the type `T`. `#[saga(labels(customer: String = ..))]` gives the saga a function `customer()` that returns it.
+#[derive(Debug)]
+pub struct Label<T> {
+    name: &'static str,
+    of: PhantomData<fn() -> T>,
+}
+
+impl<T> Label<T> {
+    /// The label with this name.
+    pub const fn named(name: &'static str) -> Label<T> {
+        Label { name, of: PhantomData }
+    }
+
+    /// Only runs whose label has this value.
+    pub fn is(&self, value: T::Wanted<'_>) -> LabelFilter
+    where
+        T: Labelled,
+    {
+        LabelFilter::is(self.name, T::wanted(value))
+    }
+
+    /// Only runs whose label lies in this range.
+    pub fn within<'a>(&self, range: impl RangeBounds<T::Wanted<'a>>) -> LabelFilter
+    where
+        T: Ordered,
+    {
+        LabelFilter::within(self.name, range.start_bound().map(T::number), range.end_bound().map(T::number), T::OF)
+    }
+}

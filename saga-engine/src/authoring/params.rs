@@ -1,0 +1,171 @@
+//! The ways in which a function takes an input, each with how that is written to the journal and read back.
+//!
+//! Decides nothing about values. Used by generated code: each function here asks once, at the user's own type, for what such an
+//! input needs, so that the traits behind it need not ask again.
+
+use super::evidence::Done;
+use super::inputs::{Input, InputReader, InputWriter};
+use super::step::Step;
+use saga_model::exchange::DecodeError;
+use saga_model::journaled::Journaled;
+use saga_model::payload::{Payload, PayloadError};
+use saga_model::shape::JsonShape;
+use std::fmt;
+use std::marker::PhantomData;
+
+macro_rules! forms {
+    ($($(#[$doc:meta])* $name:ident<$of:ident> { $($field:ident: $ty:ty,)* })*) => {$(
+        $(#[$doc])*
+        pub struct $name<$of> {
+            name: &'static str,
+            $($field: $ty,)*
+        }
+
+        impl<$of> fmt::Debug for $name<$of> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(self.name)
+            }
+        }
+    )*};
+}
+
+type Write<T> = fn(&T) -> Result<Payload, PayloadError>;
+type Shape = fn() -> JsonShape;
+
+forms! {
+    /// By value.
+    Owned<T> { write: Write<T>, read: fn(&[u8]) -> Result<T, PayloadError>, shape: Shape, }
+    /// By reference.
+    Lent<T> {
+        write: Write<T>,
+        read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r T, DecodeError>,
+        shape: Shape,
+    }
+    /// As a slice.
+    Items<T> {
+        write: fn(&[T]) -> Result<Payload, PayloadError>,
+        read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r [T], DecodeError>,
+        shape: Shape,
+    }
+    /// As evidence that stays.
+    Needed<S> { step: PhantomData<fn() -> S>, }
+    /// As evidence that is consumed.
+    Consumed<S> { step: PhantomData<fn() -> S>, }
+}
+
+/// As a text.
+#[derive(Debug)]
+pub struct Text(&'static str);
+
+/// `T`.
+pub const fn owned<T: Journaled>(name: &'static str) -> Owned<T> {
+    Owned { name, write: T::journal, read: T::recall, shape: T::shape }
+}
+
+/// `&T`.
+pub const fn lent<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Lent<T> {
+    Lent { name, write: T::journal, read: |inputs, name| inputs.lent(name), shape: T::shape }
+}
+
+/// `&[T]`.
+pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Items<T> {
+    Items {
+        name,
+        write: T::journal_items,
+        read: |inputs, name| inputs.lent_items(name),
+        shape: || JsonShape::List(Box::new(T::shape())),
+    }
+}
+
+/// `&str`.
+pub const fn text(name: &'static str) -> Text {
+    Text(name)
+}
+
+/// `&Done<S>`.
+pub const fn needed<S: Step>(name: &'static str) -> Needed<S> {
+    Needed { name, step: PhantomData }
+}
+
+/// `Done<S>`.
+pub const fn consumed<S: Step>(name: &'static str) -> Consumed<S> {
+    Consumed { name, step: PhantomData }
+}
+
+impl<T> Input<'_> for Owned<T> {
+    type Given = T;
+    fn write(self, inputs: &mut InputWriter, given: T) {
+        inputs.payload(self.name, (self.write)(&given));
+    }
+    fn read(self, inputs: &InputReader<'_>) -> Result<T, DecodeError> {
+        inputs.recalled(self.name, self.read)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.name, (self.shape)())
+    }
+}
+
+impl<'a, T: 'static> Input<'a> for Lent<T> {
+    type Given = &'a T;
+    fn write(self, inputs: &mut InputWriter, given: &T) {
+        inputs.payload(self.name, (self.write)(given));
+    }
+    fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a T, DecodeError> {
+        (self.read)(inputs, self.name)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.name, (self.shape)())
+    }
+}
+
+impl<'a, T: 'static> Input<'a> for Items<T> {
+    type Given = &'a [T];
+    fn write(self, inputs: &mut InputWriter, given: &[T]) {
+        inputs.payload(self.name, (self.write)(given));
+    }
+    fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a [T], DecodeError> {
+        (self.read)(inputs, self.name)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.name, (self.shape)())
+    }
+}
+
+impl<'a> Input<'a> for Text {
+    type Given = &'a str;
+    fn write(self, inputs: &mut InputWriter, given: &str) {
+        inputs.value(self.0, given);
+    }
+    fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a str, DecodeError> {
+        inputs.lent_text(self.0)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.0, JsonShape::Text(None))
+    }
+}
+
+impl<'a, S: Step> Input<'a> for Needed<S> {
+    type Given = &'a Done<S>;
+    fn write(self, inputs: &mut InputWriter, given: &Done<S>) {
+        inputs.needs(self.name, given);
+    }
+    fn read(self, inputs: &'a InputReader<'a>) -> Result<&'a Done<S>, DecodeError> {
+        inputs.lent_done(self.name)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.name, JsonShape::Any)
+    }
+}
+
+impl<S: Step> Input<'_> for Consumed<S> {
+    type Given = Done<S>;
+    fn write(self, inputs: &mut InputWriter, given: Done<S>) {
+        inputs.consumes(self.name, &given);
+    }
+    fn read(self, inputs: &InputReader<'_>) -> Result<Done<S>, DecodeError> {
+        inputs.done(self.name)
+    }
+    fn shape(&self) -> (&'static str, JsonShape) {
+        (self.name, JsonShape::Any)
+    }
+}

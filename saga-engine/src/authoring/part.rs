@@ -1,0 +1,59 @@
+//! The trait behind `#[part]`, and the machine of a body that calls parts. Used by generated code.
+
+use super::kind::{MachineOf, SignalShape};
+use super::machine::{Read, Reading};
+use saga_model::definition::notes::{Evidence, Note, SinceCalls};
+use saga_model::definition::{Checked, Definition, NodeKind, PartSummary, Spliced, SplicedNotes, part_node};
+use std::marker::PhantomData;
+
+/// A piece of a body that several sagas share.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a part",
+    label = "declare it with `#[part]`, or remove it from `parts(..)`"
+)]
+pub trait Part {
+    /// Its body, as fingerprints cover it.
+    type Recorded: Reading;
+    /// Its body, as the order rules are checked on it.
+    type Precise: Reading;
+    /// Its call in a recorded reading.
+    const RECORDED: NodeKind = part_node(&<<Self::Recorded as Reading>::Machine as Read<Self::Recorded>>::MACHINE);
+    /// Its call in a precise reading.
+    const PRECISE: NodeKind = part_node(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
+    /// The notes of that reading.
+    const NOTES: &'static [Note] = <<Self::Precise as Reading>::Machine as Read<Self::Precise>>::NOTES;
+    /// What its calls have in common.
+    const SUMMARY: PartSummary =
+        PartSummary::of(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
+    /// Whether it returns the evidence of a compensable step.
+    const RETURNS_EVIDENCE: bool = false;
+    /// The evidence that is its whole output, if any.
+    const EVIDENCE: Evidence = Evidence { step: "", consumes_others: true };
+    /// Whether it returns an answer that its caller has to look at.
+    const RETURNS_AN_ANSWER: bool = false;
+    /// Whether it returns `Ok` after a rejection, or after silence, just as after an approval.
+    const IGNORES_A_REJECTION: bool = false;
+    /// Its longest wait whose length is a literal, in microseconds.
+    const LONGEST_WAIT: u64 = 0;
+    /// Its calls of `since`.
+    const SINCE: SinceCalls = SinceCalls::NONE;
+
+    /// The signals for which it and its own parts wait.
+    fn signals() -> Vec<SignalShape>;
+}
+
+/// The machine `M` with its parts in place.
+#[derive(Debug)]
+pub struct WithParts<M>(PhantomData<M>);
+
+impl<S, M: MachineOf<S>> MachineOf<S> for WithParts<M> {
+    const DEFINITION: Definition = Spliced::definition(&Spliced::of(&M::DEFINITION), &M::DEFINITION);
+    const CHECKED: Checked = Checked::with_parts(&<Self as MachineOf<S>>::DEFINITION, &[], &M::DEFINITION);
+    const SOUND: bool = <Self as MachineOf<S>>::CHECKED.is_sound();
+}
+
+impl<R: Reading, M: Read<R>> Read<R> for WithParts<M> {
+    const MACHINE: Definition = Spliced::definition(&Spliced::of(&M::MACHINE), &M::MACHINE);
+    const NOTES: &'static [Note] = SplicedNotes::notes(&SplicedNotes::of(&M::MACHINE, R::NOTES, R::NOTES_OF_PARTS));
+    const CHECKED: Checked = Checked::with_parts(&<Self as Read<R>>::MACHINE, <Self as Read<R>>::NOTES, &M::MACHINE);
+}

@@ -1,0 +1,222 @@
+//! Branches of which one decides for all: [`first!`](crate::first), and [`all!`](crate::all) with `fail fast`.
+//!
+//! Decides which branch that is. A body gets one answer at a time, in the order of the journal, so a replay finds the same branch.
+
+use super::join::Branch;
+use super::waits::{Wait, ask, nothing};
+use saga_model::exchange::{RequestKind, Saga, Scope};
+use saga_model::run::CallNumber;
+use std::future::poll_fn;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::task::Poll;
+
+/// Goes through several branches side by side, and gives the result of the one that ends first, whether that is `Ok` or `Err`.
+///
+/// The blocks are those of [`join!`](crate::join), and all have the same type. The other branches lose:
+///
+/// - Their waits end, and take no signal any more.
+/// - Their steps are settled and undone, the last one first, and so are their children. Only then does the body go on.
+/// - So the compiler refuses a step in a branch that cannot be undone, unless it is `may_stay` and has no check.
+///
+/// Two to eight branches. `first!(cx, item in items => { .. })` has one branch for each item, and gives `Ok(None)` if there is none. Only inside `#[saga]`.
+///
+/// ```
+/// # use saga_core::{PlainFailure, Saga, Signal, first, saga, signal, sleep, time::days};
+/// # #[derive(serde::Serialize, serde::Deserialize, Signal)]
+/// # pub struct Paid(u64);
+/// #[saga(version = 1, owner = "billing")]
+/// pub async fn invoice(cx: &mut Saga) -> Result<u64, PlainFailure> {
+///     first!(cx, { Ok(signal::<Paid>(cx).forever().await.0) }, {
+///         sleep(cx, days(3)).await;
+///         Err(PlainFailure::refused("not paid in time"))
+///     })
+///     .await
+/// }
+/// ```
+#[macro_export]
+macro_rules! first {
+    (@each $saga:ident, $item:pat in $items:expr => $branch:block) => {{
+        let mut race = $crate::authoring::Race::new($saga);
+        for item in $items {
+            let given = $crate::authoring::Given::new(race.handle(), item);
+            race.add(async {
+                let (mut handle, item) = given.take();
+                #[allow(unused_variables)]
+                let $saga = &mut handle;
+                let $item = item;
+                let ended: ::core::result::Result<_, __SagaError> = $branch;
+                #[allow(unreachable_code)]
+                ended
+            });
+        }
+        race
+    }};
+    // `#[saga]` gives `$output` and `$checked` the span of the end of each branch, so that a branch of another type is reported there.
+    (@each_of $saga:ident, $($output:ident => $checked:expr => $branch:block),+) => {{
+        let mut race = $crate::authoring::Race::new($saga);
+        $(
+            let given = $crate::authoring::Given::new(race.handle(), race.output());
+            race.add(async {
+                let (mut handle, output) = given.take();
+                #[allow(unused_variables)]
+                let $saga = &mut handle;
+                #[allow(unused_variables, clippy::diverging_sub_expression)]
+                let ended: ::core::result::Result<_, __SagaError> = $branch;
+                #[allow(unreachable_code)]
+                let $output = output.of(ended);
+                #[allow(unreachable_code)]
+                $checked
+            });
+        )+
+        race.first()
+    }};
+    ($saga:ident, $($branch:block),+ $(,)?) => {
+        $crate::first!(@each_of $saga, $(branch => branch.same_type() => $branch),+)
+    };
+    ($saga:ident, $item:pat in $items:expr => $branch:block) => {
+        $crate::first!(@each $saga, $item in $items => $branch).first_if_any()
+    };
+}
+
+/// The branches of a race. Used by generated code.
+#[derive(Debug)]
+pub struct Race<'a, T, E> {
+    saga: Saga,
+    branches: Vec<Branch<'a, T, E>>,
+    /// The calls of each.
+    scopes: Vec<Arc<Scope>>,
+}
+
+impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
+    /// No branches yet.
+    pub fn new(saga: &mut Saga) -> Self {
+        Race { saga: saga.branch(), branches: Vec::new(), scopes: Vec::new() }
+    }
+
+    /// The handle of the branch that is added next.
+    pub fn handle(&mut self) -> Saga {
+        let (exchange, scope) = self.saga.exchange.scoped();
+        self.scopes.push(scope);
+        Saga { exchange }
+    }
+
+    /// The type that its branches give.
+    pub fn output(&self) -> RaceOutput<T, ()> {
+        RaceOutput((), PhantomData)
+    }
+
+    /// Adds a branch.
+    pub fn add(&mut self, future: impl Future<Output = Result<T, E>> + Send + 'a) {
+        self.branches.push(Branch::new(future));
+    }
+
+    /// The result of the first branch that ends. There has to be a branch.
+    pub fn first(mut self) -> Wait<'a, Result<T, E>> {
+        Box::pin(async move {
+            match self.decided(usize::MAX, |_| true).await {
+                Some(result) => result,
+                None => std::future::pending().await,
+            }
+        })
+    }
+
+    /// The same where there may be no branch.
+    pub fn first_if_any(mut self) -> Wait<'a, Result<Option<T>, E>> {
+        Box::pin(async move { self.decided(usize::MAX, |_| true).await.transpose() })
+    }
+
+    /// All outputs, or the first error in time.
+    pub fn all(mut self, most: usize) -> Wait<'a, Result<Vec<T>, E>> {
+        Box::pin(async move {
+            self.decided(most.max(1), Result::is_err).await.transpose()?;
+            self.branches.into_iter().filter_map(|branch| branch.ended).collect()
+        })
+    }
+
+    /// The result of the only branch, which is undone if it fails.
+    pub fn undone_on_error(mut self) -> Wait<'a, Result<T, E>> {
+        Box::pin(async move {
+            let scopes = self.scopes.clone();
+            let Some(result) = self.decided(1, |_| true).await else { return std::future::pending().await };
+            if result.is_err() {
+                self.scopes = scopes;
+                self.withdraw().await;
+            }
+            result
+        })
+    }
+
+    /// Drives at most `most` branches at a time, until one ends with a result that `decides`, and the others are undone; or until all have ended.
+    async fn decided(&mut self, most: usize, decides: fn(&Result<T, E>) -> bool) -> Option<Result<T, E>> {
+        let winner = poll_fn(|context| {
+            let mut under_way = 0;
+            for (number, branch) in self.branches.iter_mut().enumerate() {
+                if under_way == most {
+                    break;
+                }
+                under_way += usize::from(!branch.drive(context));
+                if branch.ended.as_ref().is_some_and(decides) {
+                    return Poll::Ready(Some(number));
+                }
+            }
+            if under_way == 0 { Poll::Ready(None) } else { Poll::Pending }
+        })
+        .await?;
+        let result = std::mem::take(&mut self.branches).swap_remove(winner).ended;
+        self.scopes.swap_remove(winner);
+        self.withdraw().await;
+        result
+    }
+
+    /// Ends and undoes the calls of the remaining scopes.
+    async fn withdraw(&mut self) {
+        let mut calls: Vec<CallNumber> = self.scopes.iter().flat_map(|scope| scope.take_calls()).collect();
+        calls.sort_unstable();
+        if !calls.is_empty() {
+            ask(&mut self.saga, RequestKind::Withdraw { calls }, nothing).await;
+        }
+    }
+}
+
+/// The result `R` of one branch of a race that gives a `T`. Used by generated code.
+#[derive(Debug)]
+pub struct RaceOutput<T, R>(R, PhantomData<fn() -> T>);
+
+impl<T> RaceOutput<T, ()> {
+    /// Takes the result of a branch, whatever its type.
+    pub fn of<U, E>(self, result: Result<U, E>) -> RaceOutput<T, Result<U, E>> {
+        RaceOutput(result, PhantomData)
+    }
+}
+
+impl<T, U, E> RaceOutput<T, Result<U, E>> {
+    /// A method of its own: the compiler must know both types before it sees the bound, or it reports a plain mismatch.
+    ///
+    /// # Errors
+    /// When the branch has failed.
+    pub fn same_type(self) -> Result<T, E>
+    where
+        (): SameOutput<T, U>,
+    {
+        self.0.map(<()>::convert)
+    }
+}
+
+/// Holds if both types are the same.
+#[diagnostic::on_unimplemented(
+    message = "all branches of `first!` must give the same type, but an earlier one gives `{First}`",
+    label = "this branch gives `{This}`",
+    note = "wrap the values in an enum with one variant for each branch, and `match` on it after `first!`"
+)]
+pub trait SameOutput<First, This> {
+    /// Returns the value.
+    fn convert(value: This) -> First;
+}
+
+#[diagnostic::do_not_recommend]
+impl<T> SameOutput<T, T> for () {
+    fn convert(value: T) -> T {
+        value
+    }
+}

@@ -1,0 +1,171 @@
+//! A body in memory: builds it, polls it, and says where it is. Nothing wakes a body but its driver.
+
+use crate::authoring::{Begun, SagaType};
+use saga_model::decide::BodyState;
+use saga_model::exchange::{
+    Answer, BodyFault, DecodeError, Exchange, Past, Request, RequestKind, Saga, cut, shown, unpanicked,
+};
+use saga_model::journal::Run;
+use saga_model::journaled::Journaled;
+use saga_model::payload::{Payload, PayloadError};
+use saga_model::run::{CallNumber, RunId};
+use std::fmt::Display;
+use std::future::Future;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+
+type Returned = Result<Result<Payload, (Payload, String)>, NotTaken>;
+
+/// Why a body was not begun, or what it returned not kept.
+enum NotTaken {
+    Inputs(DecodeError),
+    Value(PayloadError),
+}
+
+/// Stands for the error of a saga that cannot be journaled.
+pub(crate) const NO_ERROR: &[u8] = b"null";
+
+/// The error of a saga, and its words. Whatever is wrong with it, what the saga did is undone.
+fn refused<E: Journaled + Display>(error: &E) -> (Payload, String) {
+    let words = shown(error);
+    let why = match unpanicked(|| Payload::proven(error)) {
+        Some(Ok(payload)) => return (payload, cut(&words)),
+        Some(Err(why)) => why.to_string(),
+        None => "its `Serialize` panicked".to_owned(),
+    };
+    (Payload::from_bytes(NO_ERROR), cut(&format!("{words} (the error itself cannot be journaled: {why})")))
+}
+
+pub struct Body {
+    future: Option<Pin<Box<dyn Future<Output = Returned> + Send>>>,
+    exchange: Exchange,
+    /// What it asked for and was not answered.
+    unanswered: Arc<[Request]>,
+}
+
+impl Body {
+    /// The body of saga `S` for a run. It is begun when it is first polled.
+    pub fn of<S: SagaType>(run: RunId, inputs: Payload) -> Body {
+        let exchange = Exchange::new(run);
+        let mut saga = Saga { exchange: exchange.clone() };
+        let future: Pin<Box<dyn Future<Output = Returned> + Send>> = Box::pin(async move {
+            let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(NotTaken::Inputs)?;
+            let returned = match body.await {
+                Ok(output) => Payload::proven(&output).map(Ok),
+                Err(error) => Ok(Err(refused(&error))),
+            };
+            returned.map_err(NotTaken::Value)
+        });
+        Body { future: Some(future), exchange, unanswered: Arc::default() }
+    }
+
+    /// Tells it the past of its run, before it is polled.
+    pub fn recall(&self, run: &Run) {
+        self.exchange.recall(Past { version: run.version, withdrawn: run.withdrawn().to_vec() });
+    }
+
+    /// The number that its next call gets.
+    pub(crate) fn next_call(&self) -> CallNumber {
+        self.exchange.next_call()
+    }
+
+    /// The calls of the parts and branches that have failed so far, and whose error the body has handled.
+    #[cfg(feature = "simulate")]
+    pub fn calls_of_failures(&self) -> Vec<CallNumber> {
+        self.exchange.take_failed()
+    }
+
+    pub fn answer(&mut self, call: CallNumber, answer: Answer) {
+        let answered = self.unanswered.iter().find(|request| request.call == call);
+        let lost = answered.map_or(&[][..], lost_by);
+        let is_open = |request: &&Request| request.call != call && lost.binary_search(&request.call).is_err();
+        self.unanswered = self.unanswered.iter().filter(is_open).cloned().collect();
+        self.exchange.answer(call, answer);
+    }
+
+    /// Polls until it asks, returns or is stuck. A panic of the user's code ends here.
+    pub fn poll(&mut self) -> BodyState {
+        let Some(future) = &mut self.future else { return BodyState::Stuck(BodyFault::NotJournaled.to_string()) };
+        let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
+        let fault = match polled {
+            Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned, self.exchange.next_call()),
+            Ok(Poll::Ready(Err(NotTaken::Inputs(error)))) => return BodyState::Unfit(error.to_string()),
+            Ok(Poll::Ready(Err(NotTaken::Value(error)))) => {
+                return BodyState::Stuck(format!("what the body returned: {error}"));
+            }
+            Ok(Poll::Pending) => match self.exchange.take_requests() {
+                Ok(requests) => {
+                    if requests.iter().any(|request| !lost_by(request).is_empty()) {
+                        self.unanswered = without_losers(&self.unanswered, &requests);
+                    } else if self.unanswered.is_empty() {
+                        self.unanswered = requests.into();
+                    } else if !requests.is_empty() {
+                        self.unanswered = self.unanswered.iter().cloned().chain(requests).collect();
+                    }
+                    if !self.unanswered.is_empty() {
+                        return BodyState::Asks(self.unanswered.clone());
+                    }
+                    BodyFault::NotJournaled
+                }
+                Err(fault) => fault,
+            },
+            Err(panic) => BodyFault::Panicked(panic_message(panic.as_ref())),
+        };
+        match fault {
+            BodyFault::Recorded { .. } | BodyFault::Mismatch { .. } => BodyState::Unfit(fault.to_string()),
+            _ => BodyState::Stuck(fault.to_string()),
+        }
+    }
+}
+
+/// The calls that a request withdraws, in order.
+fn lost_by(request: &Request) -> &[CallNumber] {
+    match &request.kind {
+        RequestKind::Withdraw { calls } => calls,
+        _ => &[],
+    }
+}
+
+/// The earlier and the new requests, with a stand-in for each that a new one withdraws.
+fn without_losers(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
+    let has_lost = |call: CallNumber| new.iter().any(|request| lost_by(request).binary_search(&call).is_ok());
+    let kept = |request: &Request| match has_lost(request.call) {
+        true => Request { call: request.call, kind: RequestKind::Withdrawn },
+        false => request.clone(),
+    };
+    earlier.iter().chain(new).map(kept).collect()
+}
+
+impl Drop for Body {
+    /// A value of the body that panics when it is dropped ends here too: the run goes on without its body.
+    fn drop(&mut self) {
+        let future = self.future.take();
+        let dropped = catch_unwind(AssertUnwindSafe(|| drop(future)));
+        if let Err(panic) = dropped {
+            let message = panic_message(panic.as_ref());
+            tracing::warn!(run = %self.exchange.run(), message, "a value in the saga's body panicked in its `Drop`");
+        }
+    }
+}
+
+impl std::fmt::Debug for Body {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Body").finish_non_exhaustive()
+    }
+}
+
+/// Polls a future of the user's; a panic in it is its end, in words.
+pub fn caught<F: Future + Unpin>(mut future: F) -> impl Future<Output = Result<F::Output, String>> {
+    std::future::poll_fn(move |context| match catch_unwind(AssertUnwindSafe(|| Pin::new(&mut future).poll(context))) {
+        Ok(poll) => poll.map(Ok),
+        Err(panic) => Poll::Ready(Err(panic_message(panic.as_ref()))),
+    })
+}
+
+/// The words of a panic.
+pub(crate) fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
+    cut(text.unwrap_or("a panic without words"))
+}

@@ -1,0 +1,174 @@
+//! What a run writes to its parent and its children, as a store takes it.
+//!
+//! Decides the form: how a run begins, also one that nobody's child is, and how a word is sealed. Who is told what is decided by
+//! [`saga_model::decide`].
+
+use super::codec;
+use super::error::ClientError;
+use super::seal::Seal;
+use crate::authoring::Labels;
+use saga_model::contract::duration::LONGEST;
+use saga_model::decide::{ChildEffect, Command, RunSummary};
+use saga_model::definition::Definition;
+use saga_model::journal::{Delay, Entry, Parent, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{DefinitionRow, Due, InboxKind, InboxPost, LeaseAction, NewRun, Relative};
+
+/// What stands in place of the digest of an input that is coded.
+const CODED_INPUT: &str = "coded";
+
+/// What tells a start with the same key and another input.
+pub fn digest(seal: &Seal, inputs: &Payload) -> String {
+    if seal.has_codec() { CODED_INPUT.to_owned() } else { inputs.digest() }
+}
+
+/// How a definition is known to a store.
+pub(crate) fn row_of(definition: &'static Definition) -> DefinitionRow {
+    DefinitionRow {
+        saga: definition.name.to_owned(),
+        version: definition.version,
+        fingerprint: definition.fingerprint(),
+    }
+}
+
+/// What a new run is known by.
+pub(crate) struct Known {
+    pub(crate) run: RunId,
+    pub(crate) tenant: String,
+    pub(crate) key: String,
+}
+
+/// A run that does not exist yet.
+pub struct Beginning {
+    /// As a store takes it, short of its claim.
+    pub new: NewRun,
+    /// Its first entry, and the run behind it.
+    pub(crate) first: Entry,
+    pub run: Run,
+}
+
+impl Beginning {
+    /// The same run, due when its body is to begin.
+    pub(crate) fn delayed(mut self, delay: Option<Delay>, seal: &Seal) -> Result<Beginning, String> {
+        let (delay, due) = match delay {
+            None => return Ok(self),
+            Some(Delay::After(span)) => (Delay::After(span.min(LONGEST)), Due::After(span.min(LONGEST))),
+            Some(Delay::Until(until)) => (Delay::Until(until), Due::At(until.clamp(Timestamp(0), Timestamp::LATEST))),
+        };
+        self.add(Entry::StartDelayed { delay }, seal)?;
+        self.new.then = LeaseAction::Release(due);
+        Ok(self)
+    }
+
+    /// The same run, with the entries that describe it.
+    pub(crate) fn with_notes(mut self, labels: Option<Labels>, seal: &Seal) -> Result<Beginning, String> {
+        super::notes::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, seal))?;
+        Ok(self)
+    }
+
+    /// The same without a trace, for a run that a worker starts outside of any caller's span.
+    pub(crate) fn with_labels(mut self, labels: Option<Labels>, seal: &Seal) -> Result<Beginning, String> {
+        super::notes::from_inputs(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, seal))?;
+        Ok(self)
+    }
+
+    /// The same run as the turn after `previous`: its first commit has everything that others look for.
+    pub(crate) fn following(
+        mut self,
+        previous: &Run,
+        labels: Option<Labels>,
+        seal: &Seal,
+    ) -> Result<Beginning, String> {
+        if let Some(state) = previous.shown_state() {
+            self.add(Entry::StateCarriedOver { state: state.clone() }, seal)?;
+        }
+        self.with_labels(labels, seal)
+    }
+
+    /// Adds an entry that is stored together with the first.
+    pub(crate) fn add(&mut self, mut entry: Entry, seal: &Seal) -> Result<(), String> {
+        self.run.apply(&entry, self.run.started).map_err(|broken| broken.to_string())?;
+        self.new.entries.push(codec::encode(&mut entry, Some(&self.run), seal)?);
+        self.new.head = RunSummary::of(&self.run);
+        Ok(())
+    }
+}
+
+/// A run that begins at `now`, as far as that is known: its store says when. `inputs` are sealed.
+pub(crate) fn beginning(
+    definition: &'static Definition,
+    row: DefinitionRow,
+    known: Known,
+    inputs: &Payload,
+    parent: Option<Parent>,
+    seal: &Seal,
+    now: Timestamp,
+) -> Result<Beginning, String> {
+    let Known { run, tenant, key } = known;
+    let mut first = Entry::Started {
+        saga: row.saga.clone(),
+        version: row.version,
+        fingerprint: row.fingerprint,
+        tenant: tenant.clone(),
+        inputs: inputs.clone(),
+        deadline: definition.deadline,
+        parent,
+    };
+    let begun = Run::begin(run, &first, now).map_err(|broken| broken.to_string())?;
+    let encoded = codec::encode(&mut first, Some(&begun), seal)?;
+    let new = NewRun {
+        run,
+        tenant,
+        key,
+        definition: row,
+        owner: definition.owner.to_owned(),
+        input_digest: digest(seal, inputs),
+        input_size: Seal::size(inputs),
+        entries: vec![encoded],
+        head: RunSummary::of(&begun),
+        claim: None,
+        then: LeaseAction::Release(Due::Now),
+    };
+    Ok(Beginning { new, first, run: begun })
+}
+
+/// What belongs to an entry of a run that follows `definition`. A child is of its parent's tenant.
+pub(crate) fn relative(
+    definition: &Definition,
+    tenant: &str,
+    effect: ChildEffect,
+    labels_of: impl FnOnce(&DefinitionRow) -> Option<Labels>,
+    seal: &Seal,
+) -> Result<Relative, String> {
+    Ok(match effect {
+        ChildEffect::Begin { child, key, saga, inputs, parent } => {
+            let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
+            let known = Known { run: child, tenant: tenant.to_owned(), key };
+            let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
+            let labels = labels_of(&begun.new.definition);
+            Relative::Begin(Box::new(begun.with_notes(labels, seal)?.new))
+        }
+        ChildEffect::TellChild(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?)),
+        ChildEffect::TellParent(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Child, command, seal)?)),
+    })
+}
+
+/// What an end of `run` tells others.
+pub(crate) fn of_an_end(run: &Run, end: &Entry, seal: &Seal) -> Result<Vec<Relative>, ClientError> {
+    let words = saga_model::decide::child_effects(run, end).into_iter().filter_map(|effect| match effect {
+        ChildEffect::TellChild(to, command) => Some(word(to, InboxKind::Parent, command, seal)),
+        ChildEffect::TellParent(to, command) => Some(word(to, InboxKind::Child, command, seal)),
+        ChildEffect::Begin { .. } => None,
+    });
+    words
+        .map(|word| word.map(|word| Relative::Tell(Box::new(word))))
+        .collect::<Result<_, _>>()
+        .map_err(ClientError::Journal)
+}
+
+fn word(run: RunId, kind: InboxKind, mut command: Command, seal: &Seal) -> Result<InboxPost, String> {
+    let by = if matches!(kind, InboxKind::Parent) { "its parent" } else { "its child" }.to_owned();
+    let body = codec::post(&mut command, seal).map_err(|error| error.to_string())?;
+    Ok(InboxPost { run, kind, body, by, note: String::new(), once: None })
+}

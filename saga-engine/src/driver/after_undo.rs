@@ -1,0 +1,34 @@
+//! The saga that `after_undo` names. Decides that it begins in the commit that ends the undone run, and that the run does not end without it.
+
+use super::{RunDriver, Stop};
+use crate::authoring::{InputReader, UndoReason};
+use crate::shared::Shared;
+use saga_model::exchange::unpanicked;
+use saga_model::journal::{End, Entry, Reason};
+use saga_model::run::RunId;
+
+impl RunDriver {
+    /// Puts its start before the entry that ends the run as undone.
+    pub(super) fn add_run_after_undo(&self, shared: &Shared, entries: &mut Vec<Entry>) -> Result<(), Stop> {
+        let (Some(start), Some(cause), [Entry::Ended { end: End::Refused { .. } | End::Cancelled }]) =
+            (self.registered.after_undo, &self.run.cause, &entries[..])
+        else {
+            return Ok(());
+        };
+        let entry = || -> Result<Entry, Box<dyn std::error::Error>> {
+            let inputs = InputReader::new(self.run.id, &self.run.inputs, &[])?;
+            let next = unpanicked(|| start(&inputs, UndoReason::of(cause))).ok_or("its call panicked")??;
+            let mut inputs = next.inputs?;
+            shared.seal.seal("its input", &mut inputs)?;
+            Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.identity()), inputs })
+        };
+        let broken = |why| {
+            Stop::Broken(
+                Reason::JournalBroken,
+                format!("all is undone, but the saga of `after_undo` cannot start: {why}"),
+            )
+        };
+        entries.insert(0, entry().map_err(broken)?);
+        Ok(())
+    }
+}

@@ -1,0 +1,200 @@
+//! The runs that hold one exclusive key, and the rule that decides who may use it. Knows no store and no clock.
+//!
+//! The key belongs to the family that is listed first, for as long as any of its members is listed. So other families
+//! also wait for a completed child that can still be undone. A member may use the key if every active holder is one of
+//! its ancestors.
+
+use saga_model::run::RunId;
+use serde::{Deserialize, Serialize};
+
+/// A run and its place in its family.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Member {
+    pub(super) run: RunId,
+    /// The root of the family first, the parent last.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) ancestors: Vec<RunId>,
+}
+
+impl Member {
+    pub(super) fn root(run: RunId) -> Member {
+        Member { run, ancestors: Vec::new() }
+    }
+
+    pub(super) fn family(&self) -> RunId {
+        self.ancestors.first().copied().unwrap_or(self.run)
+    }
+
+    /// The ancestors, and then the run itself.
+    pub(super) fn lineage(&self) -> impl Iterator<Item = RunId> {
+        self.ancestors.iter().copied().chain([self.run])
+    }
+}
+
+/// How a run holds the key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Hold {
+    /// It may make calls.
+    Active,
+    /// It is a completed child, and its parent may still have it undone.
+    Retained,
+    /// It has made calls and needs the key to go on: a retained child that is undone, an adopted run, or a run that
+    /// began before its saga had `alone`. It goes ahead of all runs that have not begun.
+    Pending,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Holder {
+    pub(super) member: Member,
+    pub(super) hold: Hold,
+    /// The IDs that were drawn for its next turn. At most one of these runs is ever created, and it inherits the key.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) successors: Vec<RunId>,
+    /// For a child, the fence of the last lease that wrote its hold. Only a child's hold goes back and forth.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    fence: Option<u64>,
+}
+
+impl Holder {
+    fn active_root(run: RunId) -> Holder {
+        Holder { member: Member::root(run), hold: Hold::Active, successors: Vec::new(), fence: None }
+    }
+}
+
+/// The value of a key's register. The members of a family are adjacent.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Holders(Vec<Holder>);
+
+impl Holders {
+    /// Reads a register: a run ID, which is all that earlier releases write, or a JSON list.
+    pub(super) fn parse(text: &str) -> Result<Holders, serde_json::Error> {
+        match text.parse() {
+            Ok(run) => Ok(Holders(vec![Holder::active_root(run)])),
+            Err(_) => serde_json::from_str(text).map(Holders),
+        }
+    }
+
+    /// The text of the register; `None` if the key is free.
+    pub(super) fn to_text(&self) -> Result<Option<String>, serde_json::Error> {
+        match self.0.as_slice() {
+            [] => Ok(None),
+            [only] if *only == Holder::active_root(only.member.run) => Ok(Some(only.member.run.to_string())),
+            all => serde_json::to_string(all).map(Some),
+        }
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Holder> {
+        self.0.iter()
+    }
+
+    pub(super) fn hold_of(&self, run: RunId) -> Option<Hold> {
+        self.0.iter().find(|holder| holder.member.run == run).map(|holder| holder.hold)
+    }
+
+    /// The root of the family that the key belongs to.
+    pub(super) fn family(&self) -> Option<RunId> {
+        self.0.first().map(|holder| holder.member.family())
+    }
+
+    /// The holder that `member` has to wait for, if there is one.
+    pub(super) fn blocker(&self, member: &Member) -> Option<&Member> {
+        let is_rival =
+            |holder: &&Holder| holder.hold == Hold::Active && !member.lineage().any(|run| run == holder.member.run);
+        let stranger = self.0.first().filter(|first| first.member.family() != member.family());
+        self.0.iter().rfind(is_rival).or(stranger).map(|holder| &holder.member)
+    }
+
+    /// Lists a run, or changes how it holds the key.
+    pub(super) fn set(&mut self, member: &Member, hold: Hold) {
+        if let Some(holder) = self.0.iter_mut().find(|holder| holder.member.run == member.run) {
+            holder.hold = hold;
+            return;
+        }
+        let relative = self.0.iter().rposition(|holder| holder.member.family() == member.family());
+        let index = relative.map_or(self.0.len(), |relative| relative + 1);
+        self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new(), fence: None });
+    }
+
+    /// As [`Holders::set`], for the run's own worker. Does nothing if a later lease has written the hold. The text changes with each lease,
+    /// so a swap that an earlier lease has under way fails.
+    pub(super) fn set_under(&mut self, fence: u64, member: &Member, hold: Hold) {
+        if !self.is_superseded(member.run, fence) {
+            self.set(member, hold);
+            let own = self.0.iter_mut().filter(|holder| holder.member.run == member.run);
+            own.for_each(|holder| holder.fence = (!member.ancestors.is_empty()).then_some(fence));
+        }
+    }
+
+    /// Whether a later lease than the one with this fence has written the run's hold.
+    pub(super) fn is_superseded(&self, run: RunId, fence: u64) -> bool {
+        self.0.iter().any(|holder| holder.member.run == run && holder.fence > Some(fence))
+    }
+
+    pub(super) fn add_successor(&mut self, run: RunId, next: RunId) {
+        self.0.iter_mut().filter(|holder| holder.member.run == run).for_each(|holder| holder.successors.push(next));
+    }
+
+    /// Removes a run that has ended. `next` is its next turn, if that inherits the key.
+    pub(super) fn end(&mut self, run: RunId, next: Option<RunId>) {
+        self.0.retain(|holder| holder.member.run != run && Some(holder.member.run) != next);
+        next.into_iter().for_each(|next| self.0.insert(0, Holder::active_root(next)));
+    }
+
+    /// Activates the pending holders that may use the key now, in the order in which they were listed, and returns
+    /// them.
+    pub(super) fn promote(&mut self) -> Vec<RunId> {
+        let mut promoted = Vec::new();
+        for index in 0..self.0.len() {
+            if self.0[index].hold == Hold::Pending && self.blocker(&self.0[index].member).is_none() {
+                self.0[index].hold = Hold::Active;
+                promoted.push(self.0[index].member.run);
+            }
+        }
+        promoted
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn member(lineage: &[u128]) -> Member {
+        let mut ancestors: Vec<RunId> = lineage.iter().map(|id| RunId(uuid::Uuid::from_u128(*id))).collect();
+        Member { run: ancestors.pop().unwrap(), ancestors }
+    }
+
+    #[test]
+    fn a_descendant_borrows_the_key_and_a_cousin_waits_until_it_is_retained() {
+        let (root, grandchild, cousin, stranger) = (member(&[1]), member(&[1, 2, 3]), member(&[1, 4, 5]), member(&[9]));
+        let mut holders = Holders::default();
+        holders.set(&root, Hold::Active);
+        assert_eq!(holders.blocker(&grandchild), None);
+        holders.set(&grandchild, Hold::Active);
+        assert_eq!(holders.blocker(&cousin), Some(&grandchild));
+        holders.set(&grandchild, Hold::Retained);
+        holders.end(root.run, None);
+        assert_eq!((holders.blocker(&cousin), holders.blocker(&stranger)), (None, Some(&grandchild)));
+    }
+
+    #[test]
+    fn an_earlier_lease_does_not_change_the_hold_of_a_child() {
+        let (child, mut holders) = (member(&[1, 2]), Holders::default());
+        holders.set_under(1, &child, Hold::Active);
+        let first = holders.to_text().unwrap();
+        holders.set_under(2, &child, Hold::Active);
+        assert_ne!(holders.to_text().unwrap(), first);
+        holders.set_under(1, &child, Hold::Retained);
+        assert_eq!(holders.hold_of(child.run), Some(Hold::Active));
+    }
+
+    #[test]
+    fn a_single_root_is_stored_in_the_form_of_earlier_releases() {
+        let mut holders = Holders::parse(&member(&[1]).run.to_string()).unwrap();
+        assert_eq!(holders.hold_of(member(&[1]).run), Some(Hold::Active));
+        assert_eq!(holders.to_text().unwrap(), Some(member(&[1]).run.to_string()));
+        holders.set(&member(&[1, 2]), Hold::Retained);
+        assert_eq!(Holders::parse(&holders.to_text().unwrap().unwrap()).unwrap(), holders);
+    }
+}

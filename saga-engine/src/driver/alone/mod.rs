@@ -1,0 +1,198 @@
+//! One run at a time for a key: `#[saga(alone(..))]`.
+//!
+//! `decide` says when a run needs its key. This module takes the key, and passes it on when the run completes as a
+//! child, begins its next turn, or ends.
+
+mod holders;
+mod key;
+mod scan;
+
+pub(crate) use self::scan::sweep_keys;
+
+use self::holders::{Hold, Member};
+use self::key::{Acquired, Applicant, Key};
+use super::{RunDriver, Stop};
+use crate::shared::Shared;
+use crate::wake::RunWaker;
+use crate::{children, codec};
+use saga_model::decide::{State, child_effects};
+use saga_model::journal::{Entry, Reason};
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{Due, InboxPost, LeaseAction, Relative, RunRow, StoreError};
+use std::time::Duration;
+
+/// A run that frees the key wakes the next one. In case its worker is lost before that, the next run checks by itself
+/// after the first of these times, and all others after the second.
+const RECHECK: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
+
+/// What a driver knows about the key of its run.
+#[derive(Default)]
+pub(super) struct KeyState {
+    /// Set when the run first needs its key.
+    applicant: Option<Box<Applicant>>,
+    /// How the run is known to hold the key. Only the run itself gives up an active hold, so this stays true.
+    hold: Option<Hold>,
+    /// An input of the next decision: the endless saga that was just found to hold the key.
+    pub(super) endless_holder: Option<RunId>,
+}
+
+impl RunDriver {
+    pub(super) fn lacks_key(&self) -> bool {
+        self.registered.alone.is_some() && self.key.hold != Some(Hold::Active)
+    }
+
+    /// The run as an applicant for its key; `None` if its inputs give no key.
+    async fn applicant(&mut self, shared: &Shared) -> Result<Option<Applicant>, StoreError> {
+        if self.key.applicant.is_none()
+            && let Some(alone) = self.registered.alone
+            && let Some(name) = scan::key_name(alone, &self.run.tenant, self.id(), &self.run.inputs)
+        {
+            self.key.applicant = Some(Box::new(scan::applicant(shared, name, &self.run).await?));
+        }
+        Ok(self.key.applicant.as_deref().cloned())
+    }
+
+    /// Takes the key, or waits for it in the store, at most until `until`.
+    pub(super) async fn wait_for_key(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+        // Others treat a run that the store does not have as one that has ended.
+        self.persist(shared, LeaseAction::Keep, true).await?;
+        let (me, (name, _)) = match self.applicant(shared).await?.zip(self.registered.alone) {
+            Some(found) => found,
+            None if self.registered.inherits_alone => {
+                tracing::warn!(run = %self.id(), "the `alone(..)` of a later version cannot read this run's input: the run has no key");
+                self.key.hold = Some(Hold::Active);
+                return Ok(());
+            }
+            None => {
+                let why = "the expression in `alone(..)` panicked, or cannot read the input";
+                return Err(Stop::Broken(Reason::JournalBroken, why.to_owned()));
+            }
+        };
+        let Some(key) = key_of(shared, &me) else {
+            self.key.hold = Some(Hold::Active);
+            return Ok(());
+        };
+        let has_begun = !self.run.calls.is_empty();
+        if !has_begun || key.read().await?.1.hold_of(self.id()).is_none() {
+            scan::queue_older_runs(shared, key.registers, name, me.since).await?;
+        }
+        let (blocker, is_next) = match key.acquire(&me, has_begun, self.lease.fence).await? {
+            Acquired::No { blocker, is_next } => (blocker, is_next),
+            Acquired::Superseded => return Err(Stop::Gone),
+            Acquired::Yes => {
+                self.key.hold = Some(Hold::Active);
+                return Ok(());
+            }
+        };
+        if has_begun {
+            if is_endless(shared, &blocker).await? {
+                self.key.endless_holder = Some(blocker.run);
+                return Ok(());
+            }
+            self.recall_rival(shared, &me.member, &blocker).await?;
+        }
+        self.journal.held_up = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
+        let (now, mut pause) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
+        if shared.random.is_counted() {
+            // A simulated wait can last for years, and each check costs real time.
+            pause = pause.max(now.since(self.run.updated));
+        }
+        let due = until.map_or(now.plus(pause), |until| until.min(now.plus(pause)));
+        shared.skipping.rests(due);
+        self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
+        Err(Stop::Parked)
+    }
+
+    /// Prevents a deadlock in an unwind. A run recalls its children one at a time, so the undo of one child can wait
+    /// for a key that is held below another child, whose recall would only come later. That recall is sent early.
+    async fn recall_rival(&mut self, shared: &Shared, me: &Member, rival: &Member) -> Result<(), Stop> {
+        let common = me.lineage().zip(rival.lineage()).take_while(|(mine, theirs)| mine == theirs).count();
+        let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
+            return Ok(());
+        };
+        let run = match codec::load(&*shared.store, &shared.seal, ancestor).await {
+            Ok(run) => run,
+            Err(codec::LoadError::Store(error)) => return Err(error.into()),
+            // That run is quarantined, so a person has been told.
+            Err(_) => return Ok(()),
+        };
+        let unwanted = run.open_steps().find(|(call, step)| {
+            let is_branch = step.child.is_some_and(|child| child.run == branch && !child.recalled);
+            is_branch && !step.pivot && !run.goes_forward(*call)
+        });
+        let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
+        for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
+            let recall = children::relative(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
+            if let Ok(Relative::Tell(post)) = recall {
+                let once = Some(format!("typed_sagas::recall {branch}"));
+                RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the run is a completed child that may still block its family.
+    pub(super) fn must_retain_key(&self) -> bool {
+        self.registered.alone.is_some()
+            && self.key.hold != Some(Hold::Retained)
+            && self.run.waits_for_parent().is_some()
+    }
+
+    /// Lets the family of a completed child use its key. Other families still wait, because it may be undone.
+    pub(super) async fn retain_key(&mut self, shared: &Shared) -> Result<(), Stop> {
+        // Until its last outcome is durable, a step of the run could be sent again.
+        self.persist(shared, LeaseAction::Keep, true).await?;
+        self.key.hold = Some(Hold::Retained);
+        let Some(me) = self.applicant(shared).await? else { return Ok(()) };
+        let Some(key) = key_of(shared, &me) else { return Ok(()) };
+        // Another worker may be undoing the run by now.
+        let retain = |holders: &mut holders::Holders| {
+            if self.lease.may_act() {
+                holders.set_under(self.lease.fence, &me.member, Hold::Retained);
+            }
+        };
+        key.update(Some(me.member.run), retain).await?;
+        if self.lease.may_act() { Ok(()) } else { Err(Stop::Gone) }
+    }
+
+    /// Commits the end of the run, and passes its key on: to its next turn if that has the same key, or else to the
+    /// queue.
+    pub(super) async fn end_with_key(&mut self, shared: &Shared) -> Result<(), Stop> {
+        if let Some(Entry::BeganAgain { next, inputs }) = self.journal.entries().last()
+            && let Some(me) = &self.key.applicant
+            && let Ok(saga) = shared.registry.newest(&self.run.saga, self.run.version, inputs)
+            && saga.alone.and_then(|alone| scan::key_name(alone, &self.run.tenant, *next, inputs)).as_ref()
+                == Some(&me.key)
+            && let Some(key) = key_of(shared, me)
+        {
+            let (run, next) = (me.member.run, *next);
+            key.update(Some(run), |holders| holders.add_successor(run, next)).await?;
+        }
+        self.persist(shared, LeaseAction::Release(Due::Never), true).await?;
+        let released = async {
+            let Some(me) = self.applicant(shared).await? else { return Ok(()) };
+            let Some(key) = key_of(shared, &me) else { return Ok(()) };
+            key.release(&me).await
+        };
+        if let Err(error) = released.await {
+            tracing::warn!(run = %self.id(), %error, "could not wake the next run with the same key; it checks by itself");
+        }
+        Ok(())
+    }
+}
+
+/// Whether the holder of a key is a turn of an endless saga that is not about to end. Of a saga that this worker does
+/// not have, only later turns are recognized.
+async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
+    let goes_on = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
+    let Some(row) = shared.store.run(holder.run).await?.filter(goes_on) else { return Ok(false) };
+    Ok(match shared.registry.get(&row.definition) {
+        Some(saga) => saga.definition.is_endless(),
+        None => shared.store.journal(row.run, 1, 1).await?.iter().any(|second| second.kind == "turn_began"),
+    })
+}
+
+/// `None` only in a simulation whose store has no registers: any other engine refuses to start then.
+fn key_of<'a>(shared: &'a Shared, applicant: &'a Applicant) -> Option<Key<'a>> {
+    Some(Key { shared, registers: shared.store.registers()?, name: &applicant.key })
+}

@@ -1,0 +1,196 @@
+//! Finds the runs that need a key but have not asked for it, and the registers that no run needs any more.
+//!
+//! A start writes no register: it can come from any client, a transaction or another run. So before a run takes a key
+//! for the first time, its worker queues every open run that was created earlier. The first scan of a worker reads all
+//! open runs of the sagas with that key name, which finds runs that began before a deploy added `alone`. Later scans
+//! read only new runs, and runs that ask together share one scan.
+
+use super::holders::{Hold, Holders, Member};
+use super::key::{Applicant, Key, PREFIX, waiting_member};
+use crate::authoring::{Alone, InputReader};
+use crate::codec::{self, LoadError};
+use crate::shared::Shared;
+use saga_model::decide::State;
+use saga_model::exchange::unpanicked;
+use saga_model::journal::{Entry, Run};
+use saga_model::payload::Payload;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{RegisterStore, RunFilter, RunRow, RunWalk, StoreError, limits};
+use std::future::poll_fn;
+use std::task::Poll;
+use std::time::Duration;
+
+/// Each scan reaches back this far before the newest run of the last one: a run is stamped before it is committed.
+const OVERLAP: Duration = Duration::from_secs(2);
+
+/// A scan that reaches back no further lists runs by their creation, also ended ones. Any other lists the open runs.
+const RECENT: Duration = Duration::from_secs(60);
+
+/// How many runs are read, and queued, concurrently. Their writes can then share a commit.
+const CONCURRENCY: usize = 32;
+
+/// The name of the register of the key that these inputs give; `None` if the expression cannot be evaluated.
+pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
+    let value = unpanicked(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
+    Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
+}
+
+/// Reads the ancestors of a run, and returns it as an applicant for the key.
+pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
+    let (mut ancestors, mut parent, seal) = (Vec::new(), run.parent, shared.seal.clone().lenient());
+    while let Some(known) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
+        ancestors.insert(0, known.run);
+        parent = match shared.store.journal(known.run, 0, 1).await?.first().map(|entry| codec::decode(entry, &seal)) {
+            Some(Ok(Entry::Started { parent, .. })) => parent,
+            _ => None,
+        };
+    }
+    Ok(Applicant { key, member: Member { run: run.id, ancestors }, since: run.delayed_until.unwrap_or(run.started) })
+}
+
+/// Queues all open runs with a key called `name` that were created before `since`.
+pub(super) async fn queue_older_runs(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    name: &'static str,
+    since: Timestamp,
+) -> Result<(), StoreError> {
+    let mut scans = shared.key_scans.lock().await;
+    let scan = scans.entry(name).or_default();
+    if scan.began.is_some_and(|began| began > since) {
+        return Ok(());
+    }
+    let began = shared.store.now().await?;
+    let is_recent = scan.from.is_some_and(|from| began.since(from) <= RECENT);
+    let mut rows = Vec::new();
+    for saga in shared.registry.with_key(name) {
+        let mut walk = RunWalk::new(RunFilter {
+            saga: Some(saga.to_owned()),
+            states: State::ALL.into_iter().filter(|state| !is_recent && !state.is_terminal()).collect(),
+            created_from: scan.from,
+            ..RunFilter::default()
+        });
+        let mut listed = 0;
+        loop {
+            let page = walk.next(&*shared.store).await?;
+            listed += page.len();
+            let is_last = page.is_empty() || listed < limits::LONGEST_BATCH as usize;
+            rows.extend(page.into_iter().filter(|row| !scan.seen.contains(&(row.created, row.run))));
+            if is_last {
+                break;
+            }
+        }
+    }
+    rows.sort_by_key(|row| (row.created, row.run));
+    for rows in rows.chunks(CONCURRENCY) {
+        queue_runs(shared, registers, rows).await?;
+        scan.seen.extend(rows.iter().map(|row| (row.created, row.run)));
+    }
+    if let Some((newest, _)) = scan.seen.last() {
+        let from = began.min(*newest).minus(OVERLAP).max(Timestamp(0));
+        scan.seen.retain(|(created, _)| *created >= from);
+        scan.from = Some(from);
+    }
+    scan.began = Some(began);
+    Ok(())
+}
+
+async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
+    let found = try_join_all(rows.iter().map(|row| unlisted(shared, registers, row)).collect()).await?;
+    let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
+    if found.is_empty() {
+        return Ok(());
+    }
+    let keys: Vec<Key<'_>> = found.iter().map(|(run, _)| Key { shared, registers, name: &run.key }).collect();
+    for (key, (Applicant { member, .. }, hold)) in keys.iter().zip(&found) {
+        if let Some(hold) = *hold {
+            // One at a time, so that the oldest of them becomes the active holder.
+            let list = |holders: &mut Holders| {
+                if holders.hold_of(member.run).is_none() {
+                    holders.set(member, hold);
+                }
+            };
+            key.update(Some(member.run), list).await?;
+        }
+    }
+    let waiting = keys.iter().zip(&found).filter(|(_, (_, hold))| hold.is_none());
+    try_join_all(waiting.map(|(key, (run, _))| key.enqueue(run)).collect()).await?;
+    // A run that has ended meanwhile did not see these registers.
+    let ended = shared.store.ended(found.iter().map(|(run, _)| run.member.run).collect()).await?;
+    for (key, (run, _)) in keys.iter().zip(&found).filter(|(_, (run, _))| ended.contains(&run.member.run)) {
+        key.release(run).await?;
+    }
+    Ok(())
+}
+
+/// Reads a run that is not among the holders of its key. If it has made calls, also returns how it has to be listed.
+async fn unlisted(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    row: &RunRow,
+) -> Result<Option<(Applicant, Option<Hold>)>, StoreError> {
+    let alone = shared.registry.alone_of(&row.definition).filter(|_| !row.state.is_terminal());
+    let Some(alone) = alone else { return Ok(None) };
+    let read = async {
+        let first = shared.seal.journal(&*shared.store, row.run, 0, 1).await?;
+        let Some(run) = codec::fold(None, row.run, &first, &shared.seal)? else { return Ok(None) };
+        let Some(name) = key_name(alone, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
+        if (Key { shared, registers, name: &name }).read().await?.1.hold_of(run.id).is_some() {
+            return Ok(None);
+        }
+        let run = match row.length {
+            1 => run,
+            _ => codec::load_behind(Some(run), &*shared.store, &shared.seal, row.run).await?,
+        };
+        let hold = if run.waits_for_parent().is_some() { Hold::Retained } else { Hold::Pending };
+        Ok(Some((applicant(shared, name, &run).await?, (!run.calls.is_empty()).then_some(hold))))
+    };
+    match read.await {
+        Err(LoadError::Store(error)) => Err(error),
+        // The run is quarantined when a worker claims it, and it asks for its key when it has been repaired.
+        Err(_) => Ok(None),
+        Ok(found) => Ok(found),
+    }
+}
+
+async fn try_join_all<T, F>(futures: Vec<F>) -> Result<Vec<T>, StoreError>
+where
+    F: Future<Output = Result<T, StoreError>>,
+{
+    let mut tasks: Vec<_> = futures.into_iter().map(|future| (Box::pin(future), None)).collect();
+    poll_fn(|context| {
+        for (future, output) in tasks.iter_mut().filter(|(_, output)| output.is_none()) {
+            if let Poll::Ready(result) = future.as_mut().poll(context) {
+                *output = Some(result);
+            }
+        }
+        if tasks.iter().all(|(_, output)| output.is_some()) { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+    tasks.into_iter().filter_map(|(_, output)| output).collect()
+}
+
+/// Removes the runs that have ended from one page of registers, and returns the name at which the next page begins.
+///
+/// A run removes its own registers, unless its worker is lost right after its end or it is abandoned in quarantine.
+pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
+    let Some(registers) = shared.store.registers() else { return Ok(None) };
+    let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
+    page.retain(|(name, _)| name.starts_with(PREFIX));
+    let is_place = |name: &str| name[PREFIX.len()..].contains(' ');
+    // One run of each register is enough: when a family has ended, so has its first holder.
+    let run_of = |(name, value): &(String, String)| match is_place(name) {
+        true => waiting_member(value).map(|member| member.run),
+        false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),
+    };
+    let runs: Vec<RunId> = page.iter().filter_map(run_of).collect();
+    let ended = if runs.is_empty() { runs } else { shared.store.ended(runs).await? };
+    for (name, value) in page.iter().filter(|register| run_of(register).is_some_and(|run| ended.contains(&run))) {
+        if is_place(name) {
+            registers.swap_register(name, Some(value.clone()), None).await?;
+        } else {
+            Key { shared, registers, name }.update(None, |_| ()).await?;
+        }
+    }
+    Ok(page.last().filter(|_| page.len() == limits::LONGEST_BATCH as usize).map(|(name, _)| format!("{name} ")))
+}

@@ -1,0 +1,270 @@
+//! Gets permits for the calls that `decide` reports as blocked at a limit, and waits for them.
+//!
+//! A run that only waits gives up its slot. It keeps its lease, which is cheaper, unless its tenant has a limit: stores
+//! count leases against that. Such a run waits in the store, and its tickets stay in the worker's queues.
+
+use super::attempts::Brought;
+use super::{RunDriver, Stop};
+use crate::leases::HeldLease;
+use crate::limits::{ParkedTickets, RunTickets, Ticket};
+use crate::shared::Shared;
+use crate::wake::RunWaker;
+use saga_model::decide::directive::Directive;
+use saga_model::decide::{LimitedCall, Perform};
+use saga_model::journal::Phase;
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::{Due, LeaseAction, Store, StoreError};
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A run that has waited for this long names the limit in its summary.
+const REPORT_AFTER: Duration = Duration::from_millis(50);
+
+/// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
+const LONGEST_QUEUE: usize = 1_000;
+
+/// A run that waits in the store is claimed again after half of this time to all of it, unless it is woken before.
+const RECHECK: Duration = Duration::from_secs(10);
+
+/// How long a permit is reserved for a run that was woken and has not been claimed yet.
+const RESERVED: Duration = Duration::from_secs(1);
+
+/// How often the worker checks during that time whether another worker has claimed the run.
+const RESERVATION_POLL: Duration = Duration::from_millis(50);
+
+type Performing = Pin<Box<dyn Future<Output = Brought> + Send>>;
+
+/// The places of one run at its limits.
+#[derive(Default)]
+pub(super) struct Tickets {
+    unsent: RunTickets,
+    /// The tickets of attempts under way.
+    sent: Vec<(CallNumber, Arc<Ticket>)>,
+    /// When a worker woke the run because it had a permit for it.
+    woken: Option<Timestamp>,
+}
+
+/// How a wait in memory ended.
+enum Waited {
+    /// There is something to decide.
+    Decide,
+    /// The run has to release its lease.
+    Park,
+}
+
+impl RunDriver {
+    /// The attempts that have permits, in ascending order. A paused saga gets none.
+    pub(super) fn granted(&self, shared: &Shared) -> Vec<LimitedCall> {
+        let Some(tickets) = self.tickets.as_ref().filter(|_| !self.is_saga_paused(shared)) else { return Vec::new() };
+        tickets.unsent.iter().filter(|(_, ticket)| ticket.is_granted()).map(|(attempt, _)| *attempt).collect()
+    }
+
+    fn is_saga_paused(&self, shared: &Shared) -> bool {
+        shared.paused.has(&self.registered.row)
+    }
+
+    /// Takes back the tickets that the run left in this worker when it released its lease.
+    pub(super) fn resume_tickets(&mut self, shared: &Shared) {
+        if !self.registered.limited.is_empty()
+            && let Some(unsent) = shared.parked_tickets.resume(self.id(), &self.lease)
+        {
+            self.tickets.get_or_insert_default().unsent = unsent;
+        }
+    }
+
+    pub(super) fn was_woken_for_a_permit(&mut self, at: Timestamp) {
+        self.tickets.get_or_insert_default().woken = Some(at);
+    }
+
+    /// Queues these attempts at their limits, and drops all other tickets whose attempts are not about to begin.
+    pub(super) fn request_permits(&mut self, shared: &Shared, blocked: &[LimitedCall]) {
+        if blocked.is_empty() && self.tickets.is_none() {
+            return;
+        }
+        let blocked = if self.is_saga_paused(shared) { &[] } else { blocked };
+        let tickets = self.tickets.get_or_insert_default();
+        let mut before = std::mem::take(&mut tickets.unsent);
+        tickets.unsent.extend(before.extract_if(.., |attempt, _| self.attempts.is_due(attempt.call)));
+        // A run that was woken had reached the front of a queue. Any other has waited since its last entry, also if
+        // that was in another worker.
+        let since = if tickets.woken.is_some() { Timestamp(0) } else { self.run.updated };
+        let mut queued: BTreeMap<&str, usize> = BTreeMap::new();
+        for attempt in blocked {
+            let limit = self.registered.steps.extras.get(attempt.step).and_then(|extras| extras.limit);
+            let Some(queue) = limit.and_then(|limit| shared.limits.get(limit.name)) else { continue };
+            let count = queued.entry(queue.limit.name).or_default();
+            *count += 1;
+            // A run with many branches must not fill the queue ahead of later runs.
+            let join = || (*count <= queue.burst()).then(|| queue.join(attempt.is_undo, since, self.lease.clone()));
+            tickets.unsent.extend(before.remove(attempt).or_else(join).map(|ticket| (*attempt, ticket)));
+        }
+    }
+
+    /// Makes an attempt count against its limit from when it is sent.
+    pub(super) fn with_ticket(&mut self, shared: &Shared, start: Perform, performing: Performing) -> Performing {
+        let Some(tickets) = &mut self.tickets else { return performing };
+        let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
+            attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
+        };
+        let granted = tickets.unsent.extract_if(.., is_for).map(|(_, ticket)| (start.call, Arc::new(ticket)));
+        tickets.sent.extend(granted);
+        // An attempt that is repeated after a failure of the store still has its ticket.
+        let Some((_, ticket)) = tickets.sent.iter().find(|(call, _)| *call == start.call) else { return performing };
+        let (ticket, now, created) = (ticket.clone(), shared.clock.now(), Instant::now());
+        tickets.woken = None;
+        Box::pin(async move {
+            ticket.send(now.plus(created.elapsed()));
+            performing.await
+        })
+    }
+
+    /// Frees the places of the attempts that have ended.
+    pub(super) fn release_permits(&mut self) {
+        if let Some(tickets) = &mut self.tickets {
+            tickets.sent.retain(|(call, _)| self.attempts.is_under_way(*call));
+        }
+    }
+
+    fn waiting(&self) -> impl Iterator<Item = &Ticket> {
+        self.tickets.iter().flat_map(|tickets| tickets.unsent.values())
+    }
+
+    /// Waits until an attempt has a permit, `until` comes, or something else is to be decided.
+    pub(super) async fn wait_at_limit(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+        let Some(limit) = self.waiting().next().map(Ticket::limit) else {
+            // The saga is paused. No worker claims the run before it is resumed.
+            self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
+            return Err(Stop::Parked);
+        };
+        let why = format!("waits for its turn at the limit `{limit}`");
+        self.persist(shared, LeaseAction::Keep, true).await?;
+        if self.waiting().all(|ticket| ticket.is_behind(LONGEST_QUEUE)) {
+            self.tickets = None;
+        } else if let Waited::Decide = self.wait_in_memory(shared, until, &why).await? {
+            if !shared.is_stopping() {
+                shared.slots.next_slot().await.into_iter().for_each(|slot| self.lease.takes(slot));
+            }
+            return Ok(());
+        }
+        self.journal.held_up = Some(why);
+        self.wait_in_store(shared, until).await
+    }
+
+    async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, why: &str) -> Result<Waited, Stop> {
+        shared.leases.give_slot_back(&self.lease);
+        let (began, now) = (Instant::now(), shared.clock.now());
+        let parks_at = self.keeps_lease_for(shared).map(|duration| began + duration);
+        let mut reports_at = Some(began + REPORT_AFTER);
+        let until = until.and_then(|until| began.checked_add(until.since(now)));
+        loop {
+            let now = Instant::now();
+            if !self.lease.may_act() {
+                return Err(Stop::Gone);
+            }
+            if self.waiting().any(Ticket::is_granted)
+                || shared.is_stopping()
+                || self.lease.inbox_last() > self.inbox.seen
+                || until.is_some_and(|until| until <= now)
+            {
+                return Ok(Waited::Decide);
+            }
+            if parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered) {
+                return Ok(Waited::Park);
+            }
+            if reports_at.take_if(|at| *at <= now).is_some() {
+                // The worker otherwise learns of a pause at its next renewal, and the summary would blame the limit.
+                if let Ok(paused) = shared.store.paused().await
+                    && shared.paused.see(paused)
+                {
+                    shared.due.notify_one();
+                }
+                if self.is_saga_paused(shared) {
+                    return Ok(Waited::Decide);
+                }
+                self.journal.held_up = Some(why.to_owned());
+                self.persist(shared, LeaseAction::Keep, false).await?;
+                continue;
+            }
+            let times = [until, reports_at, parks_at.filter(|at| *at > now)];
+            let next = times.into_iter().flatten().fold(self.lease.until(), Instant::min);
+            let _ = tokio::time::timeout_at(next, self.lease.changed.notified()).await;
+        }
+    }
+
+    /// How long a run that only waits may keep its lease; `None` if there is no bound.
+    fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
+        shared.settings.tenants.of(&self.run.tenant)?;
+        let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
+        // A busy tenant can delay the claim beyond the reservation every time. The first run in the queue must not
+        // starve then.
+        let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
+        // Otherwise another worker may still hold the permit, and needs a moment to give it up.
+        (!missed_its_permit || self.waiting().all(|ticket| ticket.is_behind(1))).then_some(RESERVED)
+    }
+
+    /// Releases the lease. The tickets keep their places, and a grant wakes the run.
+    async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+        let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.jitter() / 2.0));
+        let due = until.map_or(recheck, |until| until.min(recheck));
+        shared.skipping.rests(due);
+        // Before the release, because the next claim can follow it at once.
+        let reservation = self.tickets.take().map(|tickets| {
+            shared.parked_tickets.park(self.id(), self.lease.fence, tickets.unsent);
+            Reservation { run: self.id(), lease: self.lease.clone(), parked: shared.parked_tickets.clone() }
+        });
+        if let Err(stop) = self.persist(shared, LeaseAction::Release(Due::At(due)), true).await {
+            self.resume_tickets(shared);
+            return Err(stop);
+        }
+        if let Some(reservation) = reservation {
+            let (store, waker) = (shared.store.clone(), RunWaker::of(shared));
+            tokio::spawn(async move {
+                // By then the run has been due for a while, so another worker has it or nobody can claim it.
+                if let Ok(Err(error)) = tokio::time::timeout(2 * RECHECK, reservation.serve(&*store, waker)).await {
+                    tracing::warn!(run = %reservation.run, %error, "could not wake a run that waits at a limit");
+                }
+            });
+        }
+        Err(Stop::Parked)
+    }
+}
+
+/// The parked tickets of one run. They are discarded when this is dropped, unless the run has taken them back.
+struct Reservation {
+    run: RunId,
+    /// The lease that the run has released. Grants still notify it.
+    lease: Arc<HeldLease>,
+    parked: Arc<ParkedTickets>,
+}
+
+impl Reservation {
+    /// Waits for a grant, wakes the run, and reserves the permit until a worker has claimed the run.
+    async fn serve(&self, store: &dyn Store, waker: RunWaker) -> Result<(), StoreError> {
+        let (run, fence) = (self.run, self.lease.fence);
+        while self.parked.is_granted(run, fence) == Some(false) {
+            self.lease.changed.notified().await;
+        }
+        let (until, mut is_woken) = (Instant::now() + RESERVED, false);
+        while self.parked.is_granted(run, fence).is_some() && Instant::now() < until {
+            let is_claimed = store.run(run).await?.is_none_or(|row| row.fence != fence || row.state.is_terminal());
+            if !is_claimed && !std::mem::replace(&mut is_woken, true) {
+                waker.wake(run, Directive::PermitGranted).await?;
+            }
+            // If the claim was this worker's, the run takes its tickets back meanwhile.
+            tokio::time::sleep(RESERVATION_POLL).await;
+            if is_claimed {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Reservation {
+    fn drop(&mut self) {
+        self.parked.discard(self.run, self.lease.fence);
+    }
+}

@@ -1,0 +1,150 @@
+//! A run that comes into memory: as it is created, from a claim, again after a rest, or anew where memory and store differ.
+
+use super::alone::KeyState;
+use super::attempts::Attempts;
+use super::body::BodyDriver;
+use super::inbox::Inbox;
+use super::journal_buffer::JournalBuffer;
+use super::{PendingCreate, RunDriver, Stop};
+use crate::codec::{self, LoadError};
+use crate::leases::HeldLease;
+use crate::registry::Registered;
+use crate::shared::Shared;
+use saga_model::decide::directive::Directive;
+use saga_model::journal::{Broken, Entry, Run};
+use saga_store::{LeaseAction, RunRow, StoredEntry, limits};
+use std::sync::Arc;
+
+impl RunDriver {
+    fn new(run: Run, registered: Arc<Registered>, lease: Arc<HeldLease>) -> Self {
+        RunDriver {
+            journal: JournalBuffer::behind(run.length),
+            run,
+            registered,
+            lease,
+            body: BodyDriver::default(),
+            inbox: Inbox::default(),
+            attempts: Attempts::default(),
+            inherited_waits: Vec::new(),
+            create: None,
+            tickets: None,
+            key: KeyState::default(),
+        }
+    }
+
+    /// A run that is not in the store yet: its creation and its first intent will be one commit.
+    pub(crate) fn of_new_run(
+        mut create: Box<PendingCreate>,
+        run: Run,
+        first: Entry,
+        registered: Arc<Registered>,
+        lease: Arc<HeldLease>,
+    ) -> Box<Self> {
+        let journal = JournalBuffer::of_new_run(first, std::mem::take(&mut create.run.entries));
+        Box::new(RunDriver { journal, create: Some(create), ..RunDriver::new(run, registered, lease) })
+    }
+
+    /// A run that was claimed. `beginning` is what has been read of its journal.
+    pub(crate) async fn load(
+        shared: &Shared,
+        registered: Arc<Registered>,
+        row: &RunRow,
+        lease: Arc<HeldLease>,
+        mut beginning: Vec<StoredEntry>,
+    ) -> Result<Self, LoadError> {
+        shared.seal.fill(row.run, &mut beginning).await?;
+        let begun = codec::fold(None, row.run, &beginning, &shared.seal)?;
+        drop(beginning);
+        let run = match begun {
+            Some(run) if run.length == row.length => run,
+            begun => codec::load_behind(begun, &*shared.store, &shared.seal, row.run).await?,
+        };
+        if run.length != row.length {
+            return Err(Broken::Miscounted { counted: row.length, found: run.length }.into());
+        }
+        let mut driver = RunDriver::new(run, registered, lease);
+        driver.derive_side_reviews();
+        driver.read_inbox(shared).await?;
+        Ok(driver)
+    }
+
+    /// Whether this memory is the beginning of what a new claim of the run would load.
+    pub(crate) fn is_beginning_of(&self, row: &RunRow) -> bool {
+        self.journal.stored() <= row.length && self.journal.is_empty()
+    }
+
+    /// The same memory under a new claim. What another worker wrote meanwhile is read, and nothing else.
+    pub(crate) async fn held_again(
+        mut self: Box<Self>,
+        shared: &Shared,
+        row: &RunRow,
+        lease: Arc<HeldLease>,
+    ) -> Result<Box<Self>, LoadError> {
+        if self.journal.stored() == row.length {
+            self.lease = lease;
+            return Ok(self);
+        }
+        let RunDriver { run, registered, body, inbox, .. } = *self;
+        // Somebody may have put an older state of the store back, and the run went another way since.
+        let last = shared.store.journal(row.run, run.length - 1, 1).await?;
+        if last.first().is_none_or(|last| last.at != run.updated) {
+            return RunDriver::load(shared, registered, row, lease, Vec::new()).await.map(Box::new);
+        }
+        let reviewed = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
+        let before = reviewed(&run);
+        let run = codec::load_behind(Some(run), &*shared.store, &shared.seal, row.run).await?;
+        let mut driver = Box::new(RunDriver::new(run, registered, lease));
+        // What a body was stuck on may be over when a person has decided, and it may be past a step to which the run went back.
+        if before == reviewed(&driver.run) {
+            driver.body = body;
+        }
+        driver.derive_side_reviews();
+        driver.inbox = inbox;
+        let taken = &driver.run.inbox_taken;
+        driver.inbox.retain(|item| !taken.contains(&item.number));
+        driver.read_inbox(shared).await?;
+        Ok(driver)
+    }
+
+    pub(super) async fn read_inbox(&mut self, shared: &Shared) -> Result<(), LoadError> {
+        let last = self.lease.inbox_last();
+        while self.inbox.seen < last {
+            let mut page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
+            for stored in &mut page {
+                shared.seal.fill_item(self.run.id, stored).await?;
+                let item = codec::item(stored, &shared.seal)?;
+                if !self.run.inbox_taken.contains(&item.number) {
+                    if item.directive() == Some(Directive::PermitGranted) {
+                        self.was_woken_for_a_permit(stored.at);
+                    }
+                    self.inbox.push(item, stored.at);
+                }
+                self.inbox.seen = stored.number;
+            }
+            if page.len() < limits::LONGEST_BATCH as usize {
+                self.inbox.seen = self.inbox.seen.max(last);
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the store's word for it, then writes the facts that only this worker knows: those of a write that did not take place. Where
+    /// the journal is longer than it was, it did.
+    pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
+        self.run = codec::load(&*shared.store, &shared.seal, self.id()).await?;
+        if self.run.length != self.journal.stored() {
+            facts.clear();
+        }
+        self.journal = JournalBuffer::behind(self.run.length);
+        self.derive_side_reviews();
+        self.body = BodyDriver::default();
+        self.attempts.forget_due();
+        self.inbox = Inbox::default();
+        self.read_inbox(shared).await?;
+        for fact in facts {
+            self.write(shared, fact)?;
+        }
+        self.journal.are_facts();
+        self.persist(shared, LeaseAction::Keep, false).await
+    }
+}

@@ -1,0 +1,138 @@
+//! Makes what is written durable.
+//!
+//! Decides what an answer of the store means for the memory: go on, read again, or leave.
+
+use super::journal_buffer::{asks, begins};
+use super::{CreateResult, PendingCreate, RunDriver, Stop};
+use crate::shared::Shared;
+use saga_model::decide::{Command, Item, RunSummary};
+use saga_model::journal::{Entry, Reason};
+use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};
+use std::time::Duration;
+
+impl RunDriver {
+    /// Makes everything written so far durable. `guarded`: refused if something arrived that was not seen.
+    pub(super) async fn persist(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
+        if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.held_up.is_none() {
+            return Ok(());
+        }
+        // By themselves: what a commit needs is given back when it is over, and a run whose step takes its time is that much smaller.
+        match self.create.take() {
+            Some(create) => Box::pin(self.create(shared, create, then)).await,
+            None => Box::pin(self.commit_journal(shared, then, guarded)).await,
+        }
+    }
+
+    async fn commit_journal(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
+        let mut delay = Duration::from_millis(20);
+        loop {
+            let seen = guarded.then_some(self.inbox.seen);
+            let append = self.journal.append(&self.run, self.lease.fence, seen, then);
+            // What is rare is boxed: each run in memory pays for the size of this future.
+            let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
+                self.begin_again(shared, append).await
+            } else if shared.seal.blobs().is_some() {
+                Box::pin(append_with_blobs(shared, append)).await
+            } else {
+                shared.writer.write(Write::Append(append)).await
+            };
+            match written {
+                Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
+                Ok(answer) => return self.answered(shared, answer),
+                // Nothing was written; an outcome in hand is worth waiting for as long as the run is ours.
+                Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
+                Err(_) => {
+                    tokio::time::sleep(delay).await;
+                    delay = (delay * 2).min(Duration::from_secs(1));
+                }
+            }
+            let again = self.journal.encode_again(&self.run, &shared.seal);
+            again.map_err(|why| Stop::Broken(Reason::JournalBroken, why))?;
+        }
+    }
+
+    /// Whether what arrived meanwhile changes nothing about what was decided: signals for which the run does not wait. To decide once more would
+    /// take time, and a run that was done in time could be found too late.
+    async fn passes_by(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
+        shared.leases.arrived(self.id(), last);
+        let known = self.inbox.items.len();
+        self.read_inbox(shared).await?;
+        let waits = |entry: &Entry| {
+            matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
+        };
+        let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
+        let is_signal = |item: &Item| matches!(item.command, Command::Signal { .. }) && !item.is_directive();
+        Ok(!waits && self.inbox.items[known..].iter().all(is_signal))
+    }
+
+    /// What the answer to an append means for the memory.
+    pub(super) fn answered(&mut self, shared: &Shared, answer: Result<Written, Refused>) -> Result<(), Stop> {
+        match answer {
+            Ok(Written::Appended { at, told }) => {
+                shared.clock.saw(at);
+                self.lease.wrote.notify_one();
+                for (relative, number) in &told {
+                    shared.leases.arrived(*relative, *number);
+                }
+                let entries = self.journal.entries();
+                if !told.is_empty() || entries.iter().any(begins) {
+                    shared.due.notify_one();
+                }
+                if entries.iter().any(asks) || !self.journal.side_reviews.is_empty() {
+                    shared.asked.notify_one();
+                }
+                self.journal.is_stored(&mut self.run, Some(at));
+                Ok(())
+            }
+            Ok(_) | Err(Refused::WrongLength { .. }) => Err(Stop::Reload(Vec::new())),
+            Err(Refused::InboxMoved { last, .. }) => {
+                shared.leases.arrived(self.id(), last);
+                Err(Stop::Reload(self.journal.facts().to_vec()))
+            }
+            Err(Refused::StaleFence { .. } | Refused::NoSuchRun(_) | Refused::AlreadyEnded { .. }) => {
+                metrics::counter!("saga_leases_lost_total").increment(1);
+                Err(Stop::Gone)
+            }
+            // The fault may lie in what was decided; the facts before it are tried by themselves, once.
+            Err(_) if self.journal.has_decisions_after_facts() => Err(Stop::Reload(self.journal.facts().to_vec())),
+            Err(refused) => Err(Stop::Broken(Reason::JournalBroken, refused.to_string())),
+        }
+    }
+
+    async fn create(&mut self, shared: &Shared, mut create: Box<PendingCreate>, then: LeaseAction) -> Result<(), Stop> {
+        let run = &mut create.run;
+        (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
+        run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
+        if let Err(error) = shared.seal.slim_run(run).await {
+            let _ = create.answer.send(Err(error));
+            return Err(Stop::Gone);
+        }
+        // In a block, so that the future has no room for the new run.
+        let (written, answer) = {
+            let PendingCreate { run, answer } = *create;
+            (shared.writer.write(Write::Create(run)), answer)
+        };
+        let (created, result) = match written.await {
+            Ok(Ok(Written::Created { at })) => {
+                shared.clock.saw(at);
+                self.lease.is_known();
+                self.run.started = at;
+                self.journal.is_stored(&mut self.run, None);
+                metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
+                (Ok(CreateResult::Created), Ok(()))
+            }
+            Ok(Ok(Written::Existing(row))) => (Ok(CreateResult::Existing(row)), Err(Stop::Gone)),
+            Ok(Ok(_)) => (Ok(CreateResult::Created), Err(Stop::Reload(Vec::new()))),
+            Ok(Err(refused)) => (Ok(CreateResult::Refused(refused)), Err(Stop::Gone)),
+            Err(error) => (Err(error), Err(Stop::Gone)),
+        };
+        // Whoever started the run may have gone; the run is durable all the same.
+        let _ = answer.send(created);
+        result
+    }
+}
+
+async fn append_with_blobs(shared: &Shared, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
+    shared.seal.slim_append(&mut append).await?;
+    shared.writer.write(Write::Append(append)).await
+}

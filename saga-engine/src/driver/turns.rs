@@ -1,0 +1,45 @@
+//! The next turn of an endless saga. Decides that it runs the newest version that this worker has for its input.
+
+use super::RunDriver;
+use crate::children::{Known, beginning};
+use crate::shared::Shared;
+use saga_model::journal::Entry;
+use saga_model::payload::Payload;
+use saga_store::{Append, NewRun, Refused, StoreFuture, Written};
+
+impl RunDriver {
+    /// Commits the append that ends this turn, together with the next turn.
+    pub(super) fn begin_again<'a>(
+        &self,
+        shared: &'a Shared,
+        mut append: Append,
+    ) -> StoreFuture<'a, Result<Written, Refused>> {
+        match self.next_turn(shared) {
+            Ok(mut next) => Box::pin(async move {
+                shared.seal.slim_append(&mut append).await?;
+                shared.seal.slim_run(&mut next).await?;
+                shared.store.begin_again(append, next).await
+            }),
+            Err(why) => Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why))))),
+        }
+    }
+
+    fn next_turn(&self, shared: &Shared) -> Result<NewRun, String> {
+        let (run, Some(Entry::BeganAgain { next, inputs })) = (&self.run, self.journal.entries().last()) else {
+            return Err("the turn has not ended".to_owned());
+        };
+        let saga = shared.registry.newest(&run.saga, run.version, inputs)?;
+        // The store gives it the key of this turn.
+        let known = Known { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
+        let mut turn = beginning(saga.definition, saga.row.clone(), known, inputs, None, &shared.seal, run.updated)?;
+        // A caller that repeats its start still finds its run.
+        let digest = run.first_input_digest();
+        let first_input = Payload::from_bytes(digest.as_bytes());
+        turn.add(Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input }, &shared.seal)?;
+        if let Some(first) = run.first_turn() {
+            turn.add(Entry::first_turn(first), &shared.seal)?;
+        }
+        let turn = turn.following(run, saga.labels, &shared.seal)?;
+        Ok(if shared.seal.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
+    }
+}

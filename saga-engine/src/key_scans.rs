@@ -1,0 +1,18 @@
+//! How far a worker has scanned the store for runs that need an exclusive key. `driver/alone/scan.rs` does the scans.
+
+use saga_model::run::{RunId, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::sync::Mutex;
+
+/// By the name in `alone(..)`. The lock is held during a scan, so that runs which ask meanwhile share the next one.
+pub(crate) type KeyScans = Mutex<BTreeMap<&'static str, KeyScan>>;
+
+#[derive(Debug, Default)]
+pub(crate) struct KeyScan {
+    /// When the last complete scan began, by the store's clock.
+    pub(crate) began: Option<Timestamp>,
+    /// The next scan lists the runs that were created at this time or later.
+    pub(crate) from: Option<Timestamp>,
+    /// Those of them that have been queued, with the times of their creation.
+    pub(crate) seen: BTreeSet<(Timestamp, RunId)>,
+}

@@ -1,0 +1,109 @@
+//! Replays exported journals against the body of a saga, for a test. Sends no step, and needs no store and no runtime.
+
+use super::body::Body;
+use super::codec;
+use super::seal::{PayloadCodec, Seal};
+use crate::authoring::SagaType;
+use saga_model::decide::{BodyState, Next, answered, fits_open};
+use saga_store::ExportedRun;
+use std::fmt;
+use std::marker::PhantomData;
+
+/// Prepares a replay of runs against the saga `S`: `replay::<order>(include_str!("open.jsonl")).run().unwrap()`.
+///
+/// `journals` is what `saga run journal --open` has printed. Runs of other sagas are passed over.
+pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
+    Replay { journals, seal: Seal::default(), saga: PhantomData }
+}
+
+/// See [`replay`].
+#[derive(Debug)]
+#[must_use = "nothing is replayed until you call `run`"]
+pub struct Replay<'a, S> {
+    journals: &'a str,
+    seal: Seal,
+    saga: PhantomData<fn() -> S>,
+}
+
+/// The runs that do not fit the body, each with the first call at which it differs.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", .misfits.join("\n"))]
+#[non_exhaustive]
+pub struct ReplayError {
+    /// One line for each.
+    pub misfits: Vec<String>,
+}
+
+/// As people read it: a test shows it through `unwrap`.
+impl fmt::Debug for ReplayError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "\n{self}")
+    }
+}
+
+impl<S: SagaType> Replay<'_, S> {
+    /// Sets the codec with which the payloads were stored.
+    pub fn codec(self, codec: impl PayloadCodec) -> Self {
+        Replay { seal: self.seal.with_codec(codec), ..self }
+    }
+
+    /// Replays each run as far as its journal goes, and returns how many there are.
+    ///
+    /// # Errors
+    /// When a run does not fit, a line cannot be read, or there is no run of this saga.
+    pub fn run(self) -> Result<usize, ReplayError> {
+        let (saga, mut count, mut misfits) = (S::DEFINITION.name, 0, Vec::new());
+        for (number, line) in (1..).zip(self.journals.lines()).filter(|(_, line)| !line.trim().is_empty()) {
+            match ExportedRun::from_line(line) {
+                Ok(run) if run.row.definition.saga != saga => {}
+                Ok(run) => {
+                    count += 1;
+                    let (row, misfit) = (&run.row, self.one(&run).err());
+                    misfits.extend(
+                        misfit.map(|why| format!("run {} ({}, v{}): {why}", row.run, row.key, row.definition.version)),
+                    );
+                }
+                Err(why) => misfits.push(format!("line {number}: {why}")),
+            }
+        }
+        if count == 0 && misfits.is_empty() {
+            misfits.push(format!("there is no run of `{saga}`: export some with `saga run journal --open`"));
+        }
+        if misfits.is_empty() { Ok(count) } else { Err(ReplayError { misfits }) }
+    }
+
+    fn one(&self, exported: &ExportedRun) -> Result<(), String> {
+        let run =
+            codec::fold(None, exported.row.run, &exported.journal, &self.seal).map_err(|broken| broken.to_string())?;
+        let run = run.ok_or("its journal is empty")?;
+        let mut body = Body::of::<S>(run.id, run.inputs.clone());
+        body.recall(&run);
+        loop {
+            let requests = match body.poll() {
+                BodyState::Asks(requests) => requests,
+                BodyState::Stuck(why) | BodyState::Unfit(why) => return Err(why),
+                BodyState::Returned(..) | BodyState::Unknown => break,
+            };
+            match answered(&run, &requests) {
+                Some(Next::Answer(call, answer)) => body.answer(call, answer),
+                Some(Next::Diverged(why)) => return Err(why),
+                _ => {
+                    let open =
+                        requests.iter().filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
+                    open.into_iter().try_for_each(|(request, known)| fits_open(request, known))?;
+                    break;
+                }
+            }
+        }
+        match body.next_call() {
+            next if (next.0 as usize) < run.calls.len() => {
+                Err(format!("the journal has call {next}, and the body does not come to it"))
+            }
+            _ if run.version == S::DEFINITION.version && run.fingerprint != S::DEFINITION.fingerprint() => {
+                Err("the body has changed and its version has not, so a worker would refuse to start: raise `version`"
+                    .to_owned())
+            }
+            _ => Ok(()),
+        }
+    }
+}

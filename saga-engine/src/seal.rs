@@ -1,0 +1,95 @@
+//! The codec of the user's: what is stored in place of a payload's text.
+//!
+//! Decides that every payload passes here on its way to the store and back, and that its size counts as it is stored. Knows
+//! nothing of what payloads mean.
+
+use saga_model::exchange::cut;
+pub use saga_model::payload::{CodecError, PayloadCodec};
+use saga_model::payload::{LARGEST_PAYLOAD, Payload, PayloadError};
+use saga_model::run::RunId;
+use saga_store::blobs::{BlobAccess, Blobs, LARGEST_VALUE};
+use std::fmt;
+use std::sync::Arc;
+
+/// Seals payloads for the store and opens those that come from it.
+#[derive(Clone, Default)]
+pub struct Seal {
+    codec: Option<Arc<dyn PayloadCodec>>,
+    blobs: Option<Blobs>,
+    /// Whether a payload that cannot be opened stays closed and is no error: for whoever only looks.
+    lenient: bool,
+}
+
+impl fmt::Debug for Seal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.codec.is_some() { "Seal(codec)" } else { "Seal(plain)" })
+    }
+}
+
+impl Seal {
+    pub(crate) fn with_codec(self, codec: impl PayloadCodec) -> Seal {
+        Seal { codec: Some(Arc::new(codec)), ..self }
+    }
+
+    pub fn with_blobs(self, blobs: Blobs) -> Seal {
+        Seal { blobs: Some(blobs), ..self }
+    }
+
+    /// The same for a payload that has to stand in the store itself.
+    pub(crate) fn without_blobs(&self) -> Seal {
+        Seal { blobs: None, ..self.clone() }
+    }
+
+    pub fn blobs(&self) -> Option<&Blobs> {
+        self.blobs.as_ref()
+    }
+
+    /// What the steps of a run read and write blobs with.
+    pub(crate) fn blob_access(&self, run: RunId, in_transaction: bool) -> Option<Arc<BlobAccess>> {
+        Some(Arc::new(BlobAccess::new(self.blobs.clone()?, self.codec.clone(), run).in_transaction(in_transaction)))
+    }
+
+    pub fn has_codec(&self) -> bool {
+        self.codec.is_some()
+    }
+
+    /// The same for reading what can be read.
+    pub fn lenient(self) -> Seal {
+        Seal { lenient: true, ..self }
+    }
+
+    /// Adds what is stored to a payload, and checks its size.
+    pub fn seal(&self, what: &'static str, payload: &mut Payload) -> Result<(), PayloadError> {
+        if let Some(codec) = &self.codec
+            && payload.coded().is_none()
+        {
+            let refused = |error: CodecError| PayloadError::Uncodable { what, why: cut(&error.to_string()) };
+            *payload = payload.with_coded(codec.encode(payload.plain()?).map_err(refused)?);
+        }
+        match Seal::size(payload) {
+            size if size > LARGEST_PAYLOAD && self.blobs.is_none() => Err(PayloadError::TooLarge { what, size }),
+            size if size > LARGEST_VALUE => Err(PayloadError::TooLargeForMemory { what, size, limit: LARGEST_VALUE }),
+            _ => Ok(()),
+        }
+    }
+
+    /// How large a sealed payload is in the store.
+    pub fn size(payload: &Payload) -> usize {
+        payload.coded().map_or(payload.bytes().len(), <[u8]>::len)
+    }
+
+    /// Adds its text to a payload that comes from the store.
+    pub fn open(&self, payload: &mut Payload) -> Result<(), PayloadError> {
+        if let (Some(codec), Some(coded)) = (&self.codec, payload.coded()) {
+            match codec.decode(coded) {
+                Ok(plain) => *payload = payload.with_plain(plain),
+                Err(_) if self.lenient => return Ok(()),
+                Err(error) => return Err(PayloadError::Undecodable { why: cut(&error.to_string()) }),
+            }
+        }
+        if self.lenient {
+            return Ok(());
+        }
+        payload.plain().map(drop)
+    }
+}

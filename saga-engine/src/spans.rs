@@ -1,0 +1,78 @@
+//! The names and fields of the engine's spans.
+//!
+//! The short field names are released. The namespaced ones are for OpenTelemetry. Their prefix is not `saga.`, because
+//! log stores such as Elasticsearch cannot have both a text `saga` and an object `saga`.
+
+use saga_model::decide::{Outcome, Perform};
+use saga_model::journal::{Phase, Run};
+use tracing::field::Empty;
+use tracing::{Span, info_span};
+
+/// The span of a run's stay in the memory of one worker. `key` is that of the run.
+pub(crate) fn of_run(run: &Run, key: &str) -> Span {
+    let Run { id, saga, version, tenant, .. } = run;
+    info_span!(
+        "run",
+        run = %id,
+        saga,
+        version,
+        tenant,
+        key,
+        otel.name = format!("run {saga}"),
+        typed_sagas.run.id = %id,
+        typed_sagas.run.key = key,
+        typed_sagas.saga.name = saga,
+        typed_sagas.saga.version = i64::from(*version),
+        typed_sagas.tenant = tenant,
+    )
+}
+
+/// The spans `step` and `attempt`. Both end when the outcome of the attempt is recorded.
+pub(crate) struct AttemptSpans {
+    pub(crate) attempt: Span,
+    step: Span,
+}
+
+impl AttemptSpans {
+    pub(crate) fn new(name: &'static str, start: Perform, key: &str) -> AttemptSpans {
+        let Perform { call, phase, attempt } = start;
+        let step = info_span!(
+            "step",
+            step = name,
+            call = call.0,
+            idempotency_key = key,
+            otel.name = format!("step {name}"),
+            typed_sagas.step.name = name,
+            typed_sagas.step.call = i64::from(call.0),
+            typed_sagas.step.idempotency_key = key,
+            otel.status_code = Empty,
+            "error.type" = Empty,
+        );
+        let operation = if phase == Phase::Forward { "attempt" } else { phase.name() };
+        let attempt = info_span!(
+            parent: &step,
+            "attempt",
+            phase = phase.name(),
+            attempt,
+            otel.name = format!("{operation} {name}"),
+            typed_sagas.attempt.phase = phase.name(),
+            typed_sagas.attempt.number = i64::from(attempt),
+            otel.status_code = Empty,
+            "error.type" = Empty,
+        );
+        AttemptSpans { attempt, step }
+    }
+
+    /// Marks the spans as failed unless the attempt succeeded. The error's message stays out: it may quote a payload.
+    pub(crate) fn record(&self, outcome: &Outcome) {
+        if let Some(error_type) = outcome.error_type() {
+            self.fail(error_type);
+        }
+    }
+
+    pub(crate) fn fail(&self, error_type: &str) {
+        for span in [&self.attempt, &self.step] {
+            span.record("otel.status_code", "ERROR").record("error.type", error_type);
+        }
+    }
+}

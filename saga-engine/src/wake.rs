@@ -1,0 +1,40 @@
+//! Makes a run due that waits in the store for a permit or a key, by posting a directive to its inbox.
+
+use super::codec;
+use super::seal::Seal;
+use super::shared::Shared;
+use super::writer::Writer;
+use saga_model::decide::directive::{DIRECTIVE, Directive};
+use saga_model::run::RunId;
+use saga_store::{InboxKind, InboxPost, StoreError, Write};
+use std::sync::Arc;
+use tokio::sync::Notify;
+
+/// The services that waking a run needs. A task can own them.
+pub(crate) struct RunWaker {
+    writer: Writer,
+    seal: Seal,
+    due: Arc<Notify>,
+    worker: String,
+}
+
+impl RunWaker {
+    pub(crate) fn of(shared: &Shared) -> RunWaker {
+        let (writer, seal, due) = (shared.writer.clone(), shared.seal.clone(), shared.due.clone());
+        RunWaker { writer, seal, due, worker: shared.worker.0.clone() }
+    }
+
+    pub(crate) async fn wake(&self, run: RunId, directive: Directive) -> Result<(), StoreError> {
+        let body = directive.command().and_then(|mut command| codec::post(&mut command, &self.seal));
+        let body = body.map_err(|error| StoreError::Unavailable(error.to_string()))?;
+        let kind = InboxKind::Signal { name: DIRECTIVE.to_owned() };
+        self.post(InboxPost { run, kind, body, by: self.worker.clone(), note: String::new(), once: None }).await
+    }
+
+    pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {
+        // The store refuses it only if the run has ended, and then the run waits for nothing.
+        drop(self.writer.write(Write::Post(post)).await?);
+        self.due.notify_one();
+        Ok(())
+    }
+}

@@ -1,0 +1,39 @@
+//! Keeps the gauges of amounts up to date. Decides that this takes a small part of the store's time, however many runs are open.
+
+use crate::amounts::{Sums, total};
+use crate::shared::Shared;
+use saga_store::RunFilter;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The shortest time between two counts.
+const PAUSE: Duration = Duration::from_secs(30);
+
+/// The pause is at least so many times as long as the count.
+const PAUSE_FACTOR: u32 = 100;
+
+pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
+    let filter = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
+    let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
+    loop {
+        let began = Instant::now();
+        match total(&*shared.store, &shared.seal, &filter).await {
+            Ok(amounts) => {
+                // A currency of which nothing is left goes back to zero.
+                gauges.values_mut().for_each(|sums| *sums = Sums::default());
+                gauges.extend(amounts.by_currency().map(|(currency, sums)| (currency.to_owned(), sums)));
+            }
+            Err(error) => tracing::warn!(saga, %error, "could not add up the amounts; the worker tries again"),
+        }
+        for (currency, sums) in &gauges {
+            for (state, units) in [("held", sums.held), ("in_doubt", sums.in_doubt), ("left_behind", sums.left_behind)]
+            {
+                metrics::gauge!("saga_amount", "saga" => saga, "currency" => currency.clone(), "state" => state)
+                    .set(units as f64);
+            }
+        }
+        tokio::time::sleep(PAUSE.max(began.elapsed() * PAUSE_FACTOR)).await;
+    }
+}

@@ -1,0 +1,39 @@
+//! Wakes the waiting runs of an earlier version after a deploy, if the version that continues them has another
+//! deadline or asks people. Such a run may otherwise never be loaded, and the new code would not reach it.
+
+use crate::{Client, ClientError};
+use saga_model::decide::State;
+use saga_model::decide::directive::Directive;
+use saga_store::{DefinitionRow, InboxPost, RunFilter, RunWalk};
+use std::time::Duration;
+
+/// The delay before another try, if the store does not answer.
+const RETRY: Duration = Duration::from_secs(10);
+
+/// `old` is the earlier version, and `version` the one that continues it.
+pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: u32) {
+    while let Err(error) = wake_all(&client, &old, version).await {
+        tracing::warn!(saga = old.saga, %error, "could not wake the runs of an earlier version; the worker tries again");
+        tokio::time::sleep(RETRY).await;
+    }
+}
+
+async fn wake_all(client: &Client, old: &DefinitionRow, version: u32) -> Result<(), ClientError> {
+    let (states, saga) = (vec![State::Waiting], Some(old.saga.clone()));
+    let mut runs = RunWalk::new(RunFilter { states, saga, version: Some(old.version), ..RunFilter::default() });
+    loop {
+        let page = runs.next(&*client.store).await?;
+        if page.is_empty() {
+            return Ok(());
+        }
+        for row in page {
+            let item = client.directive_item(row.run, &Directive::Continued { version }, "a deploy")?;
+            // Each run is woken once, however many workers start.
+            let once = Some(format!("run {} continued by version {version}", row.run));
+            match client.post(InboxPost { once, ..item }).await {
+                Ok(_) | Err(ClientError::Refused(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Limits for the other side, over all workers of a store.
+//!
+//! Each worker has one [`Queue`] for each limit, and one task that synchronizes it with the limit's register. So one
+//! change of the register carries all that happened in the worker meanwhile. A share lasts as long as its worker's
+//! lease.
+
+mod ledger;
+
+use self::ledger::{Ledger, REPEAT};
+use crate::limits::{Queue, Usage};
+use crate::shared::Shared;
+use saga_model::run::Timestamp;
+use saga_store::{RegisterStore, StoreError};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often a worker that waits checks whether others have freed something.
+const POLL: Duration = Duration::from_millis(20);
+
+/// How often it checks whether the other workers that have shares are still alive.
+const LIVENESS_POLL: Duration = Duration::from_secs(1);
+
+/// Serves one limit for as long as the engine runs.
+pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
+    let Some(registers) = shared.store.registers() else { return };
+    let (name, mut checked) = (queue.limit.name, None::<Instant>);
+    // A write that failed may still take effect at any time, and enter permits that nobody has. From then on, an idle worker checks too.
+    let mut idle_pause = None;
+    queue.changed.notified().await;
+    loop {
+        let snapshot = queue.snapshot();
+        let usage = &snapshot.usage;
+        metrics::gauge!("saga_limit_waiting", "limit" => name).set(usage.waiting[0].saturating_add(usage.waiting[1]));
+        let checks_liveness = usage.is_waiting() && checked.is_none_or(|at| at.elapsed() >= LIVENESS_POLL);
+        let reply = match exchange(&shared, registers, &queue, usage, checks_liveness).await {
+            Ok(Some(reply)) => reply,
+            // Another worker changed the register first.
+            Ok(None) => continue,
+            Err(error) => {
+                tracing::warn!(limit = name, %error, "could not read or write a limit: its steps wait");
+                idle_pause = Some(shared.settings.lease);
+                tokio::time::sleep(REPEAT).await;
+                continue;
+            }
+        };
+        if checks_liveness {
+            checked = Some(Instant::now());
+        }
+        queue.admit(reply.granted, &snapshot);
+        if reply.granted > 0 {
+            continue;
+        }
+        let pause = next_exchange(&shared, usage, &reply).or(idle_pause);
+        match pause.map(|pause| Instant::now() + pause).into_iter().chain(snapshot.expires).min() {
+            Some(again) => drop(tokio::time::timeout_at(again, queue.changed.notified()).await),
+            None => queue.changed.notified().await,
+        }
+    }
+}
+
+/// The time until the next exchange, if nothing changes in this worker.
+fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Duration> {
+    if !usage.is_waiting() || reply.is_only_user {
+        // Other workers rely on a recent report to bound the time at which an attempt can have been sent.
+        return usage.has_unsent().then_some(REPEAT);
+    }
+    let poll = if shared.random.is_counted() { REPEAT } else { POLL.mul_f64(0.5 + shared.jitter()) };
+    // The worker reports again before the rate has room, so that the others leave its part free.
+    let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
+    Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
+}
+
+/// Reports the final usage of a worker that stops, so that other workers need not wait until they find it gone.
+pub(crate) async fn release_shares(shared: &Shared) {
+    let Some(registers) = shared.store.registers() else { return };
+    shared.parked_tickets.clear();
+    for queue in shared.limits.values() {
+        let usage = Usage { waiting: [0, 0], ..queue.snapshot().usage };
+        let report = async { while let Ok(None) = exchange(shared, registers, queue, &usage, false).await {} };
+        // If that fails, the share is freed like that of a lost worker.
+        let _ = tokio::time::timeout(shared.settings.renew, report).await;
+    }
+}
+
+/// The result of an exchange with the register.
+struct Reply {
+    /// How many attempts may begin.
+    granted: u32,
+    /// Whether no other worker has a share. Then only this worker can free something.
+    is_only_user: bool,
+    /// The time before which the rate admits nothing, if it is known.
+    exhausted_until: Option<Timestamp>,
+}
+
+/// Writes the worker's usage to the register. Returns `None` if the register has changed meanwhile.
+async fn exchange(
+    shared: &Shared,
+    registers: &dyn RegisterStore,
+    queue: &Queue,
+    usage: &Usage,
+    checks_liveness: bool,
+) -> Result<Option<Reply>, StoreError> {
+    let (name, me) = (format!("limit {}", queue.limit.name), &shared.worker.0);
+    let text =
+        registers.registers_from(&name, 1).await?.pop().filter(|(found, _)| *found == name).map(|(_, text)| text);
+    // One that cannot be read begins anew: each worker enters its share again with its next change.
+    let before: Ledger = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+    let mut ledger = before.clone();
+    if checks_liveness && ledger.has_silent_workers(me, shared.clock.now()) {
+        let workers = shared.store.workers().await?;
+        let lives = |name: &str| name == me || workers.iter().any(|row| row.worker.0 == name);
+        ledger.take_back(lives, shared.settings.lease, shared.clock.now());
+    }
+    let now = shared.clock.now();
+    let granted = ledger.grant(&queue.limit, me, usage.clone(), now);
+    let reply =
+        Reply { granted, is_only_user: ledger.is_only_user(me), exhausted_until: ledger.exhausted_until(&queue.limit) };
+    if ledger == before {
+        return Ok(Some(reply));
+    }
+    let value = serde_json::to_string(&ledger).map_err(|error| StoreError::Unavailable(error.to_string()))?;
+    Ok(registers.swap_register(&name, text, (!ledger.is_empty()).then_some(value)).await?.then_some(reply))
+}

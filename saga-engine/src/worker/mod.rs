@@ -1,0 +1,78 @@
+//! A worker: its loops, and the runs that it keeps in memory while they rest.
+
+mod amounts;
+mod claim;
+mod continued;
+mod limits;
+mod open_reviews;
+mod parked;
+mod renew;
+#[cfg(feature = "schedules")]
+pub(super) mod schedules;
+mod sweep;
+
+pub(super) use amounts::amounts_loop;
+pub(super) use claim::claim_loop;
+pub(super) use continued::wake_continued;
+pub(super) use limits::{limit_loop, release_shares};
+pub(super) use open_reviews::open_reviews_loop;
+#[cfg(feature = "simulate")]
+pub(super) use renew::read_paused;
+pub(super) use renew::renew_loop;
+pub(super) use sweep::{clean_loop, sweep_loop};
+
+use self::parked::ParkedRuns;
+use super::driver::{Exit, RunDriver};
+use super::shared::Shared;
+use saga_store::{StoreError, StoreFuture};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+use tracing::Instrument;
+
+/// What the tasks of one worker share.
+pub(super) struct Worker {
+    pub(super) shared: Arc<Shared>,
+    parked: Arc<ParkedRuns>,
+}
+
+impl Clone for Worker {
+    fn clone(&self) -> Self {
+        Worker { shared: self.shared.clone(), parked: self.parked.clone() }
+    }
+}
+
+impl Worker {
+    pub(super) fn new(shared: Arc<Shared>) -> Worker {
+        let parked = Arc::new(ParkedRuns::up_to(shared.settings.keep_in_memory));
+        Worker { shared, parked }
+    }
+}
+
+/// Drives a run for as long as it stays in memory.
+pub(super) async fn stay(worker: &Worker, driver: Box<RunDriver>, key: String) {
+    let span = driver.span(&key);
+    drop(key);
+    if let Exit::Parked(driver) = driver.drive(&worker.shared).instrument(span).await {
+        worker.parked.keep(driver);
+    }
+}
+
+/// What a store says about leases is worth nothing when they are over. One that does not answer for so long is asked again: whatever it was
+/// waiting for may never come.
+async fn within_a_lease<T>(shared: &Shared, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
+    let lease = shared.settings.lease;
+    let silent = |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
+    tokio::time::timeout(lease, asked).await.unwrap_or_else(silent)
+}
+
+/// Waits until nothing is held any more, at most until `until`.
+pub(super) async fn drained(shared: &Shared, until: Instant) -> bool {
+    while shared.leases.count() > 0 {
+        if Instant::now() >= until {
+            return false;
+        }
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    true
+}

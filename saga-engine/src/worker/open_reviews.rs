@@ -1,0 +1,73 @@
+//! Keeps the gauge of open reviews up to date. It also shows the reviews that programs without an exporter have opened,
+//! such as `saga reconcile`.
+
+use crate::shared::Shared;
+use saga_model::journal::Reason;
+use saga_store::{Page, Store, StoreError, limits};
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The shortest time between two counts.
+const PAUSE: Duration = Duration::from_secs(30);
+
+/// The longest time, so that one slow count does not freeze the gauge.
+const LONGEST_PAUSE: Duration = Duration::from_secs(300);
+
+/// Within these bounds, the pause is this many times as long as the count, so that it takes a small part of the store's time.
+const PAUSE_FACTOR: u32 = 100;
+
+type Counts = HashMap<Reason, u32>;
+
+/// This worker's part of the gauge. A process has one worker for each shard, and their parts add up.
+struct Share(Counts);
+
+impl Share {
+    fn set(&mut self, counts: Counts) {
+        for reason in Reason::every() {
+            let of = |counts: &Counts| counts.get(&reason).copied().map_or(0.0, f64::from);
+            metrics::gauge!("saga_reviews_open", "reason" => reason.name()).increment(of(&counts) - of(&self.0));
+        }
+        self.0 = counts;
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        if !self.0.is_empty() {
+            self.set(Counts::new());
+        }
+    }
+}
+
+pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
+    let (mut share, mut pause) = (Share(Counts::new()), PAUSE);
+    loop {
+        tokio::time::sleep(pause).await;
+        let began = Instant::now();
+        pause = match count(&*shared.store).await {
+            Ok(counts) => {
+                share.set(counts);
+                metrics::counter!("saga_review_counts_total").increment(1);
+                (began.elapsed() * PAUSE_FACTOR).clamp(PAUSE, LONGEST_PAUSE)
+            }
+            Err(error) => {
+                tracing::warn!(%error, "could not count the open reviews; the worker tries again");
+                PAUSE
+            }
+        };
+    }
+}
+
+async fn count(store: &dyn Store) -> Result<Counts, StoreError> {
+    let (mut counts, mut page) = (Counts::new(), Page::first(limits::LONGEST_BATCH));
+    loop {
+        let reviews = store.reviews(true, page).await?;
+        reviews.iter().for_each(|review| *counts.entry(review.reason).or_default() += 1);
+        if reviews.len() < page.limit as usize {
+            return Ok(counts);
+        }
+        page.skip += u64::from(page.limit);
+    }
+}

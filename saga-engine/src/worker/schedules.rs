@@ -1,0 +1,173 @@
+//! Starts the runs of schedules that are due. Every worker that has the saga tries, and the store accepts one of them.
+
+use crate::children::{Known, beginning};
+use crate::error::ClientError;
+use crate::schedules::stored::{Loaded, replace, running_versions};
+use crate::shared::Shared;
+use saga_model::run::{RunId, Timestamp};
+use saga_model::schedule::ScheduledTime;
+use saga_model::schedule::plan::{Declaration, Plan, key};
+use saga_store::{NewRun, ScheduleRow, ScheduleStore, ScheduleWrite, limits};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The most schedules in one read, and the most runs in one commit.
+const BATCH: u32 = 100;
+
+/// The time between two looks, in polls.
+const POLLS: u32 = 5;
+
+/// A schedule whose run cannot start is tried again after this time.
+const RETRY: Duration = Duration::from_secs(30);
+
+pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
+    let (mut pause, mut is_failing, mut is_new) = (shared.settings.poll, false, true);
+    while shared.store.schedules().is_some() {
+        tokio::select! {
+            biased;
+            () = shared.stop_asked() => return,
+            () = tokio::time::sleep(pause) => {}
+        }
+        is_new = is_new && resume_stuck(&shared).await.is_err();
+        let longest = shared.skipping.instead_of(shared.settings.poll * POLLS, shared.clock.now());
+        let looked = start_due(&shared, longest).await;
+        if let Err(error) = &looked
+            && !is_failing
+        {
+            tracing::warn!(%error, "could not start the runs of schedules; the worker goes on trying");
+        }
+        is_failing = looked.is_err();
+        // Soon after a start: the next time of a backlog may wait for a short run.
+        pause = looked.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
+    }
+}
+
+/// Starts the runs that other workers could not start, without waiting for their next try: this worker is new, and may
+/// have the version that they lacked.
+async fn resume_stuck(shared: &Shared) -> Result<(), ClientError> {
+    let Some(table) = shared.store.schedules() else { return Ok(()) };
+    let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
+    let now = shared.store.now().await?;
+    for row in table.due_schedules(Some(sagas), now.plus(RETRY), limits::LONGEST_BATCH).await? {
+        if serde_json::from_str::<Plan>(&row.plan).is_ok_and(|plan| plan.problem.is_some()) {
+            advance(shared, table, row, now).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Works on the schedules that are due. Returns when to look again, if that is within `ahead`.
+pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option<Duration>, ClientError> {
+    let Some(table) = shared.store.schedules() else { return Ok(None) };
+    let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
+    let now = shared.store.now().await?;
+    let (mut again, mut failure) = (None, None);
+    for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
+        let mut left = row.due.map_or(Duration::MAX, |due| due.since(now));
+        if !left.is_zero()
+            && let Some(run) = row.waits_for
+            && !shared.store.ended(vec![run]).await?.is_empty()
+        {
+            left = Duration::ZERO;
+        }
+        if left.is_zero() {
+            match advance(shared, table, row, now).await {
+                Ok(Advanced::Here) => {}
+                Ok(Advanced::LeftToOthers) => continue,
+                // One schedule that fails does not hold up the others.
+                Err(error) => failure = Some(error),
+            }
+        }
+        again = again.into_iter().chain([left]).min();
+    }
+    failure.map_or(Ok(again), Err)
+}
+
+/// Which worker looks after a schedule that is due.
+enum Advanced {
+    Here,
+    LeftToOthers,
+}
+
+async fn advance(
+    shared: &Shared,
+    table: &dyn ScheduleStore,
+    before: ScheduleRow,
+    now: Timestamp,
+) -> Result<Advanced, ClientError> {
+    let name = &before.name.clone();
+    let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
+    let mut loaded = match Loaded::of(&*shared.store, &before, now).await {
+        Err(unreadable @ ClientError::Schedule { .. }) => {
+            table.write_schedule(replace(name, Some(before.clone()), Some(later(before)))).await?;
+            return Err(unreadable);
+        }
+        loaded => loaded?,
+    };
+    let starts = take_runs(shared, name, &mut loaded, now);
+    if let Some(why) = &loaded.plan.problem {
+        // The limit keeps two workers that both cannot start the run from waiting for each other.
+        let is_recent = before.due.is_none_or(|due| now < due.plus(RETRY));
+        if starts.is_empty() && is_recent && others_may_start(shared, &loaded.plan.declared).await? {
+            return Ok(Advanced::LeftToOthers);
+        }
+        tracing::warn!(schedule = name, why, "the worker cannot start the run of a schedule");
+    }
+    loaded.plan.awaits_rollout &= starts.is_empty();
+    let row = loaded.row(name, now)?;
+    let (count, row) = (starts.len() as u64, if loaded.plan.problem.is_some() { later(row) } else { row });
+    if table.write_schedule(ScheduleWrite { starts, ..replace(name, Some(before), Some(row)) }).await? {
+        loaded.report(name);
+        metrics::counter!("saga_runs_started_total", "saga" => loaded.plan.declared.saga).increment(count);
+        shared.due.notify_one();
+    }
+    Ok(Advanced::Here)
+}
+
+/// Whether a live worker has a version that the declaration allows, and that this worker lacks.
+async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<bool, ClientError> {
+    let own = shared.registry.rows();
+    let is_here = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
+    let running = running_versions(&*shared.store, &declared.saga).await?;
+    Ok(running.into_iter().any(|version| version >= declared.version && !is_here(version)))
+}
+
+/// The runs that start now. A time whose run cannot be made stays in the backlog.
+fn take_runs(shared: &Shared, name: &str, loaded: &mut Loaded, now: Timestamp) -> Vec<NewRun> {
+    let mut starts = Vec::new();
+    loaded.plan.problem = None;
+    while starts.len() < BATCH as usize {
+        let mut plan = loaded.plan.clone();
+        let Some(time) = plan.take(loaded.open.is_some()) else { break };
+        match new_run(shared, name, &plan.declared, time, now) {
+            Ok(new) => {
+                plan.last_run = Some((new.tenant.clone(), new.key.clone()));
+                (loaded.plan, loaded.open) = (plan, Some(new.run));
+                starts.push(new);
+            }
+            Err(why) => {
+                loaded.plan.problem = Some(why);
+                break;
+            }
+        }
+    }
+    starts
+}
+
+fn new_run(
+    shared: &Shared,
+    name: &str,
+    declared: &Declaration,
+    time: ScheduledTime,
+    now: Timestamp,
+) -> Result<NewRun, String> {
+    let mut inputs = declared.inputs.clone();
+    shared.seal.open(&mut inputs).map_err(|error| error.to_string())?;
+    inputs = time.put_into(&inputs);
+    shared.seal.seal("the input", &mut inputs).map_err(|error| error.to_string())?;
+    let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
+    let known = Known { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    Ok(beginning(saga.definition, saga.row.clone(), known, &inputs, None, &shared.seal, now)?
+        .with_labels(saga.labels, &shared.seal)?
+        .new)
+}

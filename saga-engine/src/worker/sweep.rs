@@ -1,0 +1,55 @@
+//! Opens reviews for runs whose saga no worker has, and removes the registers and blobs of runs that are gone.
+
+use crate::driver::sweep_keys;
+use crate::shared::Shared;
+use saga_model::journal::Reason;
+use saga_store::blobs::Blobs;
+use saga_store::limits;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The longest time between two looks for runs whose saga no worker has, unless their owners are asked much later.
+const LONGEST_SWEEP: Duration = Duration::from_secs(30);
+
+/// Has the owners of runs asked whose saga no worker has. The store opens each review once, whoever looks.
+pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
+    let grace = shared.settings.missing_after;
+    let mut next_key = None;
+    loop {
+        let pause = (grace / 2).min(LONGEST_SWEEP.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.jitter());
+        tokio::select! {
+            biased;
+            () = tokio::time::sleep(pause) => {}
+            () = shared.stop_asked() => return,
+        }
+        match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
+            Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
+            Err(error) => tracing::warn!(%error, "could not look for runs without a worker"),
+        }
+        if shared.registry.has_alone() {
+            match sweep_keys(&shared, next_key.as_deref()).await {
+                Ok(next) => next_key = next,
+                Err(error) => tracing::warn!(%error, "could not remove the `alone` registers of runs that have ended"),
+            }
+        }
+    }
+}
+
+/// The time between two cleanings of the blob store, and the age below which a piece may still get its run.
+const CLEAN: Duration = Duration::from_secs(3_600);
+
+pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {
+    let clean = async {
+        let mut cleaner = blobs.cleaner(&*shared.store);
+        loop {
+            if let Err(error) = cleaner.clean(CLEAN).await {
+                tracing::warn!(%error, "could not remove the blobs of purged runs");
+            }
+            tokio::time::sleep(CLEAN).await;
+        }
+    };
+    tokio::select! {
+        () = clean => {}
+        () = shared.stop_asked() => {}
+    }
+}

@@ -1,0 +1,155 @@
+//! Children: what a parent does about one, and what it and its parent have to be told, in the same commit.
+//!
+//! Decides who is told what by an entry. A child begins, is recalled, is released and reports only together with the entry that
+//! says so, so that neither side can know of something that is not durable.
+
+use super::{ChildEffect, Command, Next, Situation};
+use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, Run, StepState, StepStatus, Urge};
+use crate::payload::Payload;
+use crate::run::{CallNumber, RunId};
+
+/// A child that has not reported, while its parent goes forward.
+pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {
+    if let Some(next) = heard(at, call, step) {
+        return next;
+    }
+    match step.forward.last.as_deref() {
+        Some((report, _)) if step.doubt.is_some() || step.forward.urge == Urge::Asked => {
+            at.review(Some(call), Reason::UnknownOutcome, report.clone())
+        }
+        _ => Next::Rest { until: at.run.deadline.filter(|_| !at.run.past_pivot()) },
+    }
+}
+
+/// A child that an unwind comes to. None with a pivot is among them: its beginning is past the pivot of its parent.
+pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
+    if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
+        return None;
+    }
+    // Children that have completed are heard in the order of their calls, so that they are undone in the reverse order.
+    let mut earlier = at.run.open_steps().filter(|(other, _)| *other < call && step.status == StepStatus::Open);
+    if let Some(next) = earlier.find_map(|(other, step)| heard(at, other, step)).or_else(|| heard(at, call, step)) {
+        return Some(next);
+    }
+    let open = step.status == StepStatus::Open;
+    Some(if child.gone {
+        let last = step.undo.last.as_deref().or(step.forward.last.as_deref());
+        let report = last.map_or_else(crate::journal::lost, |(report, _)| report.clone());
+        at.review(Some(call), if open { Reason::UnknownOutcome } else { Reason::UndoFailed }, report)
+    } else if child.recalled {
+        Next::Rest { until: None }
+    } else {
+        Next::Write(vec![Entry::ChildRecalled { call }])
+    })
+}
+
+/// The word of a child that waits in the inbox. What says nothing new is left there.
+fn heard(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
+    let gone = step.child.is_none_or(|child| child.gone);
+    let open = step.status == StepStatus::Open;
+    let is_new = |report: &ChildReport| !gone && (open || !matches!(report, ChildReport::Completed { .. }));
+    at.inbox.iter().find_map(|item| match &item.command {
+        Command::ChildReported { call: of, report } if *of == call && is_new(report) => {
+            Some(Next::Write(vec![Entry::ChildReported { call, item: item.number, report: report.clone() }]))
+        }
+        _ => None,
+    })
+}
+
+/// What belongs to an entry that was just folded into `run`.
+pub fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
+    let mut effects = super::pauses::spread(run, entry);
+    effects.extend(starts_and_ends(run, entry));
+    effects
+}
+
+fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
+    match entry {
+        Entry::StepIntended { call, step, inputs, pivot, child: Some(child), .. } => vec![ChildEffect::Begin {
+            child: *child,
+            saga: step.clone(),
+            inputs: inputs.clone(),
+            key: format!("{}:{call}:{step}", run.id),
+            parent: Some(Parent { run: run.id, call: *call, holds: !pivot }),
+        }],
+        Entry::Detached { call, saga, run: child, inputs } => {
+            let place = call.map_or_else(|| "after_undo".to_owned(), |call| call.to_string());
+            let key = format!("{}:{place}:{saga}", run.id);
+            vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
+        }
+        Entry::ChildRecalled { call } => {
+            let lost = if run.is_rewound(*call) {
+                "it goes back to an earlier step"
+            } else {
+                "another branch was first, or its block failed"
+            };
+            let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::words);
+            let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
+            child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
+        }
+        Entry::Held { output } => tell_parent(run, ChildReport::Completed { output: output.clone() }),
+        Entry::BeganAgain { .. } => {
+            released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect()
+        }
+        Entry::Ended { end } => {
+            let mut effects: Vec<ChildEffect> =
+                released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect();
+            // A completed child that was held has said so already.
+            if run.held.is_none() || !matches!(end, End::Completed { .. }) {
+                effects.extend(tell_parent(run, report(run, end)));
+            }
+            effects
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn child_of(run: &Run, call: CallNumber) -> Option<ChildState> {
+    run.step(call)?.child
+}
+
+/// The children that wait for the end of their parent, or would. They go on by themselves.
+fn released(run: &Run) -> impl Iterator<Item = RunId> {
+    let needed = |step: &&StepState| !step.pivot && step.undone.is_none();
+    run.steps()
+        .map(|(_, step)| step)
+        .filter(needed)
+        .filter_map(|step| step.child)
+        .filter(|child| !child.gone)
+        .map(|child| child.run)
+}
+
+fn tell_parent(run: &Run, report: ChildReport) -> Vec<ChildEffect> {
+    let tell =
+        |parent: Parent| ChildEffect::TellParent(parent.run, Command::ChildReported { call: parent.call, report });
+    run.parent.map(tell).into_iter().collect()
+}
+
+fn report(run: &Run, end: &End) -> ChildReport {
+    match end {
+        End::Completed { output } => ChildReport::Completed { output: output.clone() },
+        End::Refused { error } => ChildReport::Refused { error: error.clone() },
+        End::Cancelled => {
+            ChildReport::Cancelled { why: run.cause.as_deref().map_or_else(String::new, super::summary::words) }
+        }
+        End::Abandoned { by, .. } => ChildReport::Abandoned { by: by.clone() },
+    }
+}
+
+/// How a body's output is recorded: the run has ended, or it is a child that its parent may still want undone.
+pub(super) fn returned(run: &Run, output: &Payload) -> Entry {
+    match run.parent {
+        // What cannot be undone need not be kept for it.
+        Some(parent) if parent.holds && !run.released && !run.past_pivot() => Entry::Held { output: output.clone() },
+        _ => Entry::Ended { end: End::Completed { output: output.clone() } },
+    }
+}
+
+/// A body that returned in a child: it rests until it is recalled or released.
+pub(super) fn held(run: &Run, output: &Payload) -> Next {
+    if run.released {
+        Next::Write(vec![Entry::Ended { end: End::Completed { output: output.clone() } }])
+    } else {
+        Next::Rest { until: None }
+    }
+}

@@ -1,0 +1,158 @@
+//! Takes requests out of a run's inbox: cancels, directives, and the decisions of reviews.
+
+use super::directive::Directive;
+use super::rewind::{self, UndoRules};
+use super::{Command, Item, Next, Situation, answers, pauses, reported, waits};
+use crate::exchange::StepErrorRecord;
+use crate::journal::{Action, By, Cause, Decision, End, Entry, PauseCause, Review, Run, WaitKind, WaitState, side};
+use crate::payload::Payload;
+use crate::run::CallNumber;
+
+/// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child says for its call.
+pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
+    at.inbox.iter().find_map(|item| match &item.command {
+        Command::Signal { payload, .. } if item.is_directive() => {
+            take_directive(at, item.number, payload).map(Next::Write)
+        }
+        Command::Signal { .. } | Command::ChildReported { .. } => None,
+        Command::Release => Some(Next::Write(vec![Entry::Released { request: item.number }])),
+        Command::Cancel { by, reason } => Some(Next::Write(pauses::cancel(at.run, item.number, by, reason))),
+        Command::Decide { .. } if answers::is_left_to_its_wait(at, item) => None,
+        Command::Decide { review, .. } if let Some(call) = side::asked_by(*review) => {
+            Some(Next::Write(take_answer(at, call, item)))
+        }
+        Command::Decide { review, decision, by, note } => {
+            Some(Next::Write(decide(at, item.number, *review, decision, by, note)))
+        }
+    })
+}
+
+/// The entries that take a directive; `None` while it has to wait.
+fn take_directive(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<Vec<Entry>> {
+    let dismissed = |why: String| Entry::Dismissed { item, why };
+    let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
+    Some(vec![match serde_json::from_slice(payload.bytes()) {
+        Ok(Directive::Pause { by, why }) => {
+            let cause = PauseCause::Operator { run: at.run.id, item };
+            return Some(pauses::begin(at, item, cause, Entry::Paused { item, by, why }));
+        }
+        Ok(Directive::Resume { by }) => Entry::Resumed { item, by },
+        Ok(Directive::PauseWithFamily { cause, by, why, from }) => {
+            match pauses::join(at.run, item, cause, &by, &why, from) {
+                Some(paused) => return Some(pauses::begin(at, item, cause, paused)),
+                None => dismissed(format!("the pause by {by} changes nothing more in this run")),
+            }
+        }
+        Ok(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
+            ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
+            ends => return Some(ends),
+        },
+        Ok(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
+        Ok(Directive::GoBack { to, calls, by, why }) => {
+            match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
+                Some(reason) => dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {reason}")),
+                None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
+            }
+        }
+        Ok(Directive::Report(report)) => return reported::take(at, item, report),
+        Ok(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
+        Ok(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
+        Ok(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
+        Err(_) => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
+    }])
+}
+
+/// The entries that take a decision about the review of the wait `call`.
+fn take_answer(at: &Situation<'_>, call: CallNumber, item: &Item) -> Vec<Entry> {
+    let Command::Decide { review, decision, by, .. } = &item.command else { return Vec::new() };
+    let is_overtaken = || answers::wait_of(item).is_some() && another_wait_ended_before(at, call, item.number);
+    let why = match (answers::refusal(at, call, item), decision) {
+        (Some(why), _) => why,
+        (None, _) if is_overtaken() => "another branch was first, while the run was paused or about to stop",
+        (None, Decision::MarkApplied { .. } | Decision::Escalate { .. }) => return answers::accept(call, item),
+        (None, _) => "that is not among the actions that this review offers",
+    };
+    vec![Entry::DecisionRefused { review: *review, request: item.number, by: by.clone(), why: why.to_owned() }]
+}
+
+/// Whether the time or the signal of another wait than `call` came before the inbox item `item`, in a saga with races.
+fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) -> bool {
+    let arrived = at.arrival_of(item).unwrap_or(at.now);
+    let has_signal = |wait: &str| {
+        let mut earlier = at.inbox.iter().take_while(|earlier| earlier.number < item);
+        earlier.any(|earlier| matches!(&earlier.command, Command::Signal { name, .. } if waits::is_for(wait, name)))
+    };
+    let has_ended = |wait: &WaitState| {
+        wait.until.is_some_and(|until| until <= arrived)
+            || matches!(&wait.kind, WaitKind::Signal { name, .. } if has_signal(name))
+    };
+    at.definition.has_races() && at.run.open_waits().any(|(other, wait)| other != call && has_ended(wait))
+}
+
+fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by: &str, note: &str) -> Vec<Entry> {
+    let refused = |why: &str| vec![Entry::DecisionRefused { review, request, by: by.to_owned(), why: why.to_owned() }];
+    if side::is_discrepancy(review) {
+        return refused("a discrepancy is settled with `Operator::decide`");
+    }
+    let Some(open) = at.run.open_review().filter(|open| open.number == review) else {
+        return refused("the review is not open");
+    };
+    if !open.actions.contains(&decision.action()) {
+        return refused("that is not among the actions that this review offers");
+    }
+    let needs_evidence = matches!(
+        decision.action(),
+        Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone | Action::Abandon
+    );
+    if needs_evidence && note.trim().is_empty() {
+        return refused("say on what evidence: the note is empty");
+    }
+    if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
+        return entries;
+    }
+    let settled =
+        Entry::ReviewSettled { review, request, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
+    let mut entries = vec![settled];
+    entries.extend(consequence(at, open, decision, by));
+    entries
+}
+
+/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause that
+/// its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
+fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
+    at.inbox.iter().find_map(|item| match (item.directive()?, &item.command) {
+        (Directive::Report(report), _) => reported::take_before_abandoning(at, item.number, report),
+        (
+            Directive::Pause { .. } | Directive::PauseWithFamily { .. } | Directive::EndPauses { .. },
+            Command::Signal { payload, .. },
+        ) => take_directive(at, item.number, payload),
+        _ => None,
+    })
+}
+
+/// The calls whose effects, certain or possible, are left when the run is given up.
+pub fn left(run: &Run) -> Vec<CallNumber> {
+    run.steps().filter(|(_, step)| step.may_have_an_effect()).map(|(call, _)| call).collect()
+}
+
+/// What a decision writes besides itself. Attempts that it makes due follow from the fold.
+fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &str) -> Option<Entry> {
+    match (decision, review.call) {
+        (Decision::Abandon, _) => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(at.run) } }),
+        (Decision::Compensate, None) => Some(Entry::UnwindStarted { cause: Cause::Decided { by: by.to_owned() } }),
+        (Decision::MarkApplied { output }, Some(call)) => {
+            Some(Entry::StepDone { call, output: output.clone(), by: By::Person })
+        }
+        (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
+        (Decision::MarkNotApplied, Some(call)) => {
+            let step = at.run.step(call).and_then(|step| at.definition.step(&step.step));
+            let must_go_on = at.run.past_pivot_besides(call) && step.is_none_or(|step| step.retriable);
+            let goes_on = must_go_on && at.run.goes_forward(call);
+            (!goes_on).then(|| Entry::StepFailed {
+                call,
+                error: StepErrorRecord::Unanswered(format!("{by} found that the step was not applied")),
+            })
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,114 @@
+//! Limits and exclusive keys as inputs of a decision.
+//!
+//! An attempt of a step with a `limit` begins only with a permit, and waiting for one blocks only its own branch.
+//! In a saga with `alone`, no call and no attempt begins unless the run holds its key.
+
+use super::{BodyState, Next, Situation, requests};
+use crate::contract::Class;
+use crate::exchange::{FailureReport, Request, RequestKind};
+use crate::journal::{Entry, Phase, Reason, RunPhase};
+use crate::run::{CallNumber, RunId, Timestamp};
+
+/// The permits that a run needs, and those that it has. By default it needs none.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Permits<'a> {
+    /// The names of the steps that have a limit.
+    pub limited: &'a [&'static str],
+    /// The attempts that their limits have admitted, in ascending order.
+    pub granted: &'a [LimitedCall],
+    /// Whether the saga has `alone` and the run does not hold its key.
+    pub lacks_key: bool,
+    /// The run that holds the key, if that is an endless saga and this run has made calls. It may never free the key.
+    pub endless_holder: Option<RunId>,
+}
+
+/// The next attempt of a call whose step has a limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LimitedCall {
+    pub call: CallNumber,
+    pub step: &'static str,
+    pub is_undo: bool,
+}
+
+/// The reason why a run cannot begin the work that is due.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Blocker {
+    /// These attempts need permits.
+    Limits(Vec<LimitedCall>),
+    /// The run needs its key.
+    Key,
+}
+
+impl Permits<'_> {
+    /// Returns the attempt if it needs a permit and has none.
+    pub(super) fn missing(&self, call: CallNumber, step: &str, phase: Phase) -> Option<LimitedCall> {
+        let step = self.limited.iter().find(|limited| **limited == step)?;
+        let attempt = LimitedCall { call, step, is_undo: phase == Phase::Undo };
+        self.granted.binary_search(&attempt).is_err().then_some(attempt)
+    }
+
+    /// The same for the first attempt of a call that the body asks for.
+    pub(super) fn missing_for(&self, request: &Request) -> Option<LimitedCall> {
+        let RequestKind::Step { name, .. } = &request.kind else { return None };
+        self.missing(request.call, name, Phase::Forward)
+    }
+}
+
+/// Suspends the run until `until`. `blocked` lists the journaled calls that wait for permits.
+pub(super) fn wait(at: &Situation<'_>, mut blocked: Vec<LimitedCall>, until: Option<Timestamp>) -> Next {
+    if let BodyState::Asks(asked) = at.body
+        && !at.permits.limited.is_empty()
+    {
+        let new = asked.iter().filter(|request| requests::is_new(at, request));
+        blocked.extend(new.filter_map(|request| at.permits.missing_for(request)));
+    }
+    if blocked.is_empty() { Next::Rest { until } } else { self::blocked(at, Blocker::Limits(blocked), until) }
+}
+
+/// Waits for a permit or the key, at most until `until` or the run's deadline.
+pub(super) fn blocked(at: &Situation<'_>, on: Blocker, until: Option<Timestamp>) -> Next {
+    let until = match at.not_before(Some(until.unwrap_or(Timestamp::LATEST)), || Next::Rest { until }) {
+        Next::Rest { until } => until.filter(|until| *until < Timestamp::LATEST),
+        _ => until,
+    };
+    Next::Blocked { on, until }
+}
+
+/// Replaces a decision that needs the key if the run does not hold it. Entries that only record what happened, such as
+/// a cancel or a report, need no key.
+pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
+    let needs_key = at.permits.lacks_key
+        && match &next {
+            Next::Write(entries) => entries.iter().any(|entry| begins_work(at, entry)),
+            // A run in the queue does not need its body in memory.
+            Next::Poll => at.run.calls.is_empty(),
+            // A run must not hold a permit while it waits for its key.
+            Next::Blocked { .. } => true,
+            _ => false,
+        };
+    match at.permits.endless_holder {
+        _ if !needs_key => next,
+        Some(holder) => review_of_starvation(at, holder),
+        None => blocked(at, Blocker::Key, None),
+    }
+}
+
+/// A run that has effects must not wait for ever with nobody told.
+fn review_of_starvation(at: &Situation<'_>, holder: RunId) -> Next {
+    let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
+    let message = format!(
+        "the run needs its `alone` key, which the endless saga of run {holder} keeps from turn to turn: end that saga, \
+         then retry"
+    );
+    at.review(None, reason, FailureReport::seen(Class::Transient, "key_held", message))
+}
+
+fn begins_work(at: &Situation<'_>, entry: &Entry) -> bool {
+    match entry {
+        // The undo of a child is part of the work that the parent's key protects.
+        Entry::AttemptStarted { .. } | Entry::ChildRecalled { .. } | Entry::BeganAgain { .. } => true,
+        // A rewind takes a call number, but only its undos act.
+        Entry::WentBack { .. } => false,
+        _ => entry.call().is_some_and(|call| call.0 as usize == at.run.calls.len()),
+    }
+}

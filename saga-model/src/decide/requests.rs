@@ -1,0 +1,208 @@
+//! What a body asks for: the journal's answer, or the entry with which a new call begins.
+
+use super::{JOURNAL_LIMIT, Next, Situation, waits};
+use crate::contract::Class;
+use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
+use crate::journal::{
+    By, CallState, Entry, LOST, NEVER_BEGAN, Reason, Run, SHOWN, StepStatus, WaitKind, answer_to, start_of, undo_of,
+};
+use crate::payload::Payload;
+use crate::run::{CallNumber, RunId};
+
+/// The next answer that the journal has. Answers are given in the order in which they came about: that is what makes a replay ask in the same order.
+pub fn answered(run: &Run, requests: &[Request]) -> Option<Next> {
+    let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
+    let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
+    let settled = known.filter_map(|(request, known)| Some((known.settled()?, request, known)));
+    settled.min_by_key(|(settled, ..)| *settled).map(|(_, request, known)| answer(request, known))
+}
+
+/// Checks a request whose call the journal has, and has not settled.
+pub fn fits_open(request: &Request, known: &CallState) -> Result<(), String> {
+    let mut known = known.clone();
+    match &mut known {
+        CallState::Step(step) => {
+            step.status = StepStatus::Done { output: Payload::from_bytes(*b"null"), by: By::Reply }
+        }
+        CallState::Wait(wait) => wait.ended = Some(None),
+        CallState::Value(_) => {}
+    }
+    match answer(request, &known) {
+        Next::Diverged(why) if request.kind != RequestKind::Withdrawn => Err(why),
+        _ => Ok(()),
+    }
+}
+
+/// Begins the first request that the journal does not have, unless all new requests wait at limits. Call numbers have
+/// no gaps, so a step that waits is journaled as queued if a later request can begin.
+pub(super) fn new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
+    let mut new = requests.iter().filter(|request| is_new(at, request));
+    let first = new.clone().next()?;
+    new.any(|request| at.permits.missing_for(request).is_none()).then(|| begun(at, first))
+}
+
+pub(super) fn is_new(at: &Situation<'_>, request: &Request) -> bool {
+    request.call.0 as usize >= at.run.calls.len()
+}
+
+/// What a person is told of a journal that is full. There is still room to undo.
+pub(super) fn journal_limit(at: &Situation<'_>) -> Option<FailureReport> {
+    let words = || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
+    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::seen(Class::Refused, "journal_limit", words()))
+}
+
+fn begun(at: &Situation<'_>, request: &Request) -> Next {
+    if request.call.0 as usize != at.run.calls.len() {
+        return Next::Diverged(format!("the body skipped to call {}", request.call));
+    }
+    let only_ends =
+        matches!(request.kind, RequestKind::Again { .. } | RequestKind::Withdraw { .. } | RequestKind::Withdrawn);
+    if let Some(report) = journal_limit(at).filter(|_| !only_ends) {
+        return at.review(None, Reason::ForwardExhausted, report);
+    }
+    let call = request.call;
+    match &request.kind {
+        RequestKind::Step { name, inputs } => {
+            let Some(contract) = at.definition.step(name) else {
+                return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
+            };
+            if let Some(gone) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
+                let message =
+                    format!("`{name}` is given the result of `{}`, whose effect is undone or used up", gone.step);
+                return at.review(
+                    None,
+                    Reason::ForwardExhausted,
+                    FailureReport::seen(Class::Unknown, "body_stuck", message),
+                );
+            }
+            if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {
+                return Next::Diverged(format!(
+                    "`{name}` is irreversible, and the parent was compiled with a version of this saga that it can undo"
+                ));
+            }
+            let child = at.definition.child(name).map(|_| RunId(at.fresh));
+            let is_queued = at.permits.missing_for(request).is_some();
+            let mut entries = vec![Entry::StepIntended {
+                call,
+                step: (*name).to_owned(),
+                inputs: inputs.payload.clone(),
+                needs: inputs.needs.clone(),
+                consumes: inputs.consumes.clone(),
+                pivot: contract.is_irreversible(),
+                transactional: contract.is_transactional(),
+                child,
+                key: None,
+                // A child is sent by nobody: it begins with this entry.
+                worker: if child.is_none() && !is_queued { at.other_worker() } else { None },
+            }];
+            entries.extend(is_queued.then_some(Entry::StepQueued { call }));
+            Next::Write(entries)
+        }
+        RequestKind::Signal { name, matching, limit, .. } => {
+            let name = waits::name_of(name, matching.as_deref()).into_owned();
+            Next::Write(vec![match *limit {
+                Some(Limit::At(until)) => Entry::WaitStartedUntil { call, signal: Some(name), until },
+                Some(Limit::After(span)) => {
+                    Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: Some(span) } }
+                }
+                None => Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: None } },
+            }])
+        }
+        RequestKind::Sleep { limit } => Next::Write(vec![match *limit {
+            Limit::At(until) => Entry::WaitStartedUntil { call, signal: None, until },
+            Limit::After(length) => Entry::WaitStarted { call, wait: WaitKind::Sleep { length } },
+        }]),
+        RequestKind::Detach { saga, inputs } => {
+            let (saga, run, inputs) = ((*saga).to_owned(), RunId(at.fresh), inputs.clone());
+            Next::Write(vec![Entry::Detached { call: Some(call), saga, run, inputs }])
+        }
+        RequestKind::Withdraw { calls } => Next::Write(vec![Entry::BranchesLost { call, lost: calls.clone() }]),
+        RequestKind::Show { state } => Next::Write(vec![Entry::StateShown { call, state: state.clone() }]),
+        RequestKind::Reply { to, answer } => {
+            Next::Write(vec![Entry::RequestAnswered { call, request: *to, answer: answer.clone() }])
+        }
+        RequestKind::Withdrawn => drawn(call, NEVER_BEGAN, &()),
+        RequestKind::Undo { undone } => drawn(call, &undo_of(*undone), &()),
+        RequestKind::Again { inputs } => {
+            Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
+        }
+        RequestKind::Now => drawn(call, "now", &at.now),
+        RequestKind::Uuid => drawn(call, "new_uuid", &at.fresh),
+    }
+}
+
+fn drawn<T: crate::journaled::Journaled>(call: CallNumber, kind: &str, value: &T) -> Next {
+    match Payload::of(value) {
+        Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_owned(), value }]),
+        Err(error) => Next::Diverged(error.to_string()),
+    }
+}
+
+fn answer(request: &Request, known: &CallState) -> Next {
+    let diverged = |has: String| {
+        Next::Diverged(format!(
+            "at call {} the journal has {has}, but the body asks for {}",
+            request.call,
+            name(request)
+        ))
+    };
+    match (&request.kind, known) {
+        (RequestKind::Step { name, inputs }, CallState::Step(step)) if step.step == **name => {
+            if !step.inputs.same_value(&inputs.payload) || step.consumes != inputs.consumes {
+                return diverged(format!("`{}` with other inputs", step.step));
+            }
+            match &step.status {
+                StepStatus::Done { output, .. } => Next::Answer(request.call, Answer::Done(output.clone())),
+                StepStatus::Failed { error } => Next::Answer(request.call, Answer::Failed(error.clone())),
+                StepStatus::Open => diverged(format!("`{}` not yet settled", step.step)),
+            }
+        }
+        (_, CallState::Step(step)) => diverged(format!("`{}`", step.step)),
+        (asked, CallState::Wait(wait)) => match (asked, &wait.kind, &wait.ended) {
+            (RequestKind::Signal { name, matching, .. }, WaitKind::Signal { name: has, .. }, Some(ended))
+                if *has == waits::name_of(name, matching.as_deref()) =>
+            {
+                Next::Answer(request.call, Answer::Signal(ended.clone()))
+            }
+            (RequestKind::Sleep { .. }, WaitKind::Sleep { .. }, Some(_)) => Next::Answer(request.call, Answer::Slept),
+            (_, WaitKind::Signal { name, .. }, _) => diverged(format!("a wait for `{name}`")),
+            (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
+        },
+        (RequestKind::Undo { undone }, CallState::Value(drawn)) if drawn.undoes() == Some(*undone) => {
+            Next::Answer(request.call, Answer::Nothing)
+        }
+        (asked, CallState::Value(drawn)) => match (asked, drawn.kind.as_str()) {
+            (RequestKind::Now, "now") | (RequestKind::Uuid, "new_uuid") => {
+                Next::Answer(request.call, Answer::Value(drawn.value.clone()))
+            }
+            (RequestKind::Detach { saga, .. }, kind) if kind == start_of(saga) => {
+                Next::Answer(request.call, Answer::Value(drawn.value.clone()))
+            }
+            (RequestKind::Withdraw { .. }, LOST) | (RequestKind::Show { .. }, SHOWN) => {
+                Next::Answer(request.call, Answer::Nothing)
+            }
+            (RequestKind::Reply { to, .. }, kind) if kind == answer_to(*to) => {
+                Next::Answer(request.call, Answer::Nothing)
+            }
+            (_, kind) => diverged(format!("`{kind}`")),
+        },
+    }
+}
+
+fn name(request: &Request) -> String {
+    match &request.kind {
+        RequestKind::Step { name, .. } => format!("`{name}`"),
+        RequestKind::Signal { name, matching, .. } => {
+            format!("a wait for `{}`", waits::name_of(name, matching.as_deref()))
+        }
+        RequestKind::Sleep { .. } => "a sleep".to_owned(),
+        RequestKind::Undo { undone } => format!("the undo of call {undone}"),
+        RequestKind::Again { .. } => "the next turn".to_owned(),
+        RequestKind::Detach { saga, .. } => format!("the start of `{saga}`"),
+        RequestKind::Withdraw { .. } | RequestKind::Withdrawn => "the end of a race".to_owned(),
+        RequestKind::Show { .. } => "`show_state`".to_owned(),
+        RequestKind::Reply { to, .. } => format!("the answer to the request of call {to}"),
+        RequestKind::Now => "`now`".to_owned(),
+        RequestKind::Uuid => "`new_uuid`".to_owned(),
+    }
+}

@@ -1,0 +1,86 @@
+//! Decides whether a run may be rewound to a step.
+//!
+//! The rewind is tried on a copy of the run, which must then meet two conditions. Every earlier effect is as it was
+//! when that step began, because the body will use it again. And of the later effects only harmless ones remain,
+//! because the body will repeat them under new keys.
+
+use crate::contract::Reversibility;
+use crate::definition::{Blueprint, Definition, Lasting, Values};
+use crate::journal::Run;
+use crate::run::CallNumber;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What an undo achieves for each step and child of a saga, by name.
+#[derive(Debug, Default)]
+pub struct UndoRules {
+    compensable: BTreeSet<String>,
+    lasting: BTreeMap<String, Lasting<String>>,
+}
+
+impl UndoRules {
+    pub(crate) fn of(definition: &Definition) -> UndoRules {
+        let compensable = definition.steps().into_iter().filter(|step| step.is_compensable());
+        UndoRules {
+            compensable: compensable.map(|step| step.name.to_owned()).collect(),
+            lasting: definition.lasting_by_call(),
+        }
+    }
+
+    /// The same from what a worker has stored about the definition.
+    pub fn described(blueprint: &Blueprint, values: &Values) -> UndoRules {
+        let compensable =
+            blueprint.steps.iter().filter(|step| matches!(step.reversibility, Reversibility::Compensable { .. }));
+        UndoRules { compensable: compensable.map(|step| step.step.clone()).collect(), lasting: values.lasting.clone() }
+    }
+
+    fn undo(&self, run: &Run, from: CallNumber) -> Result<Run, &'static str> {
+        run.undo_on_a_copy(from, |step| self.compensable.contains(step))
+    }
+}
+
+/// The reason why a run cannot be rewound to the call `to`, if there is one.
+pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
+    let after = match run.prevents_rewind(to).map_or_else(|| rules.undo(run, to), Err) {
+        Ok(after) => after,
+        Err(reason) => return Some(reason.to_owned()),
+    };
+    let mut earlier = after.steps().filter(|(call, _)| *call < to && !run.has_lost(*call));
+    let changed = earlier.find_map(|(call, step)| {
+        if run.was_undone_since(call, to) {
+            return Some(format!("it has undone an earlier step since: go back to that step, `{}`", step.step));
+        }
+        step.consumed_by
+            .filter(|consumer| *consumer >= to)
+            .map(|_| format!("a later step without an undo has consumed an earlier effect, that of `{}`", step.step))
+    });
+    changed.or_else(|| doubled(&after, to, rules))
+}
+
+/// The reason why a child must not be undone and then started again, if there is one.
+pub fn refusal_for_child(child: &Run, rules: &UndoRules) -> Option<String> {
+    let first = CallNumber(0);
+    let reason =
+        rules.undo(child, first).map_or_else(|why| Some(why.to_owned()), |after| doubled(&after, first, rules));
+    reason.map(|reason| format!("in its child `{}` (run {}), {reason}", child.saga, child.id))
+}
+
+/// Describes an effect from `from` on that has survived the undo, and that would be there twice.
+fn doubled(after: &Run, from: CallNumber, rules: &UndoRules) -> Option<String> {
+    if after.has_started_a_run(from) {
+        return Some("it has started another run since, which would be started twice".to_owned());
+    }
+    after.steps().filter(|(call, _)| *call >= from && !after.is_rewound(*call)).find_map(|(_, step)| {
+        let name = &step.step;
+        match rules.lasting.get(name) {
+            // A child that has failed may have left it too, and one that is running may still get there.
+            Some(lasting) if step.child.is_some() => {
+                Some(format!("its child `{name}` {lasting}, which nothing undoes and which would happen twice"))
+            }
+            _ if step.output().is_none() || step.undone.is_some() => None,
+            Some(_) => Some(format!("the effect of `{name}` cannot be undone, and would be there twice")),
+            None => rules.compensable.contains(name).then(|| {
+                format!("a step without an undo has consumed the effect of `{name}`, which would be there twice")
+            }),
+        }
+    })
+}

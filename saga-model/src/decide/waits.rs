@@ -1,0 +1,72 @@
+//! Waits for signals and for time: what ends one.
+//!
+//! Decides by time stamps, and not by who looks first: a signal that arrived when the time of a wait was over is not for that wait, however late a
+//! worker looks at both.
+
+use super::{BodyState, Command, Item, Next, Situation, answers};
+use crate::exchange::{RequestKind, cut};
+use crate::journal::{Entry, WaitKind, WaitState};
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use std::borrow::Cow;
+
+/// A wait as the journal names it: its signal, and the value by which it chooses.
+pub fn name_of<'a>(signal: &'a str, matching: Option<&str>) -> Cow<'a, str> {
+    matching.map_or(Cow::Borrowed(signal), |value| Cow::Owned(format!("{signal}[{}]", cut(value))))
+}
+
+/// Whether the wait with this name is for that signal.
+pub fn is_for(wait: &str, signal: &str) -> bool {
+    wait.strip_prefix(signal).is_some_and(|rest| rest.is_empty() || rest.starts_with('['))
+}
+
+/// A wait that has not ended.
+pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Next {
+    if let WaitKind::Signal { name, .. } = &wait.kind {
+        let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
+        let answer = at.inbox.iter().position(is_answer);
+        // Only a signal that arrived before the answer can be first.
+        let signal = received(at, call, wait, name, answer.unwrap_or(at.inbox.len()));
+        if let Some(next) = signal.or_else(|| Some(Next::Write(answers::accept(call, &at.inbox[answer?])))) {
+            return next;
+        }
+    }
+    let deadline = at.run.deadline.filter(|_| !at.run.past_pivot());
+    match wait.until {
+        Some(until) => at.not_before(Some(until), || Next::Write(vec![Entry::WaitElapsed { call }])),
+        None => Next::Rest { until: deadline },
+    }
+}
+
+/// What follows from the signals among the first `items` of the inbox, if one of them could be meant.
+fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
+    let in_time = |index| match (at.arrived.get(index), wait.until) {
+        (Some(arrived), Some(until)) => *arrived < until,
+        _ => true,
+    };
+    let meant = |signal: &str| is_for(name, signal);
+    let signals = at.inbox.iter().enumerate().take(items).filter(|(index, _)| in_time(*index));
+    let mut signals = signals.filter_map(|(_, item)| match &item.command {
+        Command::Signal { name, payload } if meant(name) => Some((item.number, payload)),
+        _ => None,
+    });
+    let first = signals.next()?;
+    let chosen = match at.body {
+        // Only the body knows how to read it.
+        BodyState::Unknown => return Some(Next::Poll),
+        BodyState::Asks(requests) => {
+            match requests.iter().find(|request| request.call == call).map(|asked| &asked.kind) {
+                Some(RequestKind::Signal { matching, reads, .. }) => {
+                    let fits = |payload: &Payload| {
+                        reads.0(payload).is_ok_and(|value| matching.is_none() || *matching == value)
+                    };
+                    std::iter::once(first).chain(signals).find(|(_, payload)| fits(payload))?
+                }
+                // It is on its way there.
+                _ => return Some(Next::Rest { until: None }),
+            }
+        }
+        _ => first,
+    };
+    Some(Next::Write(vec![Entry::SignalReceived { call, signal: chosen.0, payload: chosen.1.clone() }]))
+}

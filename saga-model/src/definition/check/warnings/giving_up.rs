@@ -1,0 +1,198 @@
+//! The conditions of the warnings about a body that gives up without an error, which alone would undo its steps: it
+//! reports the failure in `Ok` or in an answer, or goes on to a fallback.
+//!
+//! The flow does not know which values lead to which paths, so these rules rely only on what holds on every path.
+
+use super::latest;
+use crate::contract::Reversibility;
+use crate::definition::check::Checked;
+use crate::definition::check::open::Search;
+use crate::definition::notes::{Note, noted};
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::{NodeKind, Returned};
+
+impl Checked {
+    /// Whether the body or a branch gives up at `index`, and keeps an effect that it has made for work that it now leaves
+    /// undone. For a part, these are the places at which it gives up with the effects of its caller.
+    #[doc(hidden)]
+    pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let mut places = noted!(self.notes, Note::GivesUp).and(nodes);
+        if places.is_empty() {
+            return false;
+        }
+        let search = Search::of_turn(definition, layout, self.notes);
+        while let Some(place) = places.pop() {
+            let scope = layout.scope_of(place);
+            // A block has a warning of its own, and a part reports its own branches.
+            if matches!(scope, Some(scope) if nodes.has(scope) || layout.blocks.has(scope) && self.hides_a_refusal(scope))
+            {
+                continue;
+            }
+            let calls = search.open_undos(place).and(self.nodes_in(scope)).without(nodes);
+            if calls.is_empty() {
+                continue;
+            }
+            let leading = self.leading_to(place, Follow::Possible);
+            let (succeeding, setbacks) = (self.succeeding(scope), self.setbacks(place, leading));
+            let effects =
+                nodes_where!(definition, kind if kind.has_an_undo()).or(layout.pivots).and(self.nodes_in(scope));
+            let skipped = self.without_a_step_into(effects.and(succeeding), leading);
+            // A call that never leads to success is part of giving up, as a fee is.
+            let mut calls = latest(calls.and(succeeding));
+            while let Some(call) = calls.pop() {
+                let later = self.ahead(call, Follow::Done, States::NONE, Follow::Possible);
+                let is_repeated =
+                    later.meets(States::range(0, call)) && definition.after(States::one(call), Follow::Done).has(call);
+                let later = later.without(States::range(0, call));
+                let (skips, has_a_setback) = (later.meets(skipped), later.meets(setbacks));
+                let gives_up =
+                    if names_a_failure { skips || has_a_setback && !is_repeated } else { skips && has_a_setback };
+                if gives_up && self.has_completed_at(call, place) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether the answer at `index` reports a failure, and an effect stays that was made for the same request.
+    #[doc(hidden)]
+    pub const fn declines_a_request(&self, index: usize) -> bool {
+        let place = self.span(index).0;
+        let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(States::range(0, place)), 0);
+        while let Some(later) = requests.pop() {
+            request = later;
+        }
+        let open = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(place);
+        let mut calls = latest(open.and(States::range(request, place)));
+        let setbacks = self.setbacks(place, self.leading_to(place, Follow::Possible));
+        while let Some(call) = calls.pop() {
+            if self
+                .ahead(call, Follow::Done, States::NONE, Follow::Possible)
+                .without(States::range(0, call))
+                .meets(setbacks)
+                && self.has_completed_at(call, place)
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a refusal of a call at `index` always leads to a fallback, and its completion sometimes does too.
+    #[doc(hidden)]
+    pub const fn falls_back_after_completion(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let effects = nodes_where!(definition, kind if kind.has_an_undo());
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either));
+        let mut calls = effects.and(nodes).and(nodes_where!(definition, kind if kind.can_be_refused()));
+        while let Some(call) = calls.pop() {
+            let refused = definition.successors(call, Follow::Refused);
+            // A part reports its own fallbacks.
+            let first = self.ahead(call, Follow::Refused, effects, Follow::Done).without(States::range(0, call));
+            let fallbacks = first.and(effects).without(nodes);
+            if fallbacks.is_empty()
+                || definition.reach(refused, fallbacks, Follow::Done).meets(ends)
+                || !self.ahead(call, Follow::Done, fallbacks, Follow::Done).meets(ends)
+                || layout.concurrent_with(call, layout.forks).meets(fallbacks)
+                || self.is_left_by_a_failure(call)
+            {
+                continue;
+            }
+            if Search::lasting(definition, layout, self.notes, call, call + 1).meets(fallbacks) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The nodes of a fork or a block, or else of the whole body.
+    const fn nodes_in(&self, scope: Option<usize>) -> States {
+        match scope {
+            Some(scope) => self.analysis.layout.inside(scope),
+            None => States::ALL,
+        }
+    }
+
+    /// The nodes that follow one of the outcomes of a call, before a loop around it begins again.
+    const fn ahead(&self, call: usize, outcome: Follow, stop: States, follow: Follow) -> States {
+        self.definition.reach(self.definition.successors(call, outcome), stop.or(States::range(0, call)), follow)
+    }
+
+    /// Whether every path to `place` has completed the call. All branches of a `join!` count as one path.
+    pub(super) const fn has_completed_at(&self, call: usize, place: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        if definition.nodes[call].kind.can_be_refused()
+            && self.ahead(call, Follow::Refused, States::NONE, Follow::Possible).has(place)
+        {
+            return false;
+        }
+        let (mut passed, mut inner) = (call, call);
+        while let Some(scope) = layout.scope_of(inner)
+            && !layout.contains(scope, place)
+        {
+            if layout.forks.has(scope) {
+                let (inside, ends) = (layout.inside(scope), layout.ends_of(scope));
+                let others = if layout.per_item.has(scope) { ends } else { layout.other_branches(scope, passed) };
+                let first = definition.successors(scope, Follow::Possible).without(others);
+                let stop = States::ALL.without(inside).with(passed);
+                let has_one_winner = layout.races.has(scope) && !self.fails_fast(scope);
+                if has_one_winner || definition.reach(first, stop, Follow::Possible).meets(ends) {
+                    return false;
+                }
+                passed = scope;
+            }
+            inner = scope;
+        }
+        !definition.reach(States::one(0), States::one(passed), Follow::Possible).has(place)
+    }
+
+    /// `place`, and the earlier nodes that lead there.
+    const fn leading_to(&self, place: usize, follow: Follow) -> States {
+        self.definition.leading_to(States::one(place), States::range(0, place), follow)
+    }
+
+    /// The nodes from which the scope can end without a refusal, and without giving up.
+    const fn succeeding(&self, scope: Option<usize>) -> States {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let mut within = self.nodes_in(scope).without(noted!(self.notes, Note::GivesUp));
+        let ends = match scope {
+            Some(block) if layout.blocks.has(block) => {
+                within = within.without(States::one(layout.last_of(block)));
+                States::ALL.without(layout.inside(block))
+            }
+            Some(fork) => layout.ends_of(fork),
+            None => nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either)),
+        };
+        definition.leading_to(ends, within, Follow::Done)
+    }
+
+    /// Those of `calls` whose completion does not lead forward to one of `nodes`.
+    const fn without_a_step_into(&self, mut calls: States, nodes: States) -> States {
+        let mut kept = States::NONE;
+        while let Some(call) = calls.pop() {
+            if !self.definition.successors(call, Follow::Done).without(States::range(0, call)).meets(nodes) {
+                kept = kept.with(call);
+            }
+        }
+        kept
+    }
+
+    /// Of the nodes that are `leading` to `place`: the waits for a signal, and the calls that lead there only if they are
+    /// refused. A refused mail spoils nothing.
+    const fn setbacks(&self, place: usize, leading: States) -> States {
+        let (definition, without_refusals) = (self.definition, self.leading_to(place, Follow::Done));
+        let harmless =
+            nodes_where!(definition, NodeKind::Step(step) if matches!(step.reversibility, Reversibility::Kept));
+        let refusable = nodes_where!(definition, kind if kind.can_be_refused()).and(leading).without(harmless);
+        let mut calls = self.without_a_step_into(refusable, without_refusals);
+        let mut setbacks = nodes_where!(definition, NodeKind::Signal { .. }).and(leading);
+        while let Some(call) = calls.pop() {
+            if definition.successors(call, Follow::Refused).meets(without_refusals) {
+                setbacks = setbacks.with(call);
+            }
+        }
+        setbacks
+    }
+}

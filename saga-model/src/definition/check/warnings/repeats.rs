@@ -1,0 +1,209 @@
+//! Effects that a loop or the next turn makes once more, and turns that never wait.
+
+use super::latest;
+use crate::definition::check::Checked;
+use crate::definition::check::open::Search;
+use crate::definition::check::required::is_loop;
+use crate::definition::marks::AGAIN;
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::{NodeKind, Returned};
+
+impl Checked {
+    /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round only
+    /// after a refusal, or if the macro says that it `is_a_retry`.
+    #[doc(hidden)]
+    pub const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
+        let effects =
+            nodes_where!(self.definition, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
+        self.outlasts_an_iteration(effects, index, is_a_retry)
+    }
+
+    /// Whether a compensable step here stays when a search goes on to its next item. The flow cannot tell what a child or
+    /// a race has found, nor on which path a part has returned, so only a step counts that is always called.
+    #[doc(hidden)]
+    pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let (first, outside) = (States::one(self.span(index).0), States::ALL.without(nodes));
+        let mut steps = latest(nodes_where!(definition, NodeKind::Step(step) if step.is_compensable()).and(nodes));
+        let mut certain = States::NONE;
+        while let Some(step) = steps.pop() {
+            if layout.concurrent_with(step, layout.races).is_empty()
+                && !definition.reach(first, outside.with(step), Follow::Done).meets(outside)
+            {
+                certain = certain.with(step);
+            }
+        }
+        // Such a retry has a warning of its own.
+        self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
+    }
+
+    /// Whether a loop repeats an `all!` here whose branches handle their own refusals. Without a signal, only those results
+    /// can end the loop early, so it is a retry.
+    #[doc(hidden)]
+    pub const fn retries_all_items(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let effects =
+            nodes_where!(definition, kind if kind.can_be_refused() && (kind.has_an_undo() || kind.family().has_pivot));
+        let (mut calls, mut handled) = (latest(effects.and(self.nodes(index))), States::NONE);
+        while let Some(call) = calls.pop() {
+            let branch = layout.concurrent_with(call, layout.per_item.without(layout.races));
+            let refused = definition.successors(call, Follow::Refused).and(branch);
+            let later_signals = definition.after(States::one(call), Follow::Possible).and(signals);
+            if definition
+                .reach(refused, States::ALL.without(branch), Follow::Done)
+                .and(branch)
+                .meets(layout.branch_ends)
+                && !definition.after(later_signals, Follow::Possible).has(call)
+            {
+                handled = handled.with(call);
+            }
+        }
+        self.outlasts_an_iteration(handled, index, true)
+    }
+
+    const fn outlasts_an_iteration(&self, effects: States, index: usize, is_a_retry: bool) -> bool {
+        let (definition, happy) = (self.definition, self.without_refusals());
+        let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
+        // A part reports its own loops, and its own failure has another warning.
+        let heads = if self.is_half_done(index, true) { States::NONE } else { heads.without(self.nodes(index)) };
+        let mut calls = effects.and(happy).and(self.nodes(index));
+        while let Some(call) = calls.pop() {
+            let (mut heads, next) = (heads.and(States::range(0, call)), definition.successors(call, Follow::Done));
+            while let Some(head) = heads.pop() {
+                let stop = States::range(0, head).or(States::ALL.without(happy));
+                if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
+                    && Search::lasting(definition, &self.analysis.layout, self.notes, call, head).has(head)
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether the turn ends here only because of a refusal after an irreversible or a kept step, and the next turn repeats that
+    /// step: it has the same input, or no input avoids the step.
+    #[doc(hidden)]
+    pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
+        let (definition, happy) = (self.definition, self.without_refusals());
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let kept = match ends.meets(happy) {
+            true => States::NONE,
+            false => Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.span(index).0),
+        };
+        let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy);
+        while let Some(pivot) = pivots.pop() {
+            let next = definition.successors(pivot, Follow::Done);
+            if definition.reach(next, States::NONE, Follow::Possible).meets(self.nodes(index))
+                && !definition.reach(next, States::ALL.without(happy), Follow::Done).meets(ends)
+                && (has_same_input
+                    || !definition.reach(States::one(0), States::one(pivot), Follow::Possible).meets(self.nodes(index)))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a pivot is called for each item, and the turn ends at `index` whatever its results are, unless the saga does.
+    #[doc(hidden)]
+    pub const fn repeats_all_items(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. });
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok));
+        let mut pivots = latest(layout.pivots.and(nodes_where!(definition, kind if kind.can_be_refused())));
+        while let Some(pivot) = pivots.pop() {
+            if !layout.concurrent_with(pivot, layout.per_item).is_empty()
+                && definition.after(States::one(pivot), Follow::Refused).meets(self.nodes(index))
+                && definition
+                    .reach(definition.successors(pivot, Follow::Done), calls.or(again), Follow::Done)
+                    .meets(ends)
+            {
+                return !self.retries_a_pivot(index, true);
+            }
+        }
+        false
+    }
+
+    /// Whether the turn that ends here has passed a pivot, and only its input decides whether the saga completes. The macro
+    /// asks this where the next turn gets the same input.
+    #[doc(hidden)]
+    pub const fn never_advances(&self, index: usize) -> bool {
+        let definition = self.definition;
+        let ends = nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either));
+        let news = nodes_where!(
+            definition,
+            NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_)
+        )
+        .without(nodes_where!(definition, kind if kind.is_mark(AGAIN)));
+        let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        definition.reach(States::one(0), news.or(again), Follow::Done).meets(ends)
+            && !definition.reach(news, again, Follow::Possible).meets(ends)
+            && !nodes_where!(definition, NodeKind::Signal { .. }).meets(news)
+            && definition.reach(self.analysis.layout.pivots, again, Follow::Done).meets(self.nodes(index))
+    }
+
+    /// Whether every path to the end of the turn at `index` has completed an effect that stays, and that another end of
+    /// the turn follows too. The macro asks this where only that other end advances a counter.
+    #[doc(hidden)]
+    pub const fn repeats_the_turn(&self, index: usize, other: usize) -> bool {
+        let (definition, end) = (self.definition, self.span(index).0);
+        let kept = Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(end);
+        let effects = nodes_where!(definition, kind if kind.is_detached()).or(self.analysis.layout.pivots).or(kept);
+        let mut effects = latest(effects.and(States::range(0, end)));
+        while let Some(effect) = effects.pop() {
+            if self.has_completed_at(effect, end)
+                && definition.after(States::one(effect), Follow::Done).meets(self.nodes(other))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether every turn starts an endless saga here, before it has learned anything new.
+    #[doc(hidden)]
+    pub const fn detaches_in_each_turn(&self, index: usize) -> bool {
+        let (definition, start) = (self.definition, States::one(0));
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let news = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
+        let endless = nodes_where!(definition, kind @ NodeKind::Child { definition: saga, .. } if kind.is_detached() && saga.is_endless());
+        let mut starts = endless.and(self.nodes(index)).and(definition.reach(start, news, Follow::Done));
+        while let Some(node) = starts.pop() {
+            if !definition.reach(start, States::one(node), Follow::Possible).meets(ends) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether the turn that ends here is followed by the same turn, or by turns without an end, with no wait in between.
+    #[doc(hidden)]
+    pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
+        let (definition, end) = (self.definition, self.span(index).0);
+        let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
+        let can_complete = definition
+            .reach(States::one(0), ends, Follow::Possible)
+            .meets(nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either)));
+        let waits = nodes_where!(definition, NodeKind::Signal { .. } | NodeKind::Sleep);
+        let children = nodes_where!(definition, kind @ NodeKind::Child { .. } if !kind.is_detached());
+        let waits = waits.or(children);
+        let after_a_wait = definition.after(waits, Follow::Possible);
+        let (start, end_itself) = (States::one(0), States::one(end));
+        let retries_at_once = has_same_input
+            && definition.reach(start, waits, Follow::Possible).meets(end_itself)
+            && !definition.reach(start, waits, Follow::Done).meets(ends);
+        if retries_at_once {
+            return true;
+        }
+        if after_a_wait.has(end) || can_complete && !has_same_input {
+            return false;
+        }
+        // A saga that waits only when it has found no work is right.
+        let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if !call.is_read_only());
+        !after_a_wait.meets(ends) || !definition.after(effects, Follow::Done).has(end)
+    }
+}

@@ -1,0 +1,149 @@
+//! Waits that never end, or that take the wrong signal, and requests without an answer.
+
+use crate::definition::NodeKind;
+use crate::definition::check::Checked;
+use crate::definition::marks::{AGAIN, ANSWERS};
+use crate::definition::notes::{Note, noted};
+use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::text::same_text;
+
+impl Checked {
+    /// Whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.
+    #[doc(hidden)]
+    pub const fn never_joins(&self, index: usize) -> bool {
+        self.has_an_endless_branch(self.span(index).0)
+    }
+
+    const fn has_an_endless_branch(&self, fork: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let ends = layout.ends_of(fork);
+        let joins = self.successors_of(ends);
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
+        let unreached = ends.without(definition.reach(States::one(fork), ends, Follow::Possible));
+        self.successors_of(unreached).covers(joins)
+            && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
+    }
+
+    /// Whether a branch of a `join!` here can fail before it has waited for anything, while another one waits without a limit.
+    #[doc(hidden)]
+    pub const fn waits_after_a_failure(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let signals = nodes_where!(definition, NodeKind::Signal { .. });
+        let mut joins = layout.forks.without(layout.races).without(layout.per_item).and(self.nodes(index));
+        while let Some(join) = joins.pop() {
+            let mut waits = noted!(self.notes, Note::Forever).and(layout.inside(join));
+            while let Some(wait) = waits.pop() {
+                let (others, outside) = (layout.other_branches(join, wait), States::ALL.without(layout.inside(join)));
+                let first = definition.successors(join, Follow::Possible).and(others);
+                let stop = outside.or(signals).or(layout.ends_of(join));
+                // A race around the wait may end it.
+                if layout.concurrent_with(wait, layout.races).is_empty()
+                    && definition.reach(first, stop, Follow::Possible).meets(outside)
+                    && !self.has_an_endless_branch(join)
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a branch of an `all!` here can fail on the signal for which each of them waits without a limit.
+    #[doc(hidden)]
+    pub const fn waits_after_a_rejection(&self, index: usize) -> bool {
+        let (definition, layout) = (self.definition, &self.analysis.layout);
+        let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
+        let mut forks = layout.per_item.without(layout.races).and(self.nodes(index));
+        while let Some(fork) = forks.pop() {
+            let (waits, outside) =
+                (noted!(self.notes, Note::Forever).and(layout.inside(fork)), States::ALL.without(layout.inside(fork)));
+            if layout.concurrent_with(fork, layout.races).is_empty()
+                && definition.reach(waits, outside.or(calls).or(layout.ends_of(fork)), Follow::Possible).meets(outside)
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a wait here could take a signal that is meant for another branch.
+    #[doc(hidden)]
+    pub const fn shares_a_signal(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let (waits, choosing) = (nodes_where!(definition, NodeKind::Signal { .. }), noted!(self.notes, Note::Chooses));
+        let mut own = waits.and(nodes);
+        while let Some(wait) = own.pop() {
+            // A part reports its own branches. Of two waits, the later one is reported.
+            let forks = layout.forks.without(nodes);
+            let mut others = waits.and(layout.concurrent_with(wait, forks)).and(States::range(0, wait));
+            while let Some(other) = others.pop() {
+                let is_rival = other == wait || layout.concurrent_with(wait, forks.without(layout.per_item)).has(other);
+                if is_rival
+                    && same_text(self.signal(wait), self.signal(other))
+                    && !(choosing.has(wait) && choosing.has(other))
+                {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a wait here matches a value that can only come from its arguments, or from those of its part.
+    #[doc(hidden)]
+    pub const fn matches_a_value(&self, index: usize) -> bool {
+        let (definition, nodes) = (self.definition, self.nodes(index));
+        let sources = nodes_where!(
+            definition,
+            NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_) | NodeKind::Fork
+        );
+        let first =
+            definition.reach(States::one(self.span(index).0), sources.or(States::ALL.without(nodes)), Follow::Done);
+        first.and(nodes).meets(noted!(self.notes, Note::Matches))
+    }
+
+    /// Whether a branch of a race takes a signal here and may still lose, and the saga then waits for that signal again.
+    #[doc(hidden)]
+    pub const fn may_lose_a_signal(&self, index: usize) -> bool {
+        let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
+        let effects = nodes_where!(definition, NodeKind::Step(call) | NodeKind::Child { contract: call, .. } if call.is_compensable());
+        let mut waits = nodes_where!(definition, NodeKind::Signal { .. }).and(nodes);
+        while let Some(wait) = waits.pop() {
+            let mut scope = wait;
+            while let Some(race) = layout.scope_of(scope) {
+                scope = race;
+                // A part reports a race that it repeats itself.
+                let end = States::one(layout.last_of(race));
+                let is_reported =
+                    nodes.has(race) && definition.reach(end, States::ALL.without(nodes), Follow::Possible).has(race);
+                if layout.races.without(layout.per_item).has(race) && !is_reported {
+                    let outside = States::ALL.without(layout.inside(race));
+                    let work = definition.reach(States::one(wait), outside, Follow::Done).without(outside);
+                    let later = definition.after(States::one(layout.last_of(race)), Follow::Possible);
+                    let signals = nodes_where!(definition, NodeKind::Signal { .. });
+                    let same =
+                        nodes_where!(definition, NodeKind::Signal { name, .. } if same_text(name, self.signal(wait)));
+                    if work.without(States::one(wait)).meets(effects.or(signals))
+                        && later.meets(same.or(nodes_where!(definition, kind if kind.is_mark(AGAIN))))
+                    {
+                        return true;
+                    }
+                }
+            }
+        }
+        false
+    }
+
+    /// Whether a request is taken here, and no path answers one afterwards.
+    #[doc(hidden)]
+    pub const fn never_answers(&self, index: usize) -> bool {
+        let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
+        while let Some(request) = requests.pop() {
+            let answers = nodes_where!(self.definition, kind if kind.is_mark(ANSWERS));
+            if !self.definition.after(States::one(request), Follow::Possible).meets(answers) {
+                return true;
+            }
+        }
+        false
+    }
+}

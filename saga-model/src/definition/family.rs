@@ -1,0 +1,157 @@
+//! The summary of a definition together with all its descendants.
+//!
+//! Every rule that asks what a call may do reads this summary: races, rewinds, the second person and `continues`. So
+//! moving a step into a child never removes a check. Detached runs count as one lasting effect of the run that starts
+//! them, and their own steps are not part of the summary.
+
+use super::check::Layout;
+use super::{Definition, NodeKind};
+use crate::contract::Reversibility;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// An effect that no undo removes, and that must not happen twice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lasting<Name> {
+    /// A step without an undo. A `may_stay` step that nobody looks up, such as a reminder, is harmless and does not
+    /// count.
+    Step(Name),
+    /// The start of a detached run of this saga.
+    Start(Name),
+}
+
+impl fmt::Display for Lasting<String> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Lasting::Step(step) => write!(f, "calls `{step}`"),
+            Lasting::Start(saga) => write!(f, "starts `{saga}`"),
+        }
+    }
+}
+
+/// What a call, or a whole saga, may do on any of its paths.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Family {
+    pub(crate) has_pivot: bool,
+    /// The first lasting effect.
+    pub(crate) lasting: Option<Lasting<&'static str>>,
+    /// Whether a step declares `approval`.
+    pub has_approval: bool,
+    /// Whether a step is compensable.
+    pub(crate) has_undo: bool,
+    /// Whether it starts a detached saga with an irreversible or a compensable step, or one that starts such a saga. The
+    /// starter cannot undo either.
+    pub(crate) starts_a_final_effect: bool,
+}
+
+impl Family {
+    const NOTHING: Family =
+        Family { has_pivot: false, lasting: None, has_approval: false, has_undo: false, starts_a_final_effect: false };
+}
+
+impl NodeKind {
+    /// Whether the call itself has an effect that no undo removes. A compensable child has none.
+    pub(super) const fn has_a_lasting_effect(&self) -> bool {
+        matches!(self.contract(), Some(call) if !call.is_compensable()) && self.family().lasting.is_some()
+    }
+
+    /// Whether the call has an effect that is undone with the run. A child without a compensable step has none.
+    pub(super) const fn has_an_undo(&self) -> bool {
+        match self {
+            NodeKind::Step(step) => step.is_compensable(),
+            NodeKind::Child { contract, .. } => contract.is_compensable() && self.family().has_undo,
+            _ => false,
+        }
+    }
+
+    pub(crate) const fn family(&self) -> Family {
+        match self {
+            NodeKind::Step(step) => {
+                let is_harmless = step.is_compensable() || step.is_read_only() || step.may_be_left_unknown();
+                let lasting = if is_harmless { None } else { Some(Lasting::Step(step.name)) };
+                let (has_pivot, has_undo) = (step.is_irreversible(), step.is_compensable());
+                Family { has_pivot, lasting, has_approval: step.two_people, has_undo, starts_a_final_effect: false }
+            }
+            NodeKind::Child { contract, definition } if self.is_detached() => {
+                let Family { has_pivot, has_undo, starts_a_final_effect, .. } = definition.family();
+                let starts_a_final_effect = has_pivot || has_undo || starts_a_final_effect;
+                Family { lasting: Some(Lasting::Start(contract.name)), starts_a_final_effect, ..Family::NOTHING }
+            }
+            NodeKind::Child { definition, .. } => definition.family(),
+            _ => Family::NOTHING,
+        }
+    }
+}
+
+impl Definition {
+    pub(crate) const fn family(&self) -> Family {
+        let (mut all, mut node) = (Family::NOTHING, 0);
+        while node < self.nodes.len() {
+            let call = if self.is_after_undo(node) { Family::NOTHING } else { self.nodes[node].kind.family() };
+            all.has_pivot |= call.has_pivot;
+            all.has_approval |= call.has_approval;
+            all.has_undo |= call.has_undo;
+            all.starts_a_final_effect |= call.starts_a_final_effect;
+            if all.lasting.is_none() {
+                all.lasting = call.lasting;
+            }
+            node += 1;
+        }
+        all
+    }
+
+    /// Whether the node starts the saga of `after_undo`, which is a declared part of the undo and no leftover. It is the
+    /// only detached start from which the body does not go on.
+    const fn is_after_undo(&self, node: usize) -> bool {
+        self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
+    }
+
+    /// The name and the summary of each step and child.
+    #[doc(hidden)]
+    pub fn calls(&self) -> impl Iterator<Item = (&'static str, Family)> {
+        let calls = self.nodes.iter().filter(|node| !node.kind.is_detached());
+        calls.filter_map(|node| Some((node.kind.contract()?.name, node.kind.family())))
+    }
+
+    /// The steps and children that may have a lasting effect, by name.
+    #[doc(hidden)]
+    pub fn lasting_by_call(&self) -> BTreeMap<String, Lasting<String>> {
+        let owned = |lasting| match lasting {
+            Lasting::Step(name) => Lasting::Step(String::from(name)),
+            Lasting::Start(name) => Lasting::Start(String::from(name)),
+        };
+        self.calls().filter_map(|(name, family)| Some((name.to_owned(), owned(family.lasting?)))).collect()
+    }
+
+    /// The steps of its descendants whose effects stay.
+    #[doc(hidden)]
+    pub fn staying_in_children(&self) -> BTreeSet<String> {
+        let children = self.steps().into_iter().filter_map(|call| self.child(call.name));
+        let of_child = |child: &Definition| {
+            let own = child.steps().into_iter().filter(|step| step.reversibility == Reversibility::Kept);
+            own.map(|step| step.name.to_owned()).chain(child.staying_in_children())
+        };
+        children.flat_map(of_child).collect()
+    }
+
+    /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that
+    /// continues the one with which this saga was compiled and checked.
+    #[doc(hidden)]
+    pub fn broken_by_a_child(
+        &self,
+        serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
+    ) -> Option<(&'static Definition, &'static str)> {
+        self.nodes.iter().enumerate().find_map(|(index, node)| {
+            let NodeKind::Child { definition, .. } = node.kind else { return None };
+            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
+            let (before, after) = (definition.family(), new.family());
+            if after.has_pivot && !before.has_pivot {
+                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
+            }
+            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
+            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
+        })
+    }
+}

@@ -1,0 +1,301 @@
+//! Puts the machine of each part into the place where a body calls it. The order rules, the fingerprint and the picture then see one machine.
+//!
+//! The states keep the order of the text, on which the rules about branches rely.
+
+use super::notes::{Calls, Inputs, Note, noted};
+use super::states::{Follow, States, nodes_where};
+use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
+use crate::contract::{Idempotency, Reversibility, StepContract};
+
+const MOST_EDGES: usize = 4 * LONGEST_BODY;
+
+/// Marks the call of a part: a child always has a name.
+const PART: StepContract = StepContract::plain("", "a part", Reversibility::ReadOnly, Idempotency::Idempotent);
+
+/// The call of a part, in a machine as its author wrote it.
+pub const fn part_node(definition: &'static Definition) -> NodeKind {
+    NodeKind::Child { contract: &PART, definition }
+}
+
+impl Definition {
+    /// The machine of the part that is called at this node.
+    pub(super) const fn part_at(&self, index: usize) -> Option<&'static Definition> {
+        match self.nodes[index].kind {
+            NodeKind::Child { contract, definition } if contract.name.is_empty() => Some(definition),
+            _ => None,
+        }
+    }
+}
+
+/// Where each node of a written machine begins once its parts are in place.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Offsets([u16; LONGEST_BODY + 1]);
+
+impl Offsets {
+    pub(super) const fn of(written: &Definition) -> Offsets {
+        let (mut first, mut index, count) = ([0; LONGEST_BODY + 1], 0, written.nodes.len());
+        while index < count {
+            let length = match written.part_at(index) {
+                Some(part) => part.nodes.len(),
+                None => 1,
+            };
+            first[index + 1] = first[index] + length as u16;
+            index += 1;
+        }
+        Offsets(first)
+    }
+
+    pub(super) const fn first(&self, index: usize) -> usize {
+        self.0[index] as usize
+    }
+}
+
+/// Room for a machine with its parts in place.
+pub struct Spliced {
+    nodes: [Node; LONGEST_BODY],
+    edges: [Edge; MOST_EDGES],
+    node_count: usize,
+    edge_count: usize,
+    offsets: Offsets,
+}
+
+impl Spliced {
+    pub const fn of(written: &Definition) -> Spliced {
+        let mut spliced = Spliced {
+            nodes: [Node { kind: NodeKind::Start, first: 0, edges: 0 }; LONGEST_BODY],
+            edges: [Edge { to: 0, on: On::Any, label: "" }; MOST_EDGES],
+            node_count: 0,
+            edge_count: 0,
+            offsets: Offsets::of(written),
+        };
+        let mut index = 0;
+        while index < written.nodes.len() {
+            match written.part_at(index) {
+                Some(part) => spliced.add_part(written, index, part),
+                None => {
+                    spliced.add_node(written.nodes[index].kind);
+                    spliced.add_edges(written, index, None);
+                }
+            }
+            index += 1;
+        }
+        spliced
+    }
+
+    /// The machine, with what `written` declares.
+    pub const fn definition(&'static self, written: &Definition) -> Definition {
+        Definition {
+            nodes: self.nodes.split_at(self.node_count).0,
+            edges: self.edges.split_at(self.edge_count).0,
+            ..*written
+        }
+    }
+
+    const fn add_part(&mut self, written: &Definition, call: usize, part: &Definition) {
+        let (first, mut index) = (self.node_count as u16, 0);
+        while index < part.nodes.len() {
+            match part.nodes[index].kind {
+                NodeKind::Start => self.add_node(NodeKind::Branch(part.name)),
+                NodeKind::Return(returned) => {
+                    self.add_node(NodeKind::Branch(match returned {
+                        Returned::Ok => "returns Ok",
+                        Returned::Err => "returns Err",
+                        Returned::Either => "returns",
+                    }));
+                    self.add_edges(written, call, Some(returned));
+                }
+                kind => self.add_node(kind),
+            }
+            let (next, mut edge) = (part.next(index), 0);
+            while edge < next.len() {
+                self.add_edge(Edge { to: first + next[edge].to, ..next[edge] });
+                edge += 1;
+            }
+            index += 1;
+        }
+    }
+
+    /// The transitions that leave a node as it was written. For the end of a part: those that fit what it has `returned`.
+    const fn add_edges(&mut self, written: &Definition, index: usize, returned: Option<Returned>) {
+        let (next, mut edge) = (written.next(index), 0);
+        while edge < next.len() {
+            let Edge { to, on, label } = next[edge];
+            let to = self.offsets.0[to as usize];
+            match (returned, on) {
+                (None, _) => self.add_edge(Edge { to, on, label }),
+                (Some(Returned::Ok), On::Refused) | (Some(Returned::Err), On::Done) => {}
+                (Some(_), _) => self.add_edge(Edge { to, on: On::Any, label }),
+            }
+            edge += 1;
+        }
+    }
+
+    const fn add_node(&mut self, kind: NodeKind) {
+        assert!(
+            self.node_count < LONGEST_BODY,
+            "with its parts, this body has more than 256 states: make one of them a child"
+        );
+        self.nodes[self.node_count] = Node { kind, first: self.edge_count as u16, edges: 0 };
+        self.node_count += 1;
+    }
+
+    const fn add_edge(&mut self, edge: Edge) {
+        assert!(
+            self.edge_count < MOST_EDGES,
+            "with its parts, this body has more than 1024 transitions: make one of them a child"
+        );
+        self.edges[self.edge_count] = edge;
+        self.edge_count += 1;
+        self.nodes[self.node_count - 1].edges += 1;
+    }
+}
+
+const MOST_NOTES: usize = 2 * LONGEST_BODY;
+
+/// Room for the notes of a machine with its parts in place.
+pub struct SplicedNotes {
+    /// Each node may have a [`Note::Call`] on top.
+    notes: [Note; MOST_NOTES + LONGEST_BODY],
+    count: usize,
+    calls: usize,
+}
+
+impl SplicedNotes {
+    /// `of_parts` has the notes of each call of a part, in the order of the nodes.
+    pub const fn of(written: &Definition, mut own: &[Note], mut of_parts: &[&'static [Note]]) -> SplicedNotes {
+        let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES + LONGEST_BODY], count: 0, calls: 0 };
+        let offsets = Offsets::of(written);
+        // The calls whose evidence each part returns.
+        let (mut returned, mut index) = ([States::NONE; LONGEST_BODY], 0);
+        let giving_up = noted!(own, Note::GivesUp);
+        while let [notes, others @ ..] = of_parts {
+            if written.part_at(index).is_some() {
+                returned[index] = spliced.add_of_part(notes, offsets.0[index], giving_up.has(index));
+                spliced.add_calls_of_part(notes, offsets.0[index], index, own);
+                of_parts = others;
+            }
+            index += 1;
+        }
+        while let [note, others @ ..] = own {
+            match *note {
+                Note::Settles { from, to, calls, all } => {
+                    let first = offsets.first(from as usize);
+                    let mut sources = match written.part_at(from as usize) {
+                        Some(part) => exits(written, from as usize, part, to as usize),
+                        None => States::one(0),
+                    };
+                    while let Some(source) = sources.pop() {
+                        let (from, to) = ((first + source) as u16, offsets.0[to as usize]);
+                        match calls {
+                            Calls::Of(_) => spliced.add(Note::Settles { from, to, calls, all }),
+                            Calls::At(call) => {
+                                let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                                while let Some(call) = calls.pop() {
+                                    spliced.add(Note::Settles { from, to, calls: Calls::At(call as u16), all });
+                                }
+                            }
+                        }
+                    }
+                }
+                Note::Returns(call) => {
+                    let mut calls = calls_at(written, &offsets, &returned, call as usize);
+                    while let Some(call) = calls.pop() {
+                        spliced.add(Note::Returns(call as u16));
+                    }
+                }
+                Note::Chooses(wait) => spliced.add(Note::Chooses(offsets.0[wait as usize])),
+                Note::Matches(wait) => spliced.add(Note::Matches(offsets.0[wait as usize])),
+                Note::Forever(wait) => spliced.add(Note::Forever(offsets.0[wait as usize])),
+                Note::GivesUp(call) if written.part_at(call as usize).is_some() => {}
+                Note::GivesUp(place) => spliced.add(Note::GivesUp(offsets.0[place as usize])),
+                Note::Request(wait) => spliced.add(Note::Request(offsets.0[wait as usize])),
+                Note::FailsFast(fork) => spliced.add(Note::FailsFast(offsets.0[fork as usize])),
+                Note::Undoes(undo, evidence) => spliced.add(Note::Undoes(offsets.0[undo as usize], evidence)),
+                Note::Call { call, inputs, is_unused } => spliced.add_call(offsets.0[call as usize], inputs, is_unused),
+                Note::Argument { .. } => {}
+                Note::Keeps(_) | Note::Incomplete => spliced.add(*note),
+            }
+            own = others;
+        }
+        spliced
+    }
+
+    pub const fn notes(&'static self) -> &'static [Note] {
+        self.notes.split_at(self.count).0
+    }
+
+    /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
+    /// `is_tail` says that its result is that of its caller.
+    const fn add_of_part(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> States {
+        let mut returned = States::NONE;
+        while let [note, others @ ..] = notes {
+            match *note {
+                Note::Settles { from, to, calls, all } => {
+                    let calls = if let Calls::At(call) = calls { Calls::At(first + call) } else { calls };
+                    self.add(Note::Settles { from: first + from, to: first + to, calls, all });
+                }
+                Note::Returns(call) if ((first + call) as usize) < LONGEST_BODY => {
+                    returned = returned.with((first + call) as usize);
+                }
+                Note::Chooses(wait) => self.add(Note::Chooses(first + wait)),
+                Note::Matches(wait) => self.add(Note::Matches(first + wait)),
+                Note::Forever(wait) => self.add(Note::Forever(first + wait)),
+                Note::GivesUp(place) if is_tail => self.add(Note::GivesUp(first + place)),
+                Note::Request(wait) => self.add(Note::Request(first + wait)),
+                Note::FailsFast(fork) => self.add(Note::FailsFast(first + fork)),
+                Note::Undoes(undo, evidence) => self.add(Note::Undoes(first + undo, evidence)),
+                Note::Incomplete => self.add(Note::Incomplete),
+                Note::Returns(_) | Note::Keeps(_) | Note::GivesUp(_) | Note::Call { .. } | Note::Argument { .. } => {}
+            }
+            notes = others;
+        }
+        returned
+    }
+
+    /// Adds the inputs of the calls in a part, with the arguments that the written node `index` passes to it.
+    const fn add_calls_of_part(&mut self, mut notes: &[Note], first: u16, index: usize, of_caller: &[Note]) {
+        while let [note, others @ ..] = notes {
+            if let Note::Call { call, inputs, is_unused } = note
+                && let Some(inputs) = inputs.in_caller(index, of_caller)
+            {
+                self.add_call(first + *call, inputs, *is_unused);
+            }
+            notes = others;
+        }
+    }
+
+    const fn add_call(&mut self, call: u16, inputs: Inputs, is_unused: bool) {
+        // A machine that is too long is reported by `Spliced`.
+        if (call as usize) < LONGEST_BODY {
+            self.notes[self.count] = Note::Call { call, inputs, is_unused };
+            (self.count, self.calls) = (self.count + 1, self.calls + 1);
+        }
+    }
+
+    /// Without a [`Note::Settles`], an effect only counts as open for longer. So these take at most half of the room.
+    const fn add(&mut self, note: Note) {
+        let room = if matches!(note, Note::Settles { .. }) { MOST_NOTES / 2 } else { MOST_NOTES };
+        if self.count - self.calls < room {
+            self.notes[self.count] = note;
+            self.count += 1;
+        }
+    }
+}
+
+/// The nodes of a part from which it goes on at the written node `to`.
+const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) -> States {
+    match (written.successors(call, Follow::Done).has(to), written.successors(call, Follow::Refused).has(to)) {
+        (true, false) => nodes_where!(part, NodeKind::Return(Returned::Ok | Returned::Either)),
+        (false, true) => nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)),
+        _ => nodes_where!(part, NodeKind::Return(_)),
+    }
+}
+
+const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[States; LONGEST_BODY], call: usize) -> States {
+    match written.part_at(call) {
+        Some(_) => returned[call],
+        // A machine that is too long is reported by `Spliced`.
+        None if offsets.first(call) >= LONGEST_BODY => States::NONE,
+        None => States::one(offsets.first(call)),
+    }
+}

@@ -1,0 +1,296 @@
+//! How a body asks and is answered: the one place through which a body and whoever drives it talk.
+//!
+//! Decides call numbers: in the order in which a body asks. That order follows from the order of the answers, which a replay
+//! repeats. A body that is polled leaves requests here or has been answered; it never sees a store, a clock or a cancel:
+//! suspension means only that it is not polled again.
+
+mod failure;
+mod inputs;
+
+pub use failure::BLOB_STORE_FAILED;
+pub use failure::cut;
+pub use failure::shown;
+pub use failure::unpanicked;
+pub use failure::{Failure, FailureReport, Found, StepError, StepErrorRecord, Unanswered};
+pub use inputs::WrittenInputs;
+pub use inputs::{DecodeError, EncodeError};
+
+use crate::payload::{Payload, PayloadError};
+use crate::run::{CallNumber, RunId, Timestamp};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+/// The context of a saga's body. Pass it as the first argument to every step, wait and child in the body.
+#[derive(Debug)]
+pub struct Saga {
+    #[doc(hidden)]
+    pub exchange: Exchange,
+}
+
+/// What a body asks for.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Request {
+    #[doc(hidden)]
+    pub call: CallNumber,
+    #[doc(hidden)]
+    pub kind: RequestKind,
+}
+
+#[derive(Debug, Clone, PartialEq)]
+pub enum RequestKind {
+    Step {
+        name: &'static str,
+        inputs: WrittenInputs,
+    },
+    Signal {
+        name: &'static str,
+        matching: Option<String>,
+        limit: Option<Limit>,
+        reads: Reads,
+    },
+    Sleep {
+        limit: Limit,
+    },
+    Undo {
+        undone: CallNumber,
+    },
+    Again {
+        inputs: Payload,
+    },
+    Detach {
+        saga: &'static str,
+        inputs: Payload,
+    },
+    Show {
+        state: Payload,
+    },
+    /// Answers the request that the wait `to` has received.
+    Reply {
+        to: CallNumber,
+        answer: Payload,
+    },
+    /// The branches that made these calls have lost a race.
+    Withdraw {
+        calls: Vec<CallNumber>,
+    },
+    /// Stands for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
+    Withdrawn,
+    Now,
+    Uuid,
+}
+
+/// When a wait ends by itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Limit {
+    After(Duration),
+    At(Timestamp),
+}
+
+/// Reads a message as the type that a wait is for, and answers with the value by which waits choose.
+#[derive(Clone, Copy)]
+pub struct Reads(pub fn(&Payload) -> Result<Option<String>, PayloadError>);
+
+impl fmt::Debug for Reads {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Reads")
+    }
+}
+
+/// It follows from the name of the signal.
+impl PartialEq for Reads {
+    fn eq(&self, _: &Reads) -> bool {
+        true
+    }
+}
+
+/// What it is answered.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Answer {
+    Done(Payload),
+    Failed(StepErrorRecord),
+    Signal(Option<Payload>),
+    Slept,
+    /// What was asked for is done, and has no value.
+    Nothing,
+    Value(Payload),
+}
+
+/// Why a body cannot go on although nothing is wrong with the world.
+#[derive(Debug, Clone, PartialEq, thiserror::Error)]
+pub enum BodyFault {
+    #[error("call {call} (`{step}`) cannot be journaled: {source}")]
+    Inputs { call: CallNumber, step: &'static str, source: EncodeError },
+    #[error("what call {call} recorded cannot be read by this code: {source}")]
+    Recorded { call: CallNumber, source: PayloadError },
+    #[error("the body asked for a step and was answered with something else at call {call}")]
+    Mismatch { call: CallNumber },
+    #[error("the body awaits something that is not journaled")]
+    NotJournaled,
+    #[error("the body panicked: {0}")]
+    Panicked(String),
+}
+
+/// The version under which a run began, and the numbers of the calls that it has taken back.
+#[derive(Debug)]
+pub struct Past {
+    pub version: u32,
+    pub withdrawn: Vec<Range<u32>>,
+}
+
+impl State {
+    /// Moves on to a number that was not taken back.
+    fn pass_withdrawn(&mut self) {
+        let withdrawn = self.past.as_ref().map_or(&[][..], |past| &past.withdrawn);
+        while let Some(calls) = withdrawn.iter().find(|calls| calls.contains(&self.next)) {
+            self.next = calls.end;
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+struct State {
+    next: u32,
+    /// What a replay has to know of the run's past, where there is anything.
+    past: Option<Box<Past>>,
+    asked: Vec<Request>,
+    answers: BTreeMap<CallNumber, Answer>,
+    fault: Option<Box<BodyFault>>,
+    /// The calls of the parts and branches that have failed, and whose error the body has handled.
+    failed: Vec<CallNumber>,
+}
+
+impl Saga {
+    /// A handle for one branch beside others. Used by generated code.
+    #[doc(hidden)]
+    pub fn branch(&mut self) -> Saga {
+        Saga { exchange: self.exchange.clone() }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct Exchange {
+    run: RunId,
+    state: Arc<Mutex<State>>,
+    /// The innermost scope that collects calls.
+    scope: Option<Arc<Scope>>,
+}
+
+/// The calls of one branch of a race, or of a compound, including those of the branches within it.
+#[derive(Debug)]
+pub struct Scope {
+    calls: Mutex<Vec<CallNumber>>,
+    outer: Option<Arc<Scope>>,
+    is_closed: AtomicBool,
+}
+
+impl Scope {
+    /// Lets [`Exchange::enter_scope`] remove it from the handle.
+    pub fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    pub fn take_calls(&self) -> Vec<CallNumber> {
+        std::mem::take(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl Exchange {
+    pub fn new(run: RunId) -> Self {
+        Exchange { run, state: Arc::default(), scope: None }
+    }
+
+    /// The same exchange for a branch of a race, and the list of that branch's calls.
+    pub fn scoped(&self) -> (Exchange, Arc<Scope>) {
+        let scope =
+            Arc::new(Scope { calls: Mutex::default(), outer: self.scope.clone(), is_closed: AtomicBool::new(false) });
+        (Exchange { scope: Some(scope.clone()), ..self.clone() }, scope)
+    }
+
+    /// Begins a scope on this very exchange.
+    pub fn enter_scope(&mut self) -> Arc<Scope> {
+        while let Some(closed) = self.scope.take_if(|scope| scope.is_closed.load(Ordering::Relaxed)) {
+            self.scope.clone_from(&closed.outer);
+        }
+        let scope;
+        (*self, scope) = self.scoped();
+        scope
+    }
+
+    pub fn note_failed(&self, calls: Vec<CallNumber>) {
+        self.with(|state| state.failed.extend(calls));
+    }
+
+    /// Takes the calls that have failed since the last time. The simulator checks them.
+    pub fn take_failed(&self) -> Vec<CallNumber> {
+        self.with(|state| std::mem::take(&mut state.failed))
+    }
+
+    pub fn run(&self) -> RunId {
+        self.run
+    }
+
+    fn with<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
+        // Nothing in here can panic half way, so a poisoned lock still guards a sound state.
+        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub fn ask(&self, kind: RequestKind) -> CallNumber {
+        self.with(|state| {
+            let call = CallNumber(state.next);
+            state.next += 1;
+            state.pass_withdrawn();
+            // Most bodies ask for one thing at a time.
+            if state.asked.is_empty() {
+                state.asked.reserve_exact(1);
+            }
+            state.asked.push(Request { call, kind });
+            for scope in std::iter::successors(self.scope.as_deref(), |scope| scope.outer.as_deref()) {
+                scope.calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+            }
+            call
+        })
+    }
+
+    /// Before the body asks for anything.
+    pub fn recall(&self, past: Past) {
+        self.with(|state| {
+            state.past = Some(Box::new(past));
+            state.pass_withdrawn();
+        });
+    }
+
+    /// Whether the run began under this version of its saga, or a later one.
+    pub fn began_since(&self, version: u32) -> bool {
+        self.with(|state| state.past.as_ref().is_none_or(|past| past.version >= version))
+    }
+
+    pub fn next_call(&self) -> CallNumber {
+        self.with(|state| CallNumber(state.next))
+    }
+
+    pub fn take_answer(&self, call: CallNumber) -> Option<Answer> {
+        self.with(|state| state.answers.remove(&call))
+    }
+
+    pub fn fail(&self, fault: BodyFault) {
+        self.with(|state| {
+            state.fault.get_or_insert_with(|| Box::new(fault));
+        });
+    }
+
+    pub fn answer(&self, call: CallNumber, answer: Answer) {
+        self.with(|state| state.answers.insert(call, answer));
+    }
+
+    /// What was asked since the last time, in order.
+    pub fn take_requests(&self) -> Result<Vec<Request>, BodyFault> {
+        self.with(|state| match state.fault.take() {
+            Some(fault) => Err(*fault),
+            None => Ok(std::mem::take(&mut state.asked)),
+        })
+    }
+}

@@ -1,0 +1,175 @@
+//! Accessors and constructors of [`Entry`]. Matches over all variants belong here: other crates need a wildcard.
+
+use super::entry::Entry;
+use super::terms::PauseCause;
+use crate::run::{CallNumber, RunId};
+
+impl Entry {
+    /// The entry's name, as it stands in the store.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Entry::Started { .. } => "started",
+            Entry::StepIntended { .. } => "step_intended",
+            Entry::StepQueued { .. } => "step_queued",
+            Entry::AttemptStarted { .. } => "attempt_started",
+            // As an earlier release reads it, whose workers may be there beside newer ones.
+            Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => "attempt_failed",
+            Entry::AttemptLost { .. } => "attempt_lost",
+            Entry::AttemptInterrupted { .. } => "attempt_interrupted",
+            Entry::Looked { .. } => "looked",
+            Entry::StepDone { .. } => "step_done",
+            Entry::StepFailed { .. } => "step_failed",
+            Entry::Undone { .. } => "undone",
+            Entry::Kept { .. } => "kept",
+            Entry::ChildRecalled { .. } => "child_recalled",
+            Entry::ChildReported { .. } => "child_reported",
+            Entry::Held { .. } => "held",
+            Entry::Released { .. } => "released",
+            Entry::WaitStarted { .. } => "wait_started",
+            Entry::SignalReceived { .. } => "signal_received",
+            Entry::WaitElapsed { .. } => "wait_elapsed",
+            Entry::ValueDrawn { .. } => "value_drawn",
+            Entry::CancelTaken { .. } => "cancel_taken",
+            Entry::UnwindStarted { .. } => "unwind_started",
+            Entry::ReviewOpened { .. } => "review_opened",
+            Entry::ReviewSettled { .. } => "review_settled",
+            Entry::DecisionRefused { .. } => "decision_refused",
+            Entry::Ended { .. } => "ended",
+            Entry::StartDelayed { .. } => "start_delayed",
+            Entry::TurnBegan { .. } => "turn_began",
+            Entry::BeganAgain { .. } => "began_again",
+            Entry::WaitStartedUntil { .. } => "wait_started_until",
+            Entry::BranchesLost { .. } => "branches_lost",
+            Entry::Detached { .. } => "detached",
+            Entry::StateShown { .. } => "state_shown",
+            Entry::RequestAnswered { .. } => "request_answered",
+            Entry::FirstTurn { .. } => "first_turn",
+            Entry::StateCarriedOver { .. } => "state_carried_over",
+            Entry::UsesBlobs { .. } => "uses_blobs",
+            Entry::Labelled { .. } => "labelled",
+            Entry::Traced { .. } => "traced",
+            Entry::Valued { .. } => "valued",
+            Entry::EffectReported { .. } => "effect_reported",
+            Entry::Paused { .. } => "paused",
+            Entry::Resumed { .. } => "resumed",
+            Entry::WentBack { .. } => "went_back",
+            Entry::Dismissed { .. } => "dismissed",
+            Entry::PausedWithFamily { .. } => "paused_with_family",
+            Entry::PauseEnded { .. } => "pause_ended",
+            Entry::FailureIdentified { .. } => "failure_identified",
+            Entry::DeadlineSet { .. } => "deadline_set",
+        }
+    }
+
+    /// The worker that makes the attempt, where the entry names it.
+    pub fn worker(&self) -> Option<&str> {
+        match self {
+            Entry::StepIntended { worker, .. } | Entry::AttemptStarted { worker, .. } => worker.as_deref(),
+            _ => None,
+        }
+    }
+
+    /// The call it is about.
+    pub fn call(&self) -> Option<CallNumber> {
+        match self {
+            Entry::StepIntended { call, .. }
+            | Entry::StepQueued { call }
+            | Entry::AttemptStarted { call, .. }
+            | Entry::AttemptFailed { call, .. }
+            | Entry::AttemptDeferred { call, .. }
+            | Entry::AttemptLost { call, .. }
+            | Entry::AttemptInterrupted { call, .. }
+            | Entry::Looked { call, .. }
+            | Entry::StepDone { call, .. }
+            | Entry::StepFailed { call, .. }
+            | Entry::Undone { call, .. }
+            | Entry::Kept { call }
+            | Entry::ChildRecalled { call }
+            | Entry::ChildReported { call, .. }
+            | Entry::WaitStarted { call, .. }
+            | Entry::WaitStartedUntil { call, .. }
+            | Entry::BranchesLost { call, .. }
+            | Entry::WentBack { call, .. }
+            | Entry::Valued { call, .. }
+            | Entry::EffectReported { call, .. }
+            | Entry::FailureIdentified { call, .. }
+            | Entry::StateShown { call, .. }
+            | Entry::RequestAnswered { call, .. }
+            | Entry::SignalReceived { call, .. }
+            | Entry::WaitElapsed { call }
+            | Entry::ValueDrawn { call, .. } => Some(*call),
+            Entry::ReviewOpened { call, .. } | Entry::Detached { call, .. } => *call,
+            _ => None,
+        }
+    }
+
+    /// The number of the inbox item that this entry consumes.
+    // No wildcard: an item that is not reported as consumed would be delivered again.
+    #[doc(hidden)]
+    pub fn inbox_item(&self) -> Option<u64> {
+        match self {
+            Entry::SignalReceived { signal: item, .. }
+            | Entry::ChildReported { item, .. }
+            | Entry::EffectReported { item, .. }
+            | Entry::Paused { item, .. }
+            | Entry::Resumed { item, .. }
+            | Entry::PausedWithFamily { item, .. }
+            | Entry::WentBack { item, .. }
+            | Entry::Dismissed { item, .. }
+            | Entry::CancelTaken { request: item, .. }
+            | Entry::Released { request: item }
+            | Entry::ReviewSettled { request: item, .. }
+            | Entry::DecisionRefused { request: item, .. } => Some(*item),
+            Entry::PauseEnded { item, .. } => *item,
+            Entry::Started { .. }
+            | Entry::FailureIdentified { .. }
+            | Entry::DeadlineSet { .. }
+            | Entry::StepIntended { .. }
+            | Entry::StepQueued { .. }
+            | Entry::AttemptStarted { .. }
+            | Entry::AttemptFailed { .. }
+            | Entry::AttemptDeferred { .. }
+            | Entry::AttemptLost { .. }
+            | Entry::AttemptInterrupted { .. }
+            | Entry::Looked { .. }
+            | Entry::StepDone { .. }
+            | Entry::StepFailed { .. }
+            | Entry::Undone { .. }
+            | Entry::Kept { .. }
+            | Entry::TurnBegan { .. }
+            | Entry::BeganAgain { .. }
+            | Entry::Detached { .. }
+            | Entry::StateCarriedOver { .. }
+            | Entry::FirstTurn { .. }
+            | Entry::UsesBlobs { .. }
+            | Entry::Labelled { .. }
+            | Entry::Traced { .. }
+            | Entry::Valued { .. }
+            | Entry::StateShown { .. }
+            | Entry::RequestAnswered { .. }
+            | Entry::StartDelayed { .. }
+            | Entry::ChildRecalled { .. }
+            | Entry::Held { .. }
+            | Entry::WaitStarted { .. }
+            | Entry::WaitStartedUntil { .. }
+            | Entry::BranchesLost { .. }
+            | Entry::WaitElapsed { .. }
+            | Entry::ValueDrawn { .. }
+            | Entry::UnwindStarted { .. }
+            | Entry::ReviewOpened { .. }
+            | Entry::Ended { .. } => None,
+        }
+    }
+
+    /// Creates an [`Entry::FirstTurn`].
+    #[doc(hidden)]
+    pub fn first_turn(run: RunId) -> Entry {
+        Entry::FirstTurn { run }
+    }
+
+    /// Creates an [`Entry::PauseEnded`] that no inbox item and no other run caused.
+    #[doc(hidden)]
+    pub fn pause_ended(cause: PauseCause, by: String) -> Entry {
+        Entry::PauseEnded { item: None, cause, by, from: None }
+    }
+}

@@ -1,0 +1,121 @@
+//! Folds what a parent and its child say to each other.
+//!
+//! Decides what a child's word means for the call of its parent: completed, known not to be there, undone, or not known. Knows
+//! nothing of how words travel.
+
+use super::entry::Entry;
+use super::state::{ChildState, Run, RunPhase, StepState, StepStatus};
+use super::terms::{By, ChildReport, End, Parent};
+use crate::contract::Class;
+use crate::exchange::{FailureReport, StepErrorRecord};
+use crate::payload::Payload;
+use crate::run::{CallNumber, RunId, Timestamp};
+
+impl Run {
+    /// Whether it waits, completed, until its parent needs it no more.
+    pub fn waits_for_parent(&self) -> Option<Parent> {
+        self.parent.filter(|_| self.held.is_some() && self.phase == RunPhase::Forward)
+    }
+
+    /// The children that have not ended, as far as this run knows, each with the call that began it.
+    #[doc(hidden)]
+    pub fn live_children(&self) -> impl Iterator<Item = (CallNumber, RunId)> {
+        self.steps().filter_map(|(call, step)| Some((call, step.child.filter(|child| !child.gone)?.run)))
+    }
+
+    /// A child is neither attempted nor looked up, and only a person says what became of one that says nothing more.
+    /// Of a run that is held nothing new begins, and it does not end by itself.
+    pub(super) fn fits_child(&self, entry: &Entry) -> Result<(), &'static str> {
+        let begins = matches!(entry, Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::ValueDrawn { .. });
+        let completes = matches!(entry, Entry::Ended { end: End::Completed { .. } });
+        if self.held.is_some() && (begins || completes && !self.released) {
+            return Err("the body has returned, and the parent needs the run");
+        }
+        let step = entry.call().and_then(|call| self.step(call));
+        let Some((step, child)) = step.and_then(|step| Some((step, step.child?))) else { return Ok(()) };
+        let open = step.status == StepStatus::Open;
+        let fits = match entry {
+            Entry::ChildRecalled { .. } | Entry::ChildReported { .. } | Entry::ReviewOpened { .. } => true,
+            Entry::StepDone { by, .. } => child.gone && open && *by == By::Person,
+            Entry::StepFailed { .. } => child.gone && open,
+            Entry::Undone { by, .. } => child.gone && !open && *by == By::Person,
+            _ => false,
+        };
+        if fits { Ok(()) } else { Err("it is no entry about a child") }
+    }
+
+    pub(super) fn recalled(&mut self, call: CallNumber) -> Result<(), &'static str> {
+        if self.goes_forward(call) {
+            return Err("only an unwind, or a lost race, recalls a child");
+        }
+        let step = self.step_mut(call)?;
+        step.can_be_undone()?;
+        match &mut step.child {
+            Some(child) if !child.recalled && !child.gone => child.recalled = true,
+            _ => return Err("there is no such child to recall"),
+        }
+        Ok(())
+    }
+
+    pub(super) fn reported(
+        &mut self,
+        call: CallNumber,
+        item: u64,
+        report: &ChildReport,
+        at: Timestamp,
+    ) -> Result<(), &'static str> {
+        let sequence = self.length + 1;
+        let step = self.step_mut(call)?;
+        let Some(child) = step.child else { return Err("the call is no child") };
+        if child.gone {
+            return Err("that child has ended already");
+        }
+        let open = step.status == StepStatus::Open;
+        let over = ChildState { gone: true, ..child };
+        let failed = |step: &mut StepState, error| {
+            step.status = StepStatus::Failed { error };
+            step.settled = Some(sequence);
+            step.child = Some(over);
+        };
+        match report {
+            ChildReport::Completed { output } if open => self.step_done(call, output.clone(), By::Reply)?,
+            ChildReport::Completed { .. } => return Err("that child has completed already"),
+            ChildReport::Refused { error } if open => failed(step, StepErrorRecord::Failed(error.clone())),
+            ChildReport::Cancelled { why } if open => failed(step, StepErrorRecord::Unanswered(why.clone())),
+            ChildReport::Refused { .. } | ChildReport::Cancelled { .. } => {
+                step.can_be_undone()?;
+                step.undone = Some(By::Reply);
+                step.child = Some(over);
+            }
+            ChildReport::Abandoned { by } => {
+                let report = abandoned(by, child.run);
+                step.child = Some(over);
+                if open {
+                    step.forward.last = Some(Box::new((report.clone(), None)));
+                    step.doubt_since(at, report);
+                } else {
+                    step.undo.last = Some(Box::new((report, None)));
+                }
+            }
+        }
+        self.inbox_taken.push(item);
+        Ok(())
+    }
+
+    pub(super) fn hold(&mut self, output: &Payload) -> Result<(), &'static str> {
+        if !self.parent.is_some_and(|parent| parent.holds) || self.past_pivot() {
+            return Err("the run is no child that is held");
+        }
+        let open = self.open_steps().next().is_some() || self.open_waits().next().is_some();
+        if self.phase != RunPhase::Forward || self.held.is_some() || open {
+            return Err("the body cannot return here");
+        }
+        self.held = Some(output.clone());
+        Ok(())
+    }
+}
+
+/// What is known of a child that a person gave up.
+fn abandoned(by: &str, child: RunId) -> FailureReport {
+    FailureReport::seen(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
+}

@@ -1,0 +1,184 @@
+//! Describes journal entries for people. The `saga` command prints these texts in its JSON output, so they are stable.
+
+use super::{
+    By, Cause, ChildReport, Decision, Delay, End, Entry, Look, NEVER_BEGAN, PauseCause, Phase, WaitKind, side,
+    undone_by,
+};
+use crate::exchange::{FailureReport, StepErrorRecord};
+
+/// What stands between a person and the number of a review.
+pub const DECIDED_ABOUT: &str = " decided about question ";
+
+/// Describes the result of a check.
+pub fn look(found: Look) -> &'static str {
+    match found {
+        Look::NotApplied => "found that it was not applied",
+        Look::NotYet => "not found yet",
+        Look::Pending => "the other side is working on it",
+        Look::CannotTell => "the other side cannot tell",
+    }
+}
+
+fn phase_words(phase: Phase) -> &'static str {
+    match phase {
+        Phase::Forward => "the step",
+        Phase::Check => "the check",
+        Phase::Undo => "the undo",
+    }
+}
+
+fn failed(report: &FailureReport) -> String {
+    let mut words = report.message.clone();
+    if let Some(code) = &report.code {
+        words.push_str(&format!(" [{code}]"));
+    }
+    if let Some(reference) = &report.reference {
+        words.push_str(&format!(" (reference {reference})"));
+    }
+    words
+}
+
+/// Describes an entry in one sentence.
+pub fn entry(entry: &Entry) -> String {
+    match entry {
+        Entry::Started { saga, version, .. } => format!("{saga} v{version} begins"),
+        Entry::StartDelayed { delay: Delay::After(span) } => format!("the start is delayed by {span:?}"),
+        Entry::StartDelayed { delay: Delay::Until(until) } => format!("the start is delayed until {until}"),
+        Entry::StepIntended { child: Some(child), .. } => format!("a child begins: run {child}"),
+        Entry::StepIntended { .. } => format!("is sent for the first time{}", by_worker(entry)),
+        Entry::StepQueued { .. } => "is not sent yet: it waits at its limit".to_owned(),
+        Entry::AttemptStarted { phase, attempt, .. } => {
+            format!("{}, attempt {attempt}{}", phase_words(*phase), by_worker(entry))
+        }
+        Entry::AttemptFailed { phase, report, again_in, .. } => {
+            let again = again_in.map_or_else(String::new, |span| format!("; again in {span:?}"));
+            format!("{} failed: {}{again}", phase_words(*phase), failed(report))
+        }
+        Entry::AttemptDeferred { phase, report, again_in, .. } => {
+            let (phase, why) = (phase_words(*phase), failed(report));
+            format!("{phase} was put off by the other side: {why}; again in {again_in:?}")
+        }
+        Entry::AttemptLost { phase, .. } => {
+            format!("{} was lost with its worker: its outcome is unknown", phase_words(*phase))
+        }
+        Entry::AttemptInterrupted { phase, .. } => {
+            format!("{} was given up when its worker stopped", phase_words(*phase))
+        }
+        Entry::Looked { found, .. } => look(*found).to_owned(),
+        Entry::StepDone { by, .. } => format!("is applied, says {}", by_whom(*by)),
+        Entry::StepFailed { error: StepErrorRecord::Unanswered(words), .. } => format!("is not applied: {words}"),
+        Entry::StepFailed { .. } => "is not applied".to_owned(),
+        Entry::Undone { by, .. } => format!("is undone, says {}", by_whom(*by)),
+        Entry::Kept { .. } => "stays, as declared".to_owned(),
+        Entry::ChildRecalled { .. } => "the child is asked to undo what it did".to_owned(),
+        Entry::ChildReported { report, .. } => match report {
+            ChildReport::Completed { .. } => "the child completed".to_owned(),
+            ChildReport::Refused { .. } => "the child is undone: it was refused".to_owned(),
+            ChildReport::Cancelled { why } => format!("the child is undone: {why}"),
+            ChildReport::Abandoned { by } => format!("the child was abandoned by {by}"),
+        },
+        Entry::TurnBegan { turn, previous, .. } => format!("this is turn {turn}, after run {previous}"),
+        Entry::BeganAgain { next, .. } => format!("completed, and begins again as run {next}"),
+        Entry::Held { .. } => "completed, and waits for its parent to end".to_owned(),
+        Entry::Released { .. } => "its parent needs it no more".to_owned(),
+        Entry::WaitStarted { wait, .. } => match wait {
+            WaitKind::Signal { name, within: Some(within) } => format!("waits for {name}, at most {within:?}"),
+            WaitKind::Signal { name, within: None } => format!("waits for {name}"),
+            WaitKind::Sleep { length } => format!("sleeps for {length:?}"),
+        },
+        Entry::WaitStartedUntil { signal: Some(name), until, .. } => format!("waits for {name}, until {until}"),
+        Entry::WaitStartedUntil { until, .. } => format!("sleeps until {until}"),
+        Entry::Labelled { name, value } => format!("{name} = {value}"),
+        Entry::Traced { context } => format!("is part of trace {}", context.trace_id()),
+        Entry::Valued { amount, .. } => format!("is worth {amount}"),
+        Entry::EffectReported { applied, by, contradicts, .. } => {
+            let but = if contradicts.is_some() { ", which contradicts the journal" } else { "" };
+            format!("{by} reports that the effect is {}{but}", if *applied { "there" } else { "not there" })
+        }
+        Entry::Paused { by, why, .. } => format!("{by} pauses the run: {why}"),
+        Entry::Resumed { by, .. } => format!("{by} resumes the run"),
+        Entry::PausedWithFamily { cause: PauseCause::Operator { run, .. }, by, why, .. } => {
+            format!("{by} pauses run {run} and its descendants: {why}")
+        }
+        Entry::PausedWithFamily { by, why, .. } => format!("{by} pauses the family: {why}"),
+        Entry::PauseEnded { by, .. } => format!("{by} ends a pause"),
+        Entry::FailureIdentified { at, evidence, .. } => {
+            let time = at.map(|at| format!("time {at}"));
+            let evidence = (!evidence.is_empty()).then(|| format!("evidence {evidence}"));
+            format!("the reported failure has {}", Vec::from_iter(time.into_iter().chain(evidence)).join(" and "))
+        }
+        Entry::DeadlineSet { until, .. } => format!("newer code sets the deadline to {until}"),
+        Entry::WentBack { to, by, why, .. } => format!("{by} takes the run back to call {to}: {why}"),
+        Entry::Dismissed { why, .. } => why.clone(),
+        Entry::StateShown { .. } => "shows its state".to_owned(),
+        Entry::FirstTurn { run, .. } => format!("the first turn was run {run}"),
+        Entry::StateCarriedOver { .. } => "shows the state of the previous turn".to_owned(),
+        Entry::UsesBlobs { owners } => match owners.as_slice() {
+            [owner] => format!("uses blobs of run {owner}"),
+            owners => format!("uses blobs of {} other runs", owners.len()),
+        },
+        Entry::RequestAnswered { request, .. } => format!("answers the request of call {request}"),
+        Entry::BranchesLost { lost, .. } => {
+            let calls: Vec<String> = lost.iter().map(ToString::to_string).collect();
+            format!(
+                "another branch was first, or their block failed: these calls end, and are undone: {}",
+                calls.join(", ")
+            )
+        }
+        Entry::Detached { call: Some(_), saga, run, .. } => {
+            format!("starts {saga}, which goes on by itself: run {run}")
+        }
+        Entry::Detached { saga, run, .. } => format!("starts {saga} after the undo: run {run}"),
+        Entry::ValueDrawn { kind, .. } if kind == NEVER_BEGAN => "its branch lost before it began".to_owned(),
+        Entry::SignalReceived { .. } => "the signal was received".to_owned(),
+        Entry::WaitElapsed { .. } => "the time was over".to_owned(),
+        Entry::ValueDrawn { kind, .. } => match undone_by(kind) {
+            Some(call) => format!("the saga undoes call {call} and goes on"),
+            None => format!("{kind} was drawn"),
+        },
+        Entry::CancelTaken { by, reason, .. } => format!("{by} cancels: {reason}"),
+        Entry::UnwindStarted { cause } => format!("effects are undone from here on: {}", cause_words(cause)),
+        Entry::ReviewOpened { review, reason, owner, last, .. } => {
+            format!("question {review} to {owner}: {}: {}", reason.name(), failed(last))
+        }
+        Entry::ReviewSettled { review, decision: Decision::MarkApplied { .. }, by, note, .. }
+            if side::is_side(*review) =>
+        {
+            format!("{by} answers: {note}")
+        }
+        Entry::ReviewSettled { review, decision, by, note, .. } => {
+            format!("{by} decides question {review}: {}: {note}", decision.action())
+        }
+        Entry::DecisionRefused { review, by, why, .. } => {
+            format!("what {by}{DECIDED_ABOUT}{review} was not done: {why}")
+        }
+        Entry::Ended { end } => match end {
+            End::Completed { .. } => "completed".to_owned(),
+            End::Refused { .. } => "everything is undone: refused".to_owned(),
+            End::Cancelled => "everything is undone: cancelled".to_owned(),
+            End::Abandoned { by, left } => format!("abandoned by {by}; {} effects are left", left.len()),
+        },
+    }
+}
+
+/// The journal names a worker where another made the attempt before.
+fn by_worker(entry: &Entry) -> String {
+    entry.worker().map_or_else(String::new, |worker| format!(", by {worker}"))
+}
+
+fn by_whom(by: By) -> &'static str {
+    match by {
+        By::Reply => "its reply",
+        By::Check => "its check",
+        By::Person => "a person",
+    }
+}
+
+fn cause_words(cause: &Cause) -> String {
+    match cause {
+        Cause::Refused { message, .. } => message.clone(),
+        Cause::Cancelled { by, reason } => format!("cancelled by {by}: {reason}"),
+        Cause::DeadlineExceeded => "the deadline passed".to_owned(),
+        Cause::Decided { by } => format!("{by} decided it"),
+    }
+}

@@ -1,0 +1,39 @@
+//! Folds what a run has from other runs: the identity of its endless saga, the state of the turn before, and blobs.
+
+use super::state::Run;
+use crate::payload::Payload;
+use crate::run::RunId;
+
+impl Run {
+    pub(super) fn name_first_turn(&mut self, first: RunId) -> Result<(), &'static str> {
+        if self.previous_turn.is_none() || self.length != 2 {
+            return Err("it can only be the third entry of a later turn");
+        }
+        self.rare().first_turn = Some(first);
+        Ok(())
+    }
+
+    /// The first turn of the run's saga. It is not known if an earlier release began one of the later turns.
+    #[doc(hidden)]
+    pub fn first_turn(&self) -> Option<RunId> {
+        if self.previous_turn.is_none() { Some(self.id) } else { self.rare.as_ref()?.first_turn }
+    }
+
+    pub(super) fn carry_state_over(&mut self, state: &Payload) -> Result<(), &'static str> {
+        if self.previous_turn.is_none() || !self.calls.is_empty() {
+            return Err("only a later turn inherits a state, before its first call");
+        }
+        self.rare().carried_state = Some(state.clone());
+        Ok(())
+    }
+
+    /// The state that others see: the last one of this run's body, or else that of the turn before.
+    pub fn shown_state(&self) -> Option<&Payload> {
+        self.shown.as_deref().or_else(|| self.rare.as_ref()?.carried_state.as_ref())
+    }
+
+    /// Whether the journal records that the run uses blobs of `owner`.
+    pub fn uses_blobs_of(&self, owner: RunId) -> bool {
+        self.rare.as_ref().is_some_and(|rare| rare.blob_owners.contains(&owner))
+    }
+}

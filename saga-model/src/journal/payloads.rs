@@ -1,0 +1,97 @@
+//! Which payloads an entry and a decision hold: whoever encodes them must miss none.
+//!
+//! Without a wildcard: a new kind of entry has to say it too.
+
+use super::entry::Entry;
+use super::review::Decision;
+use super::terms::{Cause, ChildReport, End};
+use crate::exchange::StepErrorRecord;
+use crate::payload::Payload;
+
+impl Entry {
+    /// The payload in it; none has two.
+    #[doc(hidden)]
+    pub fn payload_mut(&mut self) -> Option<&mut Payload> {
+        match self {
+            Entry::Started { inputs, .. } | Entry::StepIntended { inputs, .. } | Entry::Detached { inputs, .. } => {
+                Some(inputs)
+            }
+            Entry::AttemptFailed { error, .. } | Entry::AttemptDeferred { error, .. } => error.as_mut(),
+            Entry::StepDone { output, .. } => Some(output),
+            Entry::StepFailed { error: StepErrorRecord::Failed(error), .. } => Some(error),
+            Entry::SignalReceived { payload, .. } => Some(payload),
+            Entry::ValueDrawn { value, .. } => Some(value),
+            Entry::UnwindStarted { cause: Cause::Refused { error, .. } } => Some(error),
+            Entry::Ended { end: End::Completed { output } } => Some(output),
+            Entry::Ended { end: End::Refused { error } } => Some(error),
+            Entry::ReviewSettled { decision, .. } => decision.payload_mut(),
+            Entry::ChildReported { report, .. } => report.payload_mut(),
+            Entry::TurnBegan { first_input: payload, .. } | Entry::BeganAgain { inputs: payload, .. } => Some(payload),
+            Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } => Some(payload),
+            Entry::StateCarriedOver { state } => Some(state),
+            Entry::Held { output } => Some(output),
+            Entry::StepFailed { error: StepErrorRecord::Unanswered(_), .. }
+            | Entry::UnwindStarted {
+                cause: Cause::Cancelled { .. } | Cause::DeadlineExceeded | Cause::Decided { .. },
+            }
+            | Entry::Ended { end: End::Cancelled | End::Abandoned { .. } }
+            | Entry::StepQueued { .. }
+            | Entry::AttemptStarted { .. }
+            | Entry::AttemptLost { .. }
+            | Entry::AttemptInterrupted { .. }
+            | Entry::Looked { .. }
+            | Entry::Undone { .. }
+            | Entry::Kept { .. }
+            | Entry::StartDelayed { .. }
+            | Entry::FirstTurn { .. }
+            | Entry::UsesBlobs { .. }
+            | Entry::Labelled { .. }
+            | Entry::Traced { .. }
+            | Entry::Valued { .. }
+            | Entry::EffectReported { .. }
+            | Entry::Paused { .. }
+            | Entry::Resumed { .. }
+            | Entry::PausedWithFamily { .. }
+            | Entry::PauseEnded { .. }
+            | Entry::FailureIdentified { .. }
+            | Entry::DeadlineSet { .. }
+            | Entry::WentBack { .. }
+            | Entry::Dismissed { .. }
+            | Entry::ChildRecalled { .. }
+            | Entry::Released { .. }
+            | Entry::WaitStarted { .. }
+            | Entry::WaitStartedUntil { .. }
+            | Entry::BranchesLost { .. }
+            | Entry::WaitElapsed { .. }
+            | Entry::CancelTaken { .. }
+            | Entry::ReviewOpened { .. }
+            | Entry::DecisionRefused { .. } => None,
+        }
+    }
+}
+
+impl ChildReport {
+    /// The payload in it.
+    pub(crate) fn payload_mut(&mut self) -> Option<&mut Payload> {
+        match self {
+            ChildReport::Completed { output: payload } | ChildReport::Refused { error: payload } => Some(payload),
+            ChildReport::Cancelled { .. } | ChildReport::Abandoned { .. } => None,
+        }
+    }
+}
+
+impl Decision {
+    /// The payload in it.
+    pub(crate) fn payload_mut(&mut self) -> Option<&mut Payload> {
+        match self {
+            Decision::MarkApplied { output } => Some(output),
+            Decision::Retry
+            | Decision::Verify
+            | Decision::Compensate
+            | Decision::MarkNotApplied
+            | Decision::MarkUndone
+            | Decision::Escalate { .. }
+            | Decision::Abandon => None,
+        }
+    }
+}

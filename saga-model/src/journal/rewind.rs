@@ -1,0 +1,98 @@
+//! Folds a rewind, and tries one out on a copy of the run.
+//!
+//! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
+//! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::undo_on_a_copy`].
+
+use super::state::{CallState, Run, RunPhase};
+use super::terms::By;
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use std::ops::Range;
+
+impl Run {
+    /// The numbers of the calls that a replay of the body skips, because a rewind took them back.
+    #[doc(hidden)]
+    pub fn withdrawn(&self) -> &[Range<u32>] {
+        self.rare.as_ref().map_or(&[], |rare| &rare.withdrawn)
+    }
+
+    /// Whether a rewind took this call back.
+    #[doc(hidden)]
+    pub fn is_rewound(&self, call: CallNumber) -> bool {
+        self.withdrawn().iter().any(|calls| calls.contains(&call.0))
+    }
+
+    /// Whether a rewind is still undoing steps.
+    #[doc(hidden)]
+    pub fn is_going_back(&self) -> bool {
+        self.withdrawn().last().is_some_and(|calls| self.index.undos.has(CallNumber(calls.end - 1)))
+    }
+
+    /// Whether a call from `from` on has started a detached run.
+    pub(crate) fn has_started_a_run(&self, from: CallNumber) -> bool {
+        let start = super::start_of("");
+        (0..).zip(&self.calls).skip(from.0 as usize).any(|(number, call)| {
+            matches!(call, CallState::Value(value) if value.kind.starts_with(&start))
+                && !self.is_rewound(CallNumber(number))
+        })
+    }
+
+    /// Whether the step `call` was undone after the call `since` had begun.
+    pub(crate) fn was_undone_since(&self, call: CallNumber, since: CallNumber) -> bool {
+        self.rare.iter().flat_map(|rare| &rare.undone).any(|(undone, next)| *undone == call && *next > since)
+    }
+
+    /// The reason why the state of the run allows no rewind to this call, whatever its steps declare.
+    pub(crate) fn prevents_rewind(&self, to: CallNumber) -> Option<&'static str> {
+        let earlier = self.calls.get(..to.0 as usize).unwrap_or_default();
+        let races = self.rare.as_ref().map_or(&[][..], |rare| &rare.races);
+        Some(match () {
+            () if self.ended().is_some() => "it has ended",
+            () if self.step(to).is_none() || self.has_lost(to) => "that call is no step that still counts",
+            () if self.past_pivot() => "it is past its pivot, and can only go forward",
+            () if self.phase != RunPhase::Forward || self.cancel.is_some() => "it undoes all of its effects already",
+            () if self.held.is_some() => "it has completed, and only its parent can have it undone",
+            () if self.open_review().is_some() => "a review is open: settle that first",
+            () if self.index.undos.iter().next().is_some() => "it is undoing a step: wait until that is done",
+            () if earlier.iter().any(|call| call.settled().is_none())
+                || races.iter().any(|(first, decided)| *first < to && to <= *decided) =>
+            {
+                "that step stands beside an earlier call: go back to the first step of those that go on side by side"
+            }
+            () => return None,
+        })
+    }
+
+    /// Returns the run as it would be after an undo of all calls from `from` on. It assumes that each effect that is
+    /// possible exists, and that each undo succeeds.
+    pub(crate) fn undo_on_a_copy(
+        &self,
+        from: CallNumber,
+        has_undo: impl Fn(&str) -> bool,
+    ) -> Result<Run, &'static str> {
+        let mut copy = self.clone();
+        for (call, _) in self.open_steps().filter(|(call, step)| *call >= from && step.may_have_an_effect()) {
+            copy.step_done(call, Payload::from_bytes(*b"null"), By::Reply)?;
+            copy.reindex(call);
+        }
+        loop {
+            let next = copy.unsettled_steps().rfind(|(call, step)| *call >= from && step.output().is_some());
+            let Some((call, step)) = next else { return Ok(copy) };
+            if has_undo(&step.step) {
+                copy.step_undone(call, By::Reply)?;
+            } else {
+                copy.step_mut(call)?.kept = true;
+            }
+            copy.reindex(call);
+        }
+    }
+
+    pub(super) fn go_back(&mut self, call: CallNumber, to: CallNumber) -> Result<(), &'static str> {
+        self.prevents_rewind(to).map_or(Ok(()), Err)?;
+        self.is_next(call)?;
+        self.withdraw(call, &(to.0..call.0).map(CallNumber).collect::<Vec<CallNumber>>())?;
+        self.rare().withdrawn.push(to.0..call.0 + 1);
+        self.restore_shown_state(to);
+        Ok(())
+    }
+}

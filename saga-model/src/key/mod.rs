@@ -1,0 +1,134 @@
+//! The forms of an idempotency key: how a key is converted to each, and how a text is parsed back to its call.
+//!
+//! Other systems store these keys, so **no encoding here may ever change**. It knows no journal and no store.
+
+mod pattern;
+mod short;
+#[cfg(test)]
+mod tests;
+
+pub use pattern::RunIdPattern;
+
+use crate::run::{CallNumber, RunId};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+/// The form in which an idempotency key is sent. In every form, each call and each undo has a key of its own, which
+/// is the same for all attempts and workers.
+///
+/// The other side takes two forms of a key for two keys. So a step, its check and its undo have to use the same form,
+/// and a step must not change its form while runs that have called it are open.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum KeyForm {
+    /// `run:call:step`, and `run:call:step:undo` for an undo: at least 40 characters.
+    Long,
+    /// 32 digits and capital letters of Crockford's base32. The first is a letter from `G` to `Z`.
+    Short,
+    /// A UUID with the syntax of version 4: 36 characters, in lower case.
+    Uuid,
+}
+
+impl KeyForm {
+    /// Returns the form of a text that is a whole key, in any case. It does not tell whether a run has sent the key.
+    ///
+    /// Short keys and UUIDs have check bits. One in a million random UUIDs passes for a key, and one in 40 million
+    /// random base32 texts. A text of 32 hexadecimal digits never does.
+    pub fn of(text: &str) -> Option<KeyForm> {
+        let is_name = |step: &str| {
+            let name = step.strip_prefix("r#").or_else(|| step.strip_prefix("R#")).unwrap_or(step);
+            let is_allowed = |c: char| c == '_' || c.is_ascii_alphanumeric() || !c.is_ascii() && !c.is_whitespace();
+            !name.is_empty() && name.chars().all(is_allowed)
+        };
+        match ParsedKey::of(text)? {
+            ParsedKey::Long(target, step) => {
+                let prefix = target.prefix();
+                let is_canonical = text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(&prefix));
+                (is_canonical && is_name(step)).then_some(KeyForm::Long)
+            }
+            _ if text.len() == short::LENGTH => Some(KeyForm::Short),
+            _ => Some(KeyForm::Uuid),
+        }
+    }
+}
+
+/// The request that a key identifies: a call, or its undo.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct KeyTarget {
+    pub run: RunId,
+    pub call: CallNumber,
+    pub is_undo: bool,
+}
+
+impl KeyTarget {
+    pub fn effect(run: RunId, call: CallNumber) -> KeyTarget {
+        KeyTarget { run, call, is_undo: false }
+    }
+
+    /// Converts `key`, the long key of this request. The key of an adopted effect stays as it is, because the other
+    /// side knows the effect by no other.
+    pub fn key_in(self, key: &str, form: KeyForm) -> String {
+        match form {
+            KeyForm::Short if key.starts_with(&self.prefix()) => short::encode(self),
+            KeyForm::Uuid if key.starts_with(&self.prefix()) => RunIdPattern::of(self).to_uuid().to_string(),
+            _ => key.to_owned(),
+        }
+    }
+
+    fn prefix(self) -> String {
+        format!("{}:{}:", self.run, self.call)
+    }
+
+    /// The call and the undo flag as one number of 33 bits.
+    fn index(self) -> u64 {
+        (u64::from(self.call.0) << 1) | u64::from(self.is_undo)
+    }
+
+    fn from_index(run: RunId, index: u64) -> Option<KeyTarget> {
+        Some(KeyTarget { run, call: CallNumber(u32::try_from(index >> 1).ok()?), is_undo: index & 1 == 1 })
+    }
+}
+
+/// The content of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ParsedKey<'a> {
+    /// A long key, with the name of the step in the case of the text.
+    Long(KeyTarget, &'a str),
+    /// A short key that contains the whole ID of its run.
+    Exact(KeyTarget),
+    /// A key whose run a store has to look up.
+    Partial(RunIdPattern),
+}
+
+impl ParsedKey<'_> {
+    /// Parses a key in any form and any case.
+    pub fn of(text: &str) -> Option<ParsedKey<'_>> {
+        let Some((run, rest)) = text.split_once(':') else {
+            return match text.len() {
+                short::LENGTH => short::decode(text),
+                uuid::fmt::Hyphenated::LENGTH => {
+                    RunIdPattern::from_uuid(Uuid::try_parse(text).ok()?).map(ParsedKey::Partial)
+                }
+                _ => None,
+            };
+        };
+        let (call, rest) = rest.split_once(':')?;
+        let (step, is_undo) = match rest.split_once(':') {
+            Some((step, suffix)) => suffix.eq_ignore_ascii_case("undo").then_some((step, true))?,
+            None => (rest, false),
+        };
+        Some(ParsedKey::Long(KeyTarget { run: run.parse().ok()?, call: CallNumber(call.parse().ok()?), is_undo }, step))
+    }
+}
+
+/// The first `bits` bits, at most 64, of a SHA-256 of two numbers. Each `purpose` gives an independent hash.
+fn hash(purpose: &str, first: u128, second: u64, bits: u32) -> u64 {
+    let hasher = Sha256::new().chain_update(purpose).chain_update(first.to_be_bytes());
+    let digest = hasher.chain_update(second.to_be_bytes()).finalize();
+    digest.iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte)) >> (64 - bits)
+}
+
+/// A number whose lowest `bits` bits are set.
+const fn ones(bits: u32) -> u128 {
+    (1 << bits) - 1
+}

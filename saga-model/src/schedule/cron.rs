@@ -1,0 +1,205 @@
+//! The times of a cron text in a zone. croner finds the local times, and jiff the offsets. Decides what happens around a clock change.
+
+use super::dialects;
+use super::time::ScheduledTime;
+use crate::run::Timestamp;
+use croner::parser::{CronParser, Year};
+use jiff::SignedDuration;
+use jiff::civil::{DateTime, Time};
+use jiff::tz::{AmbiguousOffset, Offset, TimeZone, TimeZoneDatabase};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::fmt;
+use std::time::Duration;
+
+/// A cron text in a time zone. Write it with [`cron!`](crate::cron), or read it from a configuration with [`Cron::new`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cron {
+    text: Cow<'static, str>,
+    zone: Cow<'static, str>,
+    skipped: Skipped,
+    repeated: Repeated,
+}
+
+/// What happens to a time that does not exist, because the clocks go forward over it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Skipped {
+    /// One run starts right after the change, for all times in the gap: 02:30 becomes 03:00.
+    RunAfter,
+    /// No run starts.
+    Skip,
+}
+
+/// What happens to a time that comes twice, because the clocks go back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Repeated {
+    /// A run starts before the change.
+    First,
+    /// A run starts after the change.
+    Second,
+    /// A run starts both times. Choose this for "every ten minutes".
+    Both,
+}
+
+/// A cron text, a zone or a time that cannot be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct CronError(String);
+
+impl Cron {
+    /// Checks a cron text and the IANA name of a zone while the program runs.
+    ///
+    /// # Errors
+    /// When the text or the zone is not valid, no date matches the text, or another cron dialect would run it on other
+    /// days.
+    pub fn new(text: &str, zone: &str, skipped: Skipped, repeated: Repeated) -> Result<Cron, CronError> {
+        let cron = Cron { text: text.trim().to_owned().into(), zone: zone.trim().to_owned().into(), skipped, repeated };
+        cron.validated_calendar()?;
+        Ok(cron)
+    }
+
+    /// Applies the rules for new schedules. Stored ones use [`Cron::calendar`]: earlier releases accepted more.
+    #[doc(hidden)]
+    pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
+        let (Cron { text, zone, .. }, calendar) = (self, self.calendar()?);
+        // The system's database also has files such as `localtime`, which differ from worker to worker.
+        if !TimeZoneDatabase::bundled().get(zone).is_ok_and(|zone| !zone.is_unknown()) {
+            return Err(unknown_zone(zone));
+        }
+        if let Some(why) = dialects::ambiguity(text) {
+            return Err(CronError(format!("`{text}` is ambiguous. {why}")));
+        }
+        if calendar.next(Timestamp(0)).is_none() {
+            let advice = "for the last day of a month, write `L` as the day";
+            return Err(CronError(format!("no date matches `{text}`: {advice}")));
+        }
+        Ok(calendar)
+    }
+
+    /// Used by `cron!`.
+    #[doc(hidden)]
+    pub const fn checked(text: &'static str, zone: &'static str, skipped: Skipped, repeated: Repeated) -> Cron {
+        Cron { text: Cow::Borrowed(text), zone: Cow::Borrowed(zone), skipped, repeated }
+    }
+
+    /// Its times after an instant, in order.
+    pub fn times_after(&self, instant: Timestamp) -> impl Iterator<Item = ScheduledTime> + use<> {
+        let calendar = self.calendar().ok();
+        let next = move |after: Timestamp| calendar.as_ref()?.next(after);
+        std::iter::successors(next(instant), move |time| next(time.instant()))
+    }
+
+    /// Reads the ends of a period as a person types them: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset is in the zone of
+    /// the schedule, and a date stands for its whole day.
+    ///
+    /// # Errors
+    /// When one of them is something else.
+    pub fn period(&self, from: &str, to: &str) -> Result<(Timestamp, Timestamp), CronError> {
+        let zone = self.calendar()?.zone;
+        let read = |text: &str, is_end: bool| {
+            let in_the_zone = |_| {
+                let local: DateTime = text.parse()?;
+                let is_date = !text.contains([' ', 'T', 't']);
+                let local = zone.to_ambiguous_timestamp(if is_end && is_date {
+                    local.date().to_datetime(Time::MAX)
+                } else {
+                    local
+                });
+                if is_end { local.later() } else { local.compatible() }
+            };
+            let wrong = |_| {
+                CronError(format!("`{text}` is no time: write 2026-03-01, 2026-03-01 14:30 or 2026-03-01T14:30:00Z"))
+            };
+            text.parse()
+                .or_else(in_the_zone)
+                .map(|instant: jiff::Timestamp| Timestamp(instant.as_microsecond()))
+                .map_err(wrong)
+        };
+        Ok((read(from.trim(), false)?, read(to.trim(), true)?))
+    }
+
+    pub(crate) fn calendar(&self) -> Result<Calendar, CronError> {
+        let Cron { text, zone, skipped, repeated } = self;
+        let pattern = CronParser::builder().year(Year::Disallowed).build().parse(text).map_err(|error| {
+            let fields = "write minute, hour, day, month and weekday, such as `30 2 * * MON-FRI`";
+            CronError(format!(
+                "`{text}` is no cron text ({error}): {}",
+                dialects::foreign_syntax(text).unwrap_or(fields)
+            ))
+        })?;
+        let zone =
+            TimeZone::get(zone).or_else(|_| TimeZoneDatabase::bundled().get(zone)).map_err(|_| unknown_zone(zone))?;
+        Ok(Calendar { pattern, zone, skipped: *skipped, repeated: *repeated })
+    }
+}
+
+fn unknown_zone(zone: &str) -> CronError {
+    CronError(format!("there is no time zone `{zone}`: write its IANA name, such as `Europe/Berlin` or `UTC`"))
+}
+
+impl fmt::Display for Cron {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.text, self.zone)
+    }
+}
+
+/// A [`Cron`] with its text parsed and its zone loaded.
+pub struct Calendar {
+    pattern: croner::Cron,
+    zone: TimeZone,
+    skipped: Skipped,
+    repeated: Repeated,
+}
+
+const SECOND: SignedDuration = SignedDuration::from_secs(1);
+
+impl Calendar {
+    /// The first time after an instant. Between two clock changes the offset is fixed, so the search goes from one change to the next.
+    pub(crate) fn next(&self, after: Timestamp) -> Option<ScheduledTime> {
+        let mut from = jiff::Timestamp::from_second(after.0.div_euclid(1_000_000).max(-1) + 1).ok()?;
+        loop {
+            let (before, offset) = (self.zone.to_offset(from.checked_sub(SECOND).ok()?), self.zone.to_offset(from));
+            let first = |offset: Offset| self.pattern.find_next_occurrence(&offset.to_datetime(from), true).ok();
+            if self.skipped == Skipped::RunAfter && before < offset && first(before)? < offset.to_datetime(from) {
+                return Some(ScheduledTime { instant: from, offset });
+            }
+            let local = first(offset)?;
+            let instant = offset.to_timestamp(local).ok()?;
+            from = match self.zone.following(from).next().map(|change| change.timestamp()) {
+                Some(change) if change <= instant => change,
+                _ if self.is_chosen(local, offset) => return Some(ScheduledTime { instant, offset }),
+                _ => instant.checked_add(SECOND).ok()?,
+            };
+        }
+    }
+
+    fn is_chosen(&self, local: DateTime, offset: Offset) -> bool {
+        match (self.zone.to_ambiguous_timestamp(local).offset(), self.repeated) {
+            (AmbiguousOffset::Fold { before, .. }, Repeated::First) => offset == before,
+            (AmbiguousOffset::Fold { after, .. }, Repeated::Second) => offset == after,
+            _ => true,
+        }
+    }
+
+    /// The first and the last time after `after` and up to `until`. It bisects, so that a long period costs little.
+    pub(super) fn between(&self, after: Timestamp, mut until: Timestamp) -> Option<(ScheduledTime, ScheduledTime)> {
+        let first = self.next(after).filter(|first| first.instant() <= until)?;
+        let mut last = first;
+        while until.since(last.instant()) >= Duration::from_secs(1) {
+            let middle = Timestamp(last.instant().0.midpoint(until.0));
+            match self.next(middle) {
+                Some(later) if later.instant() <= until => last = later,
+                _ => until = middle,
+            }
+        }
+        Some((first, last))
+    }
+
+    /// An instant in the zone.
+    pub fn time(&self, instant: Timestamp) -> ScheduledTime {
+        let instant = jiff::Timestamp::from_microsecond(instant.0).unwrap_or_default();
+        ScheduledTime { instant, offset: self.zone.to_offset(instant) }
+    }
+}

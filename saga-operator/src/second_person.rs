@@ -1,0 +1,76 @@
+//! Decides what needs a second person: an irrevocable decision about a step that declares `approval`, unless the amount
+//! is known to be small. Steps in descendants count like the run's own.
+
+use super::OperatorClient;
+use super::family::{Descendants, Member};
+use super::role::is_sensitive;
+use saga_engine::ClientError;
+use saga_model::decide::left;
+use saga_model::journal::{Action, Discrepancy, Reason};
+use saga_model::run::CallNumber;
+use saga_store::QuestionRow;
+use std::collections::BTreeMap;
+
+/// Whether undoing or leaving the effects of these calls of a run, and all effects of these descendants, needs two
+/// people. The amounts of one step are added up over the family.
+pub(crate) fn needs_two_for(top: &Member, calls: &[CallNumber], descendants: &Descendants) -> bool {
+    // The sum of each step, if all its amounts are known, and its threshold.
+    let mut sums: BTreeMap<&str, (Option<u64>, Option<u64>)> = BTreeMap::new();
+    let below = descendants.members.iter().map(|(_, member)| (member, left(&member.run)));
+    for (member, calls) in std::iter::once((top, calls.to_vec())).chain(below) {
+        for (call, step) in calls.into_iter().filter_map(|call| Some((call, member.run.step(call)?))) {
+            let promise = member.blueprint.as_ref().and_then(|blueprint| blueprint.step(&step.step));
+            if promise.is_some_and(|promise| promise.two_people) {
+                let above = member.values.step_notes.get(&step.step).and_then(|notes| notes.two_people_above);
+                let (sum, threshold) = sums.entry(&step.step).or_insert((Some(0), above));
+                *sum = sum.zip(member.run.amount(call)).map(|(sum, amount)| sum.saturating_add(amount.units));
+                *threshold = above.min(*threshold);
+            }
+        }
+    }
+    sums.values().any(|(sum, above)| sum.zip(*above).is_none_or(|(sum, above)| sum > above))
+        || descendants.unknown.iter().any(|call| may_need_approval(top, *call))
+}
+
+/// Whether the definition allows the family under this call to have a step with `approval`.
+pub(crate) fn may_need_approval(member: &Member, call: CallNumber) -> bool {
+    member.run.step(call).is_some_and(|step| member.values.approvals.contains(&step.step))
+}
+
+impl OperatorClient {
+    /// Whether a decision needs a second person: its step, its child or its signal asks for one; or, if it is about the
+    /// whole run, one of the steps of the family does.
+    pub(crate) async fn needs_two(&self, question: &QuestionRow, action: Action) -> Result<bool, ClientError> {
+        let review = &question.review;
+        let Some(blueprint) = self.blueprint(&question.definition).await?.filter(|_| is_sensitive(action)) else {
+            return Ok(false);
+        };
+        let step = review.step.as_ref().filter(|_| action != Action::Abandon);
+        let affected = || blueprint.steps.iter().filter(|promise| step.is_none_or(|step| *step == promise.step));
+        if review.reason != Reason::AnswerWanted && !affected().any(|promise| promise.two_people || promise.child) {
+            return Ok(false);
+        }
+        let values = self.values(&question.definition).await?.unwrap_or_default();
+        if review.reason == Reason::AnswerWanted {
+            return Ok(step.and_then(|signal| values.signal_notes.get(signal)).is_some_and(|notes| notes.two_people));
+        }
+        if !affected().any(|promise| promise.two_people || values.approvals.contains(&promise.step)) {
+            return Ok(false);
+        }
+        let has_a_threshold =
+            |step: &String| values.step_notes.get(step).is_some_and(|notes| notes.two_people_above.is_some());
+        // The other side's amount may be the large one.
+        let is_disputed = review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name());
+        if is_disputed || affected().any(|promise| promise.two_people && !has_a_threshold(&promise.step)) {
+            return Ok(true);
+        }
+        let member = match self.member(review.run).await {
+            Ok(member) => member,
+            Err(error @ ClientError::Store(_)) => return Err(error),
+            Err(_) => return Ok(true),
+        };
+        let calls = review.call.filter(|_| step.is_some()).map_or_else(|| left(&member.run), |call| vec![call]);
+        let descendants = self.descendants(&member.run, |call| calls.contains(&call)).await?;
+        Ok(needs_two_for(&member, &calls, &descendants))
+    }
+}

@@ -1,0 +1,180 @@
+//! What operators ask of the view. Decides on which shards an action happens; each of them records its part.
+
+use super::ShardedStore;
+use super::runs::by_state;
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
+use saga_store::limits::LONGEST_BATCH;
+use saga_store::{
+    BatchRow, Change, Changed, MachineRow, MessageAction, OperatorStore, Page, QuestionFilter, QuestionRow, Refused,
+    ReviewChange, RunFilter, StoreError, StoreFuture, UndeliveredRow,
+};
+use std::time::Duration;
+use uuid::Uuid;
+
+type Acted = Result<Result<Changed, Refused>, StoreError>;
+
+impl ShardedStore {
+    /// The shards that a change concerns, each with its part.
+    async fn split(&self, change: &Change, deed: &AuditRecord) -> Result<Vec<(usize, Change)>, StoreError> {
+        let places = match change {
+            Change::Freeze(batch) => return self.split_batch(batch).await,
+            Change::Stop(batch) => self.batch_parts(*batch).await?.into_iter().map(|(place, _)| place).collect(),
+            Change::Begin(new) => vec![self.shards.table.place_of(&new.tenant)],
+            Change::Pause { saga, version } | Change::Resume { saga, version } => {
+                let paused = self.all(|store| store.paused()).await?;
+                let is_paused =
+                    |place: usize| paused[place].iter().any(|row| (&row.saga, row.version) == (saga, *version));
+                self.places().filter(|place| is_paused(*place) == matches!(change, Change::Resume { .. })).collect()
+            }
+            Change::Post(post) => vec![self.place_in(post.run, deed.batch).await?],
+            Change::Assign { run, .. } | Change::Propose { run, .. } | Change::Withdraw { run, .. } => {
+                vec![self.place_in(*run, deed.batch).await?]
+            }
+            Change::Record | Change::Refuse(_) | Change::Purge { .. } => match deed.run {
+                Some(run) => vec![self.place_in(run, deed.batch).await?],
+                None => Vec::new(),
+            },
+        };
+        Ok(places.into_iter().map(|place| (place, change.clone())).collect())
+    }
+
+    /// Ends at the first shard that refuses.
+    async fn act_on_all(&self, change: Change, deed: AuditRecord) -> Acted {
+        let mut parts = self.split(&change, &deed).await?;
+        // The first shard records what concerns none.
+        let (last, change) = parts.pop().unwrap_or((0, change));
+        for (place, part) in parts {
+            if let Err(refused) = self.on(place, |store| store.act(part, deed.clone())).await? {
+                return Ok(Err(refused));
+            }
+        }
+        self.on(last, |store| store.act(change, deed)).await
+    }
+
+    async fn purge(&self, ended_for: Duration, limit: u32, deed: AuditRecord) -> Acted {
+        let mut purged: Vec<RunId> = Vec::new();
+        for place in self.places() {
+            let limit = limit.saturating_sub(u32::try_from(purged.len()).unwrap_or(limit));
+            if limit == 0 {
+                break;
+            }
+            match self.on(place, |store| store.act(Change::Purge { ended_for, limit }, deed.clone())).await? {
+                Ok(Changed::Purged(runs)) => purged.extend(runs),
+                other => return Ok(other),
+            }
+        }
+        Ok(Ok(Changed::Purged(purged)))
+    }
+}
+
+/// Whether this store could not deliver the message.
+async fn has_message(store: &dyn OperatorStore, message: Uuid) -> Result<Option<()>, StoreError> {
+    let mut page = Page::first(LONGEST_BATCH);
+    loop {
+        let rows = store.undelivered_messages(page).await?;
+        if rows.is_empty() || rows.iter().any(|row| row.message == message) {
+            return Ok((!rows.is_empty()).then_some(()));
+        }
+        page.skip += u64::from(LONGEST_BATCH);
+    }
+}
+
+impl OperatorStore for ShardedStore {
+    fn act(&self, change: Change, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        match change {
+            Change::Purge { ended_for, limit } => Box::pin(self.purge(ended_for, limit, deed)),
+            change => Box::pin(self.act_on_all(change, deed)),
+        }
+    }
+
+    fn change_review(
+        &self,
+        run: RunId,
+        change: ReviewChange,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(
+            async move { self.on(self.place_of(run).await?, |store| store.change_review(run, change, deed)).await },
+        )
+    }
+
+    fn removable(&self, runs: Vec<RunId>) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(self.joined(move |store| store.removable(runs)))
+    }
+
+    fn remove(&self, runs: Vec<RunId>, deed: AuditRecord) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(async move {
+            let mut removed: Vec<RunId> = Vec::new();
+            // Each shard removes those that it has.
+            for place in self.places() {
+                match self.on(place, |store| store.remove(runs.clone(), deed.clone())).await? {
+                    Ok(Changed::Purged(runs)) => removed.extend(runs),
+                    other => return Ok(other),
+                }
+            }
+            Ok(Ok(Changed::Purged(removed)))
+        })
+    }
+
+    fn audit(&self, filter: AuditFilter, after: u64, limit: u32) -> StoreFuture<'_, Vec<AuditEntry>> {
+        Box::pin(self.audit_page(filter, after, limit.min(LONGEST_BATCH)))
+    }
+
+    fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>> {
+        Box::pin(async move { Ok(by_state(&self.joined(move |store| store.count(filter)).await?)) })
+    }
+
+    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
+        Box::pin(async move {
+            if let Some(run) = filter.run {
+                return self.read(self.place_of(run).await?, |store| store.questions(filter, page)).await;
+            }
+            let oldest_first = |row: &QuestionRow| (row.review.opened, row.review.run, row.review.review);
+            self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await
+        })
+    }
+
+    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
+        Box::pin(async move {
+            let mut rows = self.joined(|store| store.machines()).await?;
+            rows.sort_by_key(|row| (row.definition.saga.clone(), row.definition.version, row.definition.fingerprint.0));
+            rows.dedup_by(|row, kept| {
+                let is_same = row.definition == kept.definition;
+                kept.open += if is_same { row.open } else { 0 };
+                is_same
+            });
+            Ok(rows)
+        })
+    }
+
+    fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>> {
+        Box::pin(self.whole_batches(page))
+    }
+
+    fn batch(&self, batch: Uuid) -> StoreFuture<'_, Option<BatchRow>> {
+        Box::pin(self.whole_batch(batch))
+    }
+
+    fn warnings(&self) -> StoreFuture<'_, Vec<String>> {
+        Box::pin(self.all_warnings())
+    }
+
+    fn undelivered_messages(&self, page: Page) -> StoreFuture<'_, Vec<UndeliveredRow>> {
+        let dead_first = |row: &UndeliveredRow| (row.dead_since.unwrap_or(Timestamp::LATEST), row.written, row.message);
+        Box::pin(self.merged(page, |store, page| store.undelivered_messages(page), dead_first))
+    }
+
+    fn settle_message(
+        &self,
+        message: Uuid,
+        action: MessageAction,
+        deed: AuditRecord,
+    ) -> StoreFuture<'_, Result<Changed, Refused>> {
+        Box::pin(async move {
+            let found = self.any(move |store| Box::pin(has_message(store, message))).await?;
+            self.on(found.map_or(0, |(place, ())| place), |store| store.settle_message(message, action, deed)).await
+        })
+    }
+}

@@ -1,0 +1,210 @@
+//! What clients ask of the view: runs, and lists of them. Decides that it refuses workers, whose leases and clocks belong to one shard.
+
+use super::ShardedStore;
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{
+    Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow, Quarantined,
+    Refused, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
+    StoredEntry, WorkerId, WorkerRow, Write, Written,
+};
+use std::cmp::Reverse;
+use std::time::Duration;
+
+fn no_workers<'a, T: Send + 'a>() -> StoreFuture<'a, T> {
+    let words = "a `ShardedStore` runs no workers: start an engine on the store of each shard, with `Shards::try_map`";
+    Box::pin(std::future::ready(Err(StoreError::NotAStore(words.to_owned()))))
+}
+
+/// The sum for each state, in the order of [`State::ALL`].
+pub(super) fn by_state(counts: &[(State, u64)]) -> Vec<(State, u64)> {
+    let sum = |state: State| {
+        let counts = counts.iter().filter(|(counted, _)| *counted == state).map(|(_, count)| *count);
+        counts.reduce(u64::saturating_add).map(|sum| (state, sum))
+    };
+    State::ALL.into_iter().filter_map(sum).collect()
+}
+
+/// Each saga that one of the shards has paused, once.
+pub(super) fn paused_anywhere(shards: &[Vec<PausedRow>]) -> Vec<PausedRow> {
+    let mut paused = shards.concat();
+    paused.sort_by_key(|row| (row.saga.clone(), row.version));
+    paused.dedup_by_key(|row| (row.saga.clone(), row.version));
+    paused
+}
+
+impl ShardedStore {
+    /// Commits the writes in their order, neighbours on one shard together.
+    async fn commit_into(
+        &self,
+        writes: Vec<Write>,
+        answers: &mut Vec<Result<Written, Refused>>,
+    ) -> Result<(), StoreError> {
+        let mut groups: Vec<(usize, Vec<Write>)> = Vec::new();
+        for write in writes {
+            let place = match &write {
+                Write::Create(new) => self.shards.table.place_of(&new.tenant),
+                Write::Append(append) => self.place_of(append.run).await?,
+                Write::Post(post) => self.place_of(post.run).await?,
+            };
+            match groups.last_mut().filter(|(last, _)| *last == place) {
+                Some((_, group)) => group.push(write),
+                None => groups.push((place, vec![write])),
+            }
+        }
+        for (place, group) in groups {
+            let expected = answers.len() + group.len();
+            answers.extend(self.on(place, |store| store.commit(group)).await?);
+            if answers.len() < expected {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Store for ShardedStore {
+    fn now(&self) -> StoreFuture<'_, Timestamp> {
+        Box::pin(
+            async move { Ok(self.available(|store| store.now()).await?.into_iter().max().unwrap_or(Timestamp(0))) },
+        )
+    }
+
+    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
+        Box::pin(async move {
+            let mut answers = Vec::new();
+            match self.commit_into(writes, &mut answers).await {
+                Err(error) if answers.is_empty() => Err(error),
+                _ => Ok(answers),
+            }
+        })
+    }
+
+    fn journal(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<StoredEntry>> {
+        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.journal(run, after, limit)).await })
+    }
+
+    fn inbox(&self, run: RunId, after: u64, limit: u32) -> StoreFuture<'_, Vec<InboxItem>> {
+        Box::pin(async move { self.read(self.place_of(run).await?, |store| store.inbox(run, after, limit)).await })
+    }
+
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
+    }
+
+    fn run(&self, run: RunId) -> StoreFuture<'_, Option<RunRow>> {
+        Box::pin(async move { Ok(self.locate(run).await?.map(|(_, row)| row)) })
+    }
+
+    /// A shard that fails matters only if no other has the run.
+    fn runs_matching(&self, pattern: RunIdPattern) -> StoreFuture<'_, Vec<RunId>> {
+        Box::pin(async move {
+            let answers = self.each(move |store| store.runs_matching(pattern)).await;
+            let runs: Vec<RunId> = answers.iter().flatten().flatten().copied().collect();
+            answers.into_iter().find_map(Result::err).filter(|_| runs.is_empty()).map_or(Ok(runs), Err)
+        })
+    }
+
+    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+        let (place, tenant, key) = (self.shards.table.place_of(tenant), tenant.to_owned(), key.to_owned());
+        Box::pin(async move { self.read(place, |store| store.find(&tenant, &key)).await })
+    }
+
+    fn list(&self, filter: RunFilter, page: Page) -> StoreFuture<'_, Vec<RunRow>> {
+        let newest_first = |row: &RunRow| Reverse((row.created, row.run));
+        Box::pin(self.merged(page, move |store, page| store.list(filter.clone(), page), newest_first))
+    }
+
+    fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
+        let oldest_first = |row: &ReviewRow| (row.opened, row.run, row.review);
+        Box::pin(self.merged(page, move |store, page| store.reviews(only_open, page), oldest_first))
+    }
+
+    fn quarantined(&self, page: Page) -> StoreFuture<'_, Vec<Quarantined>> {
+        Box::pin(self.merged(page, |store, page| store.quarantined(page), |row: &Quarantined| row.run.clone()))
+    }
+
+    fn described(&self, definition: &DefinitionRow) -> StoreFuture<'_, Option<String>> {
+        let definition = definition.clone();
+        Box::pin(async move { Ok(self.any(move |store| store.described(&definition)).await?.map(|(_, text)| text)) })
+    }
+
+    fn paused(&self) -> StoreFuture<'_, Vec<PausedRow>> {
+        Box::pin(async move { Ok(paused_anywhere(&self.available(|store| store.paused()).await?)) })
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        self.shards.parts.iter().all(|store| store.schedules().is_some()).then_some(self)
+    }
+
+    fn workers(&self) -> StoreFuture<'_, Vec<WorkerRow>> {
+        Box::pin(async move { Ok(self.available(|store| store.workers()).await?.concat()) })
+    }
+
+    fn trouble(&self) -> StoreFuture<'_, Option<String>> {
+        Box::pin(async move {
+            let mut all = self.each(|store| store.trouble()).await.into_iter().enumerate();
+            let found = all.find_map(|(place, trouble)| Some((place, trouble.ok()??)));
+            Ok(found.map(|(place, words)| format!("shard `{}`: {words}", self.name(place))))
+        })
+    }
+
+    fn health(&self) -> StoreFuture<'_, Health> {
+        Box::pin(async move {
+            let all = self.all(|store| store.health()).await?;
+            let sum = |figure: fn(&Health) -> u64| all.iter().map(figure).sum();
+            let runs: Vec<(State, u64)> = all.iter().flat_map(|health| health.runs.clone()).collect();
+            Ok(Health {
+                runs: by_state(&runs),
+                due: sum(|health| health.due),
+                open_reviews: sum(|health| health.open_reviews),
+                quarantined: sum(|health| health.quarantined),
+                workers: sum(|health| health.workers),
+                without_worker: sum(|health| health.without_worker),
+            })
+        })
+    }
+
+    fn enroll(&self, _: &WorkerId, _: Vec<DefinitionRow>, _: Duration) -> StoreFuture<'_, Vec<u64>> {
+        no_workers()
+    }
+
+    fn leave(&self, _: &WorkerId) -> StoreFuture<'_, ()> {
+        no_workers()
+    }
+
+    fn claim(&self, _: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        no_workers()
+    }
+
+    fn renew(&self, _: &WorkerId, _: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        no_workers()
+    }
+
+    fn notices(&self, _: Duration, _: u32) -> StoreFuture<'_, Vec<Notice>> {
+        no_workers()
+    }
+
+    fn notified(&self, _: &Notice) -> StoreFuture<'_, ()> {
+        no_workers()
+    }
+
+    fn quarantine(&self, _: SetAside, _: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+        no_workers()
+    }
+
+    fn sweep(&self, _: Duration, _: u32) -> StoreFuture<'_, Vec<RunId>> {
+        no_workers()
+    }
+}
+
+impl DeduplicationStore for ShardedStore {
+    fn sent_once(&self, run: RunId, once: &str) -> StoreFuture<'_, Option<(RunId, InboxItem)>> {
+        let once = once.to_owned();
+        Box::pin(async move {
+            let place = self.place_of(run).await?;
+            let Some(part) = self.shards.parts[place].deduplication() else { return Ok(None) };
+            self.read(place, |_| part.sent_once(run, &once)).await
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! What a saga declares outside its definition, without its types: its `alone` key, its limits, and the signals that
+//! people give.
+
+use saga_engine::authoring::{Alone, Extras, InputReader, RunsOn, SignalShape, StepTable};
+use saga_engine::body::Body;
+use saga_engine::registry::{asked, definition_of, signals_of};
+use saga_model::contract::Limit;
+use saga_model::definition::Definition;
+use saga_model::exchange::unpanicked;
+use saga_model::journal::Run;
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
+use std::collections::BTreeMap;
+
+type BuildBody = fn(RunId, Payload) -> Body;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Declarations {
+    pub(crate) definition: &'static Definition,
+    /// The earlier versions whose runs it continues.
+    pub(crate) continues: Vec<u32>,
+    pub(crate) alone: Option<Alone>,
+    /// By step.
+    pub(crate) limits: BTreeMap<&'static str, Limit>,
+    /// The amounts up to which one person is enough, by step.
+    pub(crate) two_people_above: BTreeMap<&'static str, u64>,
+    /// The signals for which a review asks a person.
+    pub(crate) asked: Vec<&'static str>,
+    /// Builds its body, if that has parts or branches.
+    pub(crate) body_with_compounds: Option<BuildBody>,
+}
+
+impl Declarations {
+    pub(crate) fn of<S: RunsOn<P>, P>() -> Declarations {
+        let mut steps = StepTable::<P>::new();
+        S::register(&mut steps);
+        let definition = definition_of::<S>();
+        let body = (S::HAS_PARTS || definition.has_branches()).then_some(Body::of::<S> as BuildBody);
+        Declarations::new(definition, &S::continued(), S::ALONE, &steps.extras, &signals_of::<S>(), body)
+    }
+
+    /// Not generic, so that it is not compiled for each saga.
+    fn new(
+        definition: &'static Definition,
+        continued: &[&Definition],
+        alone: Option<Alone>,
+        steps: &BTreeMap<&'static str, Extras>,
+        signals: &[SignalShape],
+        body_with_compounds: Option<BuildBody>,
+    ) -> Declarations {
+        Declarations {
+            definition,
+            continues: continued.iter().map(|old| old.version).collect(),
+            alone,
+            limits: steps.iter().filter_map(|(step, extras)| Some((*step, extras.limit?))).collect(),
+            two_people_above: steps
+                .iter()
+                .filter_map(|(step, extras)| Some((*step, extras.two_people_above?)))
+                .collect(),
+            asked: asked(signals).iter().map(|signal| signal.name).collect(),
+            body_with_compounds,
+        }
+    }
+
+    /// Whether a worker with this saga takes the runs of that name and version.
+    pub(crate) fn runs(&self, saga: &str, version: u32) -> bool {
+        self.definition.name == saga && (self.definition.version == version || self.continues.contains(&version))
+    }
+
+    /// The name and the value of the run's `alone` key.
+    pub(crate) fn key_of(&self, run: &Run) -> Option<(&'static str, String)> {
+        let (name, value) = self.alone?;
+        let value = unpanicked(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;
+        Some((name, value))
+    }
+}

@@ -1,0 +1,182 @@
+//! The events that [`Explore::everything`](super::Explore::everything) adds, their names in a schedule, and which of
+//! them count against the bound.
+
+use saga_model::run::CallNumber;
+use std::fmt;
+use std::str::FromStr;
+
+/// Something that an operator, a provider, another run or a deploy does to a run.
+///
+/// A schedule writes it as its name and up to three numbers, such as `rewind-0.2`: the run, the call, and the attempt
+/// or message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct Event {
+    pub(crate) kind: Kind,
+    /// The position of the run among all runs, in the order of their start.
+    pub(crate) run: u16,
+    call: u16,
+    number: u16,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    ReportApplied,
+    ReportFailed,
+    ReportFailedUntimed,
+    ReportOtherOutput,
+    ReportMissing,
+    Dispute,
+    DisputeAndReport,
+    SettleApplied,
+    SettleFailed,
+    Pause,
+    Resume,
+    Cancel,
+    PauseSaga,
+    Rewind,
+    Mark,
+    Retry,
+    Verify,
+    Compensate,
+    Abandon,
+    Correct,
+    Answer,
+    AnswerLate,
+    Resend,
+    Compete,
+    Restart,
+    StartOld,
+    Deploy,
+    Overlap,
+    Rollback,
+    Adopt,
+    AdoptInDoubt,
+    Archive,
+}
+
+/// Marks a response that the run asks for, such as the decision of a review. It is part of an ordinary day.
+const FREE: bool = true;
+const COUNTED: bool = false;
+
+/// Each kind with its name, how many numbers follow the name, and whether it is free.
+const KINDS: &[(Kind, &str, usize, bool)] = &[
+    (Kind::ReportApplied, "report-applied", 2, COUNTED),
+    (Kind::ReportFailed, "report-failed", 3, COUNTED),
+    (Kind::ReportFailedUntimed, "report-failed-untimed", 2, COUNTED),
+    (Kind::ReportOtherOutput, "report-other-output", 2, COUNTED),
+    (Kind::ReportMissing, "report-missing", 2, COUNTED),
+    (Kind::Dispute, "dispute", 2, COUNTED),
+    (Kind::DisputeAndReport, "dispute-and-report", 2, COUNTED),
+    (Kind::SettleApplied, "settle-applied", 2, FREE),
+    (Kind::SettleFailed, "settle-failed", 3, FREE),
+    (Kind::Pause, "pause", 1, COUNTED),
+    (Kind::Resume, "resume", 1, FREE),
+    (Kind::Cancel, "operator-cancel", 1, FREE),
+    (Kind::PauseSaga, "pause-saga", 1, COUNTED),
+    (Kind::Rewind, "rewind", 2, COUNTED),
+    (Kind::Mark, "mark", 1, FREE),
+    (Kind::Retry, "retry", 1, FREE),
+    (Kind::Verify, "verify", 1, FREE),
+    (Kind::Compensate, "compensate", 1, FREE),
+    (Kind::Abandon, "abandon", 1, COUNTED),
+    (Kind::Correct, "correct", 2, FREE),
+    (Kind::Answer, "answer", 3, FREE),
+    (Kind::AnswerLate, "answer-late", 3, COUNTED),
+    (Kind::Resend, "resend", 1, COUNTED),
+    (Kind::Compete, "compete", 0, COUNTED),
+    (Kind::Restart, "restart", 0, COUNTED),
+    (Kind::StartOld, "start-old", 0, FREE),
+    (Kind::Deploy, "deploy", 0, FREE),
+    (Kind::Overlap, "overlap", 0, COUNTED),
+    (Kind::Rollback, "rollback", 0, COUNTED),
+    (Kind::Adopt, "adopt", 2, COUNTED),
+    (Kind::AdoptInDoubt, "adopt-in-doubt", 2, COUNTED),
+    (Kind::Archive, "archive", 0, COUNTED),
+];
+
+impl Kind {
+    /// The event of this kind that is about no run.
+    pub(crate) fn event(self) -> Event {
+        self.of(0)
+    }
+
+    /// The event of this kind for the run at this position.
+    pub(crate) fn of(self, run: usize) -> Event {
+        Event { kind: self, run: small(run), call: 0, number: 0 }
+    }
+
+    fn row(self) -> (&'static str, usize, bool) {
+        KINDS.iter().find(|row| row.0 == self).map_or(("", 0, COUNTED), |row| (row.1, row.2, row.3))
+    }
+}
+
+fn small(number: impl TryInto<u16>) -> u16 {
+    number.try_into().unwrap_or(u16::MAX)
+}
+
+impl Event {
+    pub(crate) fn at(self, call: CallNumber) -> Event {
+        Event { call: small(call.0), ..self }
+    }
+
+    pub(crate) fn with(self, number: usize) -> Event {
+        Event { number: small(number), ..self }
+    }
+
+    pub(crate) fn call(self) -> CallNumber {
+        CallNumber(self.call.into())
+    }
+
+    /// The index of the failed attempt or of the message, depending on the kind.
+    pub(crate) fn number(self) -> usize {
+        self.number.into()
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        self.kind.row().0
+    }
+
+    pub(crate) fn is_free(self) -> bool {
+        self.kind.row().2
+    }
+}
+
+impl fmt::Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (name, numbers, _) = self.kind.row();
+        f.write_str(name)?;
+        let mut numbers = ['-', '.', '.'].into_iter().zip([self.run, self.call, self.number]).take(numbers);
+        numbers.try_for_each(|(separator, number)| write!(f, "{separator}{number}"))
+    }
+}
+
+impl FromStr for Event {
+    type Err = ();
+    fn from_str(text: &str) -> Result<Event, ()> {
+        let numbered = text.rsplit_once('-').filter(|(_, rest)| rest.starts_with(|first: char| first.is_ascii_digit()));
+        let (name, numbers) = numbered.unwrap_or((text, ""));
+        let numbers: Vec<u16> =
+            numbers.split_terminator('.').map(str::parse).collect::<Result<_, _>>().map_err(drop)?;
+        let &(kind, ..) = KINDS.iter().find(|row| (row.1, row.2) == (name, numbers.len())).ok_or(())?;
+        let [run, call, number] = [0, 1, 2].map(|index| numbers.get(index).copied().unwrap_or(0));
+        Ok(Event { kind, run, call, number })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_is_read_as_it_is_written() {
+        for &(kind, _, numbers, _) in KINDS {
+            let [run, call, number] = [1, 2, 3].map(|place| if usize::from(place) <= numbers { place } else { 0 });
+            let event = Event { kind, run, call, number };
+            assert_eq!(event.to_string().parse(), Ok(event));
+        }
+        assert_eq!(Kind::Rewind.of(1).at(CallNumber(2)).to_string(), "rewind-1.2");
+        for wrong in ["rewind", "rewind-1", "rewind-1.x", "archive-1", "boom-1"] {
+            assert!(wrong.parse::<Event>().is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! The run has begun in another system, and is adopted after any of its first steps, or while the last of them is in
+//! doubt.
+
+use crate::event::{Event, Kind};
+use crate::stage::Stage;
+use crate::world::KEY;
+use saga_model::contract::StepContract;
+use saga_model::definition::Definition;
+use saga_model::journal::{CallState, Run};
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+
+/// The steps that a run completes before it first waits or starts another run, with their outputs.
+#[derive(Debug, Default)]
+pub(crate) struct Adoptable(Vec<(CallNumber, &'static StepContract, Payload)>);
+
+impl Adoptable {
+    /// Reads them from a run that has met no fault.
+    pub(crate) fn of(run: &Run, definition: &Definition) -> Adoptable {
+        let is_drawn = |call: &CallState| matches!(call, CallState::Value(value) if value.kind == "now");
+        let calls = (0..).map(CallNumber).zip(&run.calls).filter(|(_, call)| !is_drawn(call));
+        let step = |(call, _)| {
+            let step = run.step(call).filter(|step| step.child.is_none() && !run.has_lost(call))?;
+            Some((call, definition.step(&step.step)?, step.output()?.clone()))
+        };
+        Adoptable(calls.map_while(step).collect())
+    }
+
+    pub(super) fn options(&self) -> Vec<Event> {
+        let of_step = |(call, contract, _): &(CallNumber, &StepContract, Payload)| {
+            let in_doubt = (!contract.is_transactional() && !contract.is_read_only()).then_some(Kind::AdoptInDoubt);
+            [Kind::Adopt].into_iter().chain(in_doubt).map(|kind| kind.event().at(*call)).collect::<Vec<_>>()
+        };
+        // A run that begins with a wait or a child is adopted with no evidence.
+        let at_its_start = self.0.is_empty().then(|| Kind::Adopt.event());
+        self.0.iter().flat_map(of_step).chain(at_its_start).collect()
+    }
+
+    /// Adopts the run. If the engine refuses the evidence, the run starts as usual.
+    pub(crate) async fn adopt(&self, stage: &Stage, event: Event) {
+        let steps = || self.0.iter().filter(|(call, ..)| *call <= event.call());
+        let key = |call: CallNumber| format!("adopted-{call}");
+        let is_known = |call| event.kind == Kind::Adopt || call < event.call();
+        let evidence =
+            steps().map(|(call, step, output)| (step.name, key(*call), is_known(*call).then(|| output.clone())));
+        if !stage.cast.adopt(&stage.world, evidence.collect(), &stage.person()).await.unwrap_or(false) {
+            return;
+        }
+        let Ok(Some(row)) = stage.store.find("", KEY).await else { return };
+        for (call, _, output) in steps().filter(|(_, step, _)| !step.is_read_only()) {
+            stage.world.apply(&stage.world.sent_as(&key(*call)));
+            stage.record().provider.entry((row.run, *call)).or_default().applied = Some((stage.now(), output.clone()));
+        }
+        stage.change();
+    }
+}

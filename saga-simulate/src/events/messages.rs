@@ -1,0 +1,146 @@
+//! Programs send signals and requests with deduplication IDs, and people answer the reviews that ask for a signal.
+
+use super::reviews::approve;
+use crate::choice::Choice;
+use crate::event::{Event, Kind};
+use crate::record::{Sent, Topic};
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_engine::ClientError;
+use saga_model::decide::is_for;
+use saga_model::journal::{Reason, WaitKind};
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_store::ReviewRow;
+use std::time::Duration;
+
+fn awaited(run: &Stored) -> impl Iterator<Item = (CallNumber, &str)> {
+    run.open_waits().filter(|_| run.is_forward()).filter_map(|(call, wait)| match &wait.kind {
+        WaitKind::Signal { name, .. } => Some((call, name.as_str())),
+        WaitKind::Sleep { .. } => None,
+    })
+}
+
+fn asking(reviews: &[ReviewRow], run: RunId, call: CallNumber) -> Option<&ReviewRow> {
+    reviews.iter().find(|review| (review.run, review.call, review.reason) == (run, Some(call), Reason::AnswerWanted))
+}
+
+fn first_timer(run: &Stored) -> Option<Timestamp> {
+    run.open_waits().filter_map(|(_, wait)| wait.until).min()
+}
+
+/// The first wait for a signal that nobody has responded to, with the possible responses.
+pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
+    let (position, run, call, name) = runs.iter().enumerate().find_map(|(position, run)| {
+        let is_new = |(call, _): &(CallNumber, &str)| !stage.record().handled.contains(&(run.id, Topic::Wait(*call)));
+        awaited(run).find(is_new).map(|(call, name)| (position, run, call, name))
+    })?;
+    stage.record().handled.insert((run.id, Topic::Wait(call)));
+    let messages = stage.messages_for(|signal| is_for(name, signal));
+    let mut options: Vec<Choice> = messages.iter().copied().map(Choice::Receive).collect();
+    if asking(reviews, run.id, call).is_some() {
+        options.extend(messages.iter().map(|message| Choice::Event(Kind::Answer.of(position).at(call).with(*message))));
+    }
+    options.push(Choice::Nothing);
+    Some((run.id, format!("the run waits for {name}"), options))
+}
+
+pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored, reviews: &[ReviewRow]) -> Vec<Event> {
+    let mut events = Vec::new();
+    if run.is_open() && stage.record().messages.iter().any(|sent| sent.run == run.id && !sent.is_dropped) {
+        events.push(Kind::Resend.of(position));
+    }
+    // All workers are down until the timer has run out, so none may be at work now.
+    let can_be_down = !stage.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
+    if can_be_down && first_timer(run).is_some() && !stage.record().holds_runs_up() {
+        for (call, name) in awaited(run).filter(|(call, _)| asking(reviews, run.id, *call).is_some()) {
+            let messages = stage.messages_for(|signal| is_for(name, signal));
+            events.extend(messages.into_iter().map(|message| Kind::AnswerLate.of(position).at(call).with(message)));
+        }
+    }
+    events
+}
+
+/// Sends a message under this ID. Returns whether it reached the inbox, or `None` if it was refused.
+async fn deliver(stage: &Stage, run: RunId, message: usize, id: &str) -> Result<Option<bool>, ClientError> {
+    let (before, known) = (stage.inbox_last(run).await, &stage.messages[message]);
+    let saga = stage.with_run(run, |run| stage.declarations(run).map(|saga| saga.definition)).await?;
+    let Some(saga) = saga else { return Ok(None) };
+    let client = &stage.operators.client;
+    let sent = async { client.untyped_run(saga, run).await?.send_once(known.name, known.payload.clone(), id).await };
+    match sent.await {
+        Ok(()) => {}
+        Err(ClientError::Refused(_)) => return Ok(None),
+        Err(error) => return Err(error),
+    }
+    // Relatives may have written to the inbox meanwhile.
+    let stored = match stage.store.deduplication() {
+        Some(ids) => ids.sent_once(run, id).await?.map(|(_, stored)| stored.number),
+        None => None,
+    };
+    let item = stored.unwrap_or(stage.inbox_last(run).await);
+    if item > before {
+        stage.record().messages.push(Sent { run, item, message, id: id.to_owned(), is_dropped: false });
+    }
+    Ok(Some(item > before))
+}
+
+/// Sends the message that a run waits for. If a rewind has dropped it, its sender repeats it under the same ID.
+pub(super) async fn send(stage: &Stage, run: RunId, message: usize) -> Result<(), ClientError> {
+    let (fresh, repeated) = {
+        let record = stage.record();
+        let last = record.messages.iter().rfind(|sent| (sent.run, sent.message) == (run, message));
+        (format!("message {}", record.messages.len()), last.filter(|sent| sent.is_dropped).map(|sent| sent.id.clone()))
+    };
+    let mut delivered = None;
+    if let Some(id) = repeated {
+        delivered = deliver(stage, run, message, &id).await?;
+    }
+    if delivered.is_none() {
+        delivered = deliver(stage, run, message, &fresh).await?;
+    }
+    if delivered == Some(false) {
+        let name = stage.messages[message].name;
+        stage
+            .director
+            .fault(format!("`{name}` was accepted and dropped as a duplicate, although the run does not have it"));
+    }
+    Ok(())
+}
+
+/// A sender repeats its last message, and then uses the same ID for another one by mistake.
+pub(super) async fn resend(stage: &Stage, run: &Stored) -> Result<(), ClientError> {
+    let last = stage.record().messages.iter().rfind(|sent| sent.run == run.id && !sent.is_dropped).cloned();
+    let Some(Sent { message, id, .. }) = last else { return Ok(()) };
+    let name = stage.messages[message].name;
+    if deliver(stage, run.id, message, &id).await? == Some(true) {
+        stage.director.fault(format!("`{name}` was delivered twice under one deduplication ID"));
+    }
+    let signals = stage.declarations(run).map(|declared| declared.definition.signals()).unwrap_or_default();
+    let other = stage
+        .messages
+        .iter()
+        .position(|other| signals.contains(&other.name) && other.body != stage.messages[message].body);
+    if let Some(other) = other
+        && deliver(stage, run.id, other, &id).await? == Some(false)
+    {
+        stage
+            .director
+            .fault(format!("another message under the deduplication ID of `{name}` was accepted and dropped"));
+    }
+    Ok(())
+}
+
+pub(super) async fn answer(stage: &Stage, run: &Stored, event: Event) -> Result<(), ClientError> {
+    if let Some(timer) = first_timer(run).filter(|_| event.kind == Kind::AnswerLate) {
+        // Workers claim only when the driver tells them to, and it waits here.
+        tokio::time::sleep(timer.since(stage.now()) + Duration::from_secs(1)).await;
+        let mut record = stage.record();
+        record.excuse_until(stage.now());
+        record.late_answers.push((run.id, run.length));
+    }
+    let reviews = stage.open_reviews().await;
+    let Some(review) = asking(&reviews, run.id, event.call()) else { return Ok(()) };
+    let value = stage.messages[event.number()].payload.text();
+    let answer = stage.person().answer(run.id, review.review, &value, "simulated").await?;
+    approve(stage, review, answer).await
+}

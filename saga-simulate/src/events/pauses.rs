@@ -1,0 +1,110 @@
+//! An operator pauses a run or a whole saga. The pause of a run ends by a resume, a cancel or the deadline; that of a
+//! saga after a fixed time.
+
+use crate::choice::Choice;
+use crate::event::{Event, Kind};
+use crate::record::{Pause, SagaPause};
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_engine::ClientError;
+use saga_model::run::RunId;
+use std::time::Duration;
+
+/// Long enough for retries and most rates to come due meanwhile.
+const SAGA_PAUSE: Duration = Duration::from_secs(2 * 3_600);
+
+pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+    let record = stage.record();
+    let mut events = Vec::new();
+    if run.is_open() && record.pauses.iter().all(|pause| pause.run != run.id) {
+        events.push(Kind::Pause.of(position));
+    }
+    let first_of_its_saga = runs.iter().find(|other| other.is_open() && other.row.definition == run.row.definition);
+    // A schedule skips the times that it misses, which its own check would take for lost runs.
+    if record.saga_pause.is_none() && !stage.is_scheduled && first_of_its_saga.is_some_and(|first| first.id == run.id) {
+        events.push(Kind::PauseSaga.of(position));
+    }
+    events
+}
+
+/// The first pause whose end is not chosen yet.
+pub(super) fn prompt(stage: &Stage, runs: &Runs) -> Option<(RunId, String, Vec<Choice>)> {
+    let mut record = stage.record();
+    let pause = record.pauses.iter_mut().find(|pause| !pause.is_handled)?;
+    pause.is_handled = true;
+    let [resume, cancel] = [Kind::Resume, Kind::Cancel].map(|kind| Choice::Event(kind.of(runs.position(pause.run))));
+    Some((pause.run, "the run is paused".to_owned(), vec![resume, cancel, Choice::Nothing]))
+}
+
+pub(super) async fn perform(stage: &Stage, run: &Stored, kind: Kind) -> Result<(), ClientError> {
+    let (person, now) = (stage.person(), stage.now());
+    match kind {
+        Kind::Pause => {
+            if person.pause_run(run.id, "simulated").await?.is_accepted() {
+                let pause =
+                    Pause { run: run.id, since: now, is_effective: false, is_handled: false, is_cancelled: false };
+                stage.record().pauses.push(pause);
+            }
+        }
+        Kind::Resume => drop(resume(stage, run.id).await?),
+        Kind::Cancel => {
+            // A run that unwinds already has nothing left to cancel but its pause.
+            let ends_the_pause = person.cancel(run.id, "simulated").await?.is_accepted() || run.cause.is_some();
+            let mut record = stage.record();
+            let pauses = record.pauses.iter_mut().filter(|pause| pause.run == run.id);
+            pauses.for_each(|pause| pause.is_cancelled |= ends_the_pause);
+        }
+        _ => {
+            let definition = run.row.definition.clone();
+            if person.pause(&definition.saga, definition.version, "simulated").await?.is_accepted() {
+                stage.record().saga_pause = Some(SagaPause { definition, since: now, until: now.plus(SAGA_PAUSE) });
+                tell_workers(stage).await;
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn resume(stage: &Stage, run: RunId) -> Result<bool, ClientError> {
+    let is_accepted = stage.person().resume_run(run, "simulated").await?.is_accepted();
+    let mut record = stage.record();
+    record.pauses.retain(|pause| pause.run != run);
+    record.excuse_until(stage.now());
+    Ok(is_accepted)
+}
+
+/// Asks to resume each run that is paused, whatever paused it. Returns whether a request was accepted.
+pub(super) async fn resume_all(stage: &Stage, runs: &Runs) -> Result<bool, ClientError> {
+    let mut is_accepted = false;
+    for run in runs.iter().filter(|run| run.is_open()) {
+        if run.paused().is_some() && resume(stage, run.id).await? {
+            is_accepted = true;
+            stage.change();
+        }
+    }
+    Ok(is_accepted)
+}
+
+/// Resumes the paused saga if its time is over.
+pub(crate) async fn resume_saga_when_due(stage: &Stage) {
+    let now = stage.now();
+    let Some(SagaPause { definition, .. }) = stage.record().saga_pause.take_if(|pause| pause.until <= now) else {
+        return;
+    };
+    // A worker may claim a run as soon as the store has the change.
+    stage.record().excuse_until(now);
+    let answer = stage.person().resume(&definition.saga, definition.version, "simulated").await;
+    if !answer.as_ref().is_ok_and(|answer| answer.is_accepted()) {
+        stage.director.fault(format!("the paused saga cannot be resumed: {answer:?}"));
+    }
+    tell_workers(stage).await;
+    stage.change();
+}
+
+/// Real workers hear of it with their next renewal, which comes only twice an hour here.
+async fn tell_workers(stage: &Stage) {
+    // The store never answers a worker that is lost.
+    for (_, worker) in (1..).zip(stage.workers()).filter(|(number, _)| stage.director.is_well(*number)) {
+        worker.read_paused_sagas().await;
+    }
+}

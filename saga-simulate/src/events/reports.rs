@@ -1,0 +1,232 @@
+//! The provider: it remembers each request, and reports on it at any later time, any number of times and in any order.
+//! It can also lose an effect that it has confirmed, which a report or a reconciliation then brings to light.
+
+use crate::event::{Event, Kind};
+use crate::record::Call;
+use crate::runs::{Runs, Stored, effect_key};
+use crate::stage::Stage;
+use saga_engine::ClientError;
+use saga_model::contract::StepContract;
+use saga_model::decide::Outcome;
+use saga_model::journal::{Discrepancy, StepState};
+use saga_model::key::KeyTarget;
+use saga_model::payload::Payload;
+use saga_model::run::{CallNumber, Timestamp};
+use saga_operator::{Report, Reported};
+use saga_store::audit::ActorKind;
+use serde_json::Value;
+use std::time::Duration;
+
+/// How long a request travels to the provider and back. It gives each attempt an instant of its own.
+pub(crate) const LATENCY: Duration = Duration::from_millis(1);
+
+/// Reports are offered for this many failed attempts of a call, the latest ones.
+const REPORTED_FAILURES: usize = 2;
+
+/// Notes what has become of a request that has just arrived, or was lost. `outcome` is what the provider answered.
+pub(crate) fn note_request(stage: &Stage, call: Call, key: &str, outcome: Option<&Outcome>) {
+    let at = stage.now().minus(LATENCY / 2);
+    let (is_there, is_under_way) = (stage.world.has_effect(key), stage.world.is_under_way(key));
+    let mut record = stage.record();
+    let requests = record.provider.entry(call).or_default();
+    match outcome {
+        _ if requests.applied.is_some() => {}
+        Some(Outcome::Done(output)) if is_there => requests.applied = Some((at, output.clone())),
+        Some(Outcome::Done(_)) => {}
+        _ if is_there || is_under_way => {}
+        _ => requests.failed.push(at),
+    }
+}
+
+/// The calls that a provider can report on: adopted ones have keys that the engine does not know.
+fn calls<'a>(stage: &'a Stage, run: &'a Stored) -> impl Iterator<Item = (CallNumber, &'a StepState)> {
+    let is_remote = |contract: &StepContract| !contract.is_read_only() && !contract.is_transactional();
+    run.steps().filter(move |(call, step)| {
+        step.key.is_none() && !stage.is_archived(run.id) && stage.contract(run, *call).is_some_and(is_remote)
+    })
+}
+
+/// The true reports about one call, as events of these kinds.
+pub(super) fn true_reports(stage: &Stage, position: usize, call: Call, applied: Kind, failed: Kind) -> Vec<Event> {
+    let record = stage.record();
+    let Some(requests) = record.provider.get(&call).filter(|_| !record.missing.contains(&call)) else {
+        return Vec::new();
+    };
+    let failures = (0..requests.failed.len()).rev().take(REPORTED_FAILURES);
+    let failures = failures.map(|index| failed.of(position).at(call.1).with(index));
+    requests.applied.iter().map(|_| applied.of(position).at(call.1)).chain(failures).collect()
+}
+
+/// Whether the effect is confirmed and there, and its family builds on it.
+fn can_go_missing(stage: &Stage, runs: &Runs, run: &Stored, call: CallNumber, step: &StepState) -> bool {
+    step.output().is_some()
+        && runs.relies_on(run.id, call)
+        && stage.has_effect(run, call)
+        && !stage.world.is_under_way(&stage.world_key(run, call))
+}
+
+pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+    let mut events = Vec::new();
+    for (call, step) in calls(stage, run) {
+        let reports = true_reports(stage, position, (run.id, call), Kind::ReportApplied, Kind::ReportFailed);
+        if reports.iter().any(|report| report.kind == Kind::ReportFailed) {
+            events.push(Kind::ReportFailedUntimed.of(position).at(call));
+        }
+        events.extend(reports);
+        if can_go_missing(stage, runs, run, call, step) {
+            events.push(Kind::ReportMissing.of(position).at(call));
+        }
+    }
+    events
+}
+
+/// The events that need no worker to notice them, so that it is enough to play them between commits.
+pub(super) fn discrepancies(stage: &Stage, runs: &Runs, position: usize, run: &Stored) -> Vec<Event> {
+    let mut events = Vec::new();
+    for (call, step) in calls(stage, run).filter(|(call, step)| can_go_missing(stage, runs, run, *call, step)) {
+        let other = step.output().and_then(another).map(|_| Kind::ReportOtherOutput);
+        // A second dispute counts as a repetition of the first, so only a report can bring a second loss to light.
+        let was_lost = stage.record().provider.get(&(run.id, call)).is_some_and(|requests| requests.losses > 0);
+        let kinds = (!was_lost).then_some(Kind::Dispute).into_iter().chain([Kind::DisputeAndReport]).chain(other);
+        events.extend(kinds.map(|kind| kind.of(position).at(call)));
+    }
+    events
+}
+
+/// An output of the same type with one value changed, as a second effect under the same key would have it.
+fn another(output: &Payload) -> Option<Payload> {
+    fn change(value: &mut Value) -> bool {
+        match value {
+            Value::Number(number) => number.as_u64().map(|whole| *number = (whole ^ 1).into()).is_some(),
+            Value::String(text) => {
+                // Digits only: any other text may be the name of a variant.
+                let digit = text.rfind(|character: char| character.is_ascii_digit());
+                let other = |at: usize| if &text[at..=at] == "1" { "2" } else { "1" };
+                digit.map(|at| (at, other(at))).map(|(at, other)| text.replace_range(at..=at, other)).is_some()
+            }
+            Value::Array(values) => values.iter_mut().any(change),
+            Value::Object(fields) => fields.values_mut().any(change),
+            Value::Null | Value::Bool(_) => false,
+        }
+    }
+    let mut value: Value = output.read().ok()?;
+    change(&mut value).then(|| Payload::written(&value).ok())?
+}
+
+pub(super) async fn perform(stage: &Stage, run: &Stored, event: Event) -> Result<(), ClientError> {
+    let call = (run.id, event.call());
+    let confirmed = run.step(call.1).and_then(StepState::output);
+    match event.kind {
+        Kind::ReportApplied | Kind::SettleApplied => {
+            let applied = stage.record().provider.get(&call).and_then(|requests| requests.applied.clone());
+            let Some((at, output)) = applied else { return Ok(()) };
+            // The step's own code may give another output each time, where a provider would repeat the first.
+            let output = confirmed.cloned().unwrap_or(output);
+            report_once_more(stage, run, call.1, None, Some(output), at).await
+        }
+        Kind::ReportFailed | Kind::SettleFailed => {
+            let failed = stage.record().provider.get(&call).and_then(|known| known.failed.get(event.number()).copied());
+            let Some(at) = failed else { return Ok(()) };
+            report_once_more(stage, run, call.1, Some(event.number()), None, at).await
+        }
+        Kind::ReportFailedUntimed => {
+            stage.record().ambiguous.insert(call);
+            report(stage, run, call.1, None, None).await.map(drop)
+        }
+        Kind::ReportOtherOutput => {
+            report(stage, run, call.1, confirmed.and_then(another), Some(stage.now())).await?;
+            let mut record = stage.record();
+            record.ambiguous.insert(call);
+            record.needs_review.push((call, "the provider reported it with another output than the journal's"));
+            Ok(())
+        }
+        _ => lose(stage, run, call.1, event.kind).await,
+    }
+}
+
+/// A provider knows a key only in the form in which the step sent it.
+fn key_as_sent(stage: &Stage, run: &Stored, call: CallNumber) -> String {
+    let form = stage.world.form_of(&stage.world_key(run, call));
+    KeyTarget::effect(run.id, call).key_in(&effect_key(run, call), form)
+}
+
+async fn lose(stage: &Stage, run: &Stored, call: CallNumber, kind: Kind) -> Result<(), ClientError> {
+    stage.world.lose(&stage.world_key(run, call));
+    let at = {
+        let mut record = stage.record();
+        let losses = &mut record.provider.entry((run.id, call)).or_default().losses;
+        *losses += 1;
+        // A further loss comes after the last review was settled, even if virtual time has not moved since.
+        stage.now().plus(Duration::from_micros(*losses - 1))
+    };
+    let person = stage.person();
+    if kind != Kind::ReportMissing
+        && let Some(effect) = person.effect(&key_as_sent(stage, run, call)).await?
+    {
+        person.dispute(&effect, Discrepancy::OnlyHere, "the statement has no such line", "simulated").await?;
+    }
+    if kind != Kind::Dispute {
+        report(stage, run, call, None, Some(at)).await?;
+    }
+    let mut record = stage.record();
+    record.missing.insert((run.id, call));
+    if kind == Kind::Dispute {
+        record.only_disputed.insert((run.id, call));
+    } else {
+        record.only_disputed.remove(&(run.id, call));
+    }
+    record.needs_review.push(((run.id, call), "the provider does not have its effect"));
+    Ok(())
+}
+
+/// Passes on a true report, and checks that one which is new and said to settle a doubt reaches the run.
+async fn report_once_more(
+    stage: &Stage,
+    run: &Stored,
+    call: CallNumber,
+    failure: Option<usize>,
+    output: Option<Payload>,
+    at: Timestamp,
+) -> Result<(), ClientError> {
+    let is_new = stage.record().provider.entry((run.id, call)).or_default().reported.insert(failure);
+    let is_ambiguous = stage.record().ambiguous.contains(&(run.id, call));
+    let reported = report(stage, run, call, output, Some(at)).await?;
+    let is_dropped = stage.inbox_last(run.id).await == run.row.inbox_last;
+    stage.record().provider.entry((run.id, call)).or_default().has_settled |= !is_dropped;
+    if is_new && !is_ambiguous && is_dropped && matches!(reported, Reported::Settles { .. }) {
+        let step = run.step(call).map_or("", |step| &step.step);
+        stage.director.fault(format!("a new report about `{step}` ({call}) was accepted, and dropped as a duplicate"));
+    }
+    Ok(())
+}
+
+async fn report(
+    stage: &Stage,
+    run: &Stored,
+    call: CallNumber,
+    output: Option<Payload>,
+    at: Option<Timestamp>,
+) -> Result<Reported, ClientError> {
+    let step = stage.contract(run, call).map_or("", |contract| contract.name);
+    // Each event of a provider has an ID of its own, and a repetition has the same.
+    let id = format!("event {}", at.map_or(0, |at| at.0));
+    let report = Report::of(step, key_as_sent(stage, run, call), output).evidence(id);
+    let report = match at {
+        Some(at) => report.at(at),
+        None => report,
+    };
+    stage.operator("provider", ActorKind::Key).report(report).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn another_output_keeps_the_type_or_does_not_exist() {
+        let other = |json: &str| another(&Payload::from_bytes(json.as_bytes())).map(|output| output.text());
+        assert_eq!(other("255").as_deref(), Some("254"));
+        assert_eq!(other(r#"{"id":"ch_1","state":"Paid"}"#).as_deref(), Some(r#"{"id":"ch_2","state":"Paid"}"#));
+        assert_eq!([other("null"), other(r#""Paid""#)], [None, None]);
+    }
+}

@@ -1,0 +1,116 @@
+//! A truthful person decides reviews: marks say what the world has, and every other decision that the review offers is
+//! tried.
+
+use super::{pauses, reports};
+use crate::choice::Choice;
+use crate::event::Kind;
+use crate::invariants::approvals;
+use crate::record::Topic;
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_engine::ClientError;
+use saga_model::journal::{Action, Decision, Discrepancy, Reason, SET_ASIDE};
+use saga_model::run::{CallNumber, RunId};
+use saga_operator::Answer;
+use saga_store::ReviewRow;
+
+/// The first review that nobody has responded to, with the possible responses.
+pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Option<(RunId, String, Vec<Choice>)> {
+    let (position, run, review) = runs.iter().enumerate().find_map(|(position, run)| {
+        let is_ready = |review: &&ReviewRow| {
+            // Nobody can know the truth about a request that has not arrived.
+            let is_under_way = review.call.is_some_and(|call| stage.world.is_under_way(&stage.world_key(run, call)));
+            (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != SET_ASIDE)
+                && (review.requested.is_none() && !is_under_way)
+                && !stage.record().handled.contains(&(run.id, Topic::Review(review.review)))
+        };
+        Some((position, run, reviews.iter().filter(is_ready).min_by_key(|review| review.review)?))
+    })?;
+    stage.record().handled.insert((run.id, Topic::Review(review.review)));
+    let mut events = Vec::new();
+    if review.reason == Reason::Discrepancy {
+        events.extend(review.call.map(|call| Kind::Correct.of(position).at(call)));
+        let root = runs.root(run.id);
+        events.extend(runs.by_id(root).filter(|root| root.is_open()).map(|_| Kind::Cancel.of(runs.position(root))));
+    } else {
+        let kinds = [Kind::Mark, Kind::Retry, Kind::Verify, Kind::Compensate, Kind::Abandon];
+        let is_possible = |kind: &Kind| decision(stage, run, review, *kind).is_some();
+        events.extend(kinds.into_iter().filter(is_possible).map(|kind| kind.of(position)));
+        if let Some(call) = review.call.filter(|call| run.step(*call).is_some_and(|step| step.key.is_none())) {
+            let call = (run.id, call);
+            events.extend(reports::true_reports(stage, position, call, Kind::SettleApplied, Kind::SettleFailed));
+        }
+    }
+    let mut options: Vec<Choice> = [Choice::Nothing].into_iter().chain(events.into_iter().map(Choice::Event)).collect();
+    // This review holds nothing up, so left open it would only double all states that follow.
+    if review.last.code.as_deref() == Some(Discrepancy::AmountDiffers.name()) {
+        options.rotate_left(1);
+        options.truncate(if stage.director.is_searching() { 1 } else { options.len() });
+    }
+    let about = review.step.as_ref().map(|step| format!(" of {step}")).unwrap_or_default();
+    Some((run.id, format!("a review is open: {}{about}", review.reason.name()), options))
+}
+
+/// The decision of this kind, if the review offers it.
+fn decision(stage: &Stage, run: &Stored, review: &ReviewRow, kind: Kind) -> Option<Decision> {
+    let decision = match kind {
+        Kind::Retry => Decision::Retry,
+        Kind::Verify => Decision::Verify,
+        Kind::Compensate => Decision::Compensate,
+        Kind::Abandon => Decision::Abandon,
+        _ => {
+            // No single mark is true of an abandoned child.
+            let call = review.call.filter(|call| stage.contract(run, *call).is_some())?;
+            if review.actions.contains(&Action::MarkUndone) {
+                Decision::MarkUndone
+            } else if stage.has_effect(run, call) {
+                let (_, output) = stage.record().provider.get(&(run.id, call))?.applied.clone()?;
+                Decision::MarkApplied { output }
+            } else {
+                Decision::MarkNotApplied
+            }
+        }
+    };
+    review.actions.contains(&decision.action()).then_some(decision)
+}
+
+/// Decides the review that stops the run.
+pub(super) async fn decide(stage: &Stage, runs: &Runs, run: &Stored, kind: Kind) -> Result<(), ClientError> {
+    let number = run.open_review().map(|review| review.number);
+    let reviews = stage.open_reviews().await;
+    let Some(review) = reviews.iter().find(|review| review.run == run.id && Some(review.review) == number) else {
+        return Ok(());
+    };
+    let Some(decision) = decision(stage, run, review, kind) else { return Ok(()) };
+    if let (Decision::MarkUndone, Some(call)) = (&decision, review.call) {
+        stage.world.revert_any_form(&stage.world_key(run, call));
+    }
+    let answer = stage.person().decide(run.id, review.review, decision, "simulated", None).await?;
+    if kind == Kind::Abandon && matches!(answer, Answer::Done { .. }) {
+        approvals::done_by_one_person(stage, runs, run, &|_| true, "abandoned");
+    }
+    approve(stage, review, answer).await
+}
+
+/// Has a second person agree, if the answer asks for one.
+pub(super) async fn approve(stage: &Stage, review: &ReviewRow, answer: Answer) -> Result<(), ClientError> {
+    if let Answer::Proposed { at } = answer {
+        stage.second_person().approve(review.run, review.review, at, "simulated", None).await?;
+    }
+    Ok(())
+}
+
+/// Has the provider restore a missing effect, settles the discrepancies of the call, and resumes what they have paused.
+pub(super) async fn correct(stage: &Stage, runs: &Runs, run: &Stored, call: CallNumber) -> Result<(), ClientError> {
+    if stage.record().missing.remove(&(run.id, call)) {
+        stage.world.restore(&stage.world_key(run, call));
+    }
+    for review in stage.open_reviews().await {
+        if (review.run, review.call, review.reason) == (run.id, Some(call), Reason::Discrepancy) {
+            let answer = stage.person().decide(run.id, review.review, Decision::MarkUndone, "simulated", None).await?;
+            approve(stage, &review, answer).await?;
+        }
+    }
+    stage.record().excuse_until(stage.now());
+    pauses::resume_all(stage, runs).await.map(drop)
+}

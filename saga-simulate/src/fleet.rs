@@ -1,0 +1,120 @@
+//! The workers of one schedule. A worker that dies, stands still or stops is followed by another, and the newest one
+//! starts the run.
+
+use super::fault_injector::FaultInjector;
+use super::record::Generation;
+use super::setup::Setup;
+use super::stage::Stage;
+use super::store::SimulatedStore;
+use super::world::KEY;
+use saga_engine::authoring::table::AnyStep;
+use saga_engine::{CreateResult, Engine, EngineBuilder, Settings};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+
+pub(crate) struct Fleet<'a> {
+    stage: Arc<Stage>,
+    setup: &'a Setup,
+    /// The worker with the number 1 first.
+    workers: Vec<(Arc<Engine<()>>, Generation)>,
+    starting: Option<JoinHandle<bool>>,
+    /// Whether the run has been in the store. It may be archived since.
+    has_started: bool,
+}
+
+impl<'a> Fleet<'a> {
+    pub(crate) fn new(stage: Arc<Stage>, setup: &'a Setup) -> Fleet<'a> {
+        Fleet { stage, setup, workers: Vec::new(), starting: None, has_started: false }
+    }
+
+    pub(crate) fn has_started(&self) -> bool {
+        self.has_started
+    }
+
+    /// Has the workers look for due runs.
+    pub(crate) fn poke(&self) {
+        self.workers.iter().for_each(|(worker, _)| worker.poke());
+    }
+
+    fn of(&self, generation: Generation) -> impl Iterator<Item = (u32, &Arc<Engine<()>>)> {
+        let numbered = (1..).zip(&self.workers).filter(move |(_, (_, known))| *known == generation);
+        numbered.map(|(number, (worker, _))| (number, worker))
+    }
+
+    /// Makes sure that a worker could take the run up, and that the run is being started.
+    pub(crate) async fn staff(&mut self) -> Result<(), String> {
+        let stage = self.stage.clone();
+        while let Some((number, until)) = stage.director.take_disconnected() {
+            tokio::time::sleep_until(until).await;
+            self.workers[number as usize - 1].0.renew_now();
+        }
+        let (stopping, generations) = {
+            let mut record = stage.record();
+            (record.stopping.take(), record.rollout.generations())
+        };
+        for (number, worker) in stopping.into_iter().flat_map(|generation| self.of(generation)) {
+            if stage.director.is_well(number) {
+                worker.stop(Duration::from_secs(1)).await;
+                stage.director.retire(number);
+            }
+        }
+        for &generation in generations {
+            if self.of(generation).last().is_none_or(|(number, _)| !stage.director.is_well(number)) {
+                self.hire(generation).await?;
+                self.starting = None;
+            }
+        }
+        let is_starting = self.starting.as_ref().is_some_and(|starting| !starting.is_finished());
+        let Some((worker, generation)) = self.workers.last().cloned() else { return Ok(()) };
+        #[cfg(feature = "schedules")]
+        if stage.is_scheduled {
+            self.has_started = self.has_started || !stage.family().await.is_empty();
+            if !is_starting {
+                self.starting = Some(tokio::spawn(async move { worker.start_scheduled().await }));
+            }
+            return Ok(());
+        }
+        self.has_started = self.has_started || stage.store.find("", KEY).await.ok().flatten().is_some();
+        if !self.has_started && !is_starting {
+            let beginning = stage.cast.beginning(generation, stage.now(), None);
+            let beginning = beginning.map_err(|error| format!("the saga cannot be started: {error}"))?;
+            self.starting = Some(tokio::spawn(async move {
+                let started = worker.begin(beginning).await;
+                stage.director.happened.notify_one();
+                matches!(started, Ok(CreateResult::Created | CreateResult::Existing(_)))
+            }));
+        }
+        Ok(())
+    }
+
+    async fn hire(&mut self, generation: Generation) -> Result<(), String> {
+        let (stage, worker) = (&self.stage, u32::try_from(self.workers.len() + 1).unwrap_or(u32::MAX));
+        let store = Arc::new(SimulatedStore { stage: stage.clone(), worker, generation });
+        let mut settings = Settings::default();
+        settings.name = format!("worker-{worker}");
+        settings.lease = self.setup.lease;
+        settings.renew = self.setup.lease / 2;
+        settings.poll = Duration::from_secs(3_600);
+        // With events, a run that waits for a slot would count as late.
+        settings.concurrency = if stage.has_events { 256 } else { 4 };
+        settings.missing_after = Duration::from_secs(86_400);
+        let injector = |step: Arc<dyn AnyStep>| -> Arc<dyn AnyStep> {
+            let declared = self.setup.declared.get(step.contract().name).cloned();
+            Arc::new(FaultInjector { step, stage: stage.clone(), worker, generation, declared })
+        };
+        let builder = stage.cast.worker(worker, generation, store, &stage.world, &injector).settings(settings);
+        let builder = stage.seal.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
+        let engine = builder.simulating_events(stage.has_events).start().await;
+        let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
+        if stage.has_events {
+            let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
+            saga_engine::registry::describe(&*stage.store, described.clone())
+                .await
+                .map_err(|error| error.to_string())?;
+        }
+        stage.add_worker(&engine);
+        self.workers.push((engine, generation));
+        Ok(())
+    }
+}

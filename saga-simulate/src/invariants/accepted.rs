@@ -1,0 +1,70 @@
+//! Nothing that was accepted is dropped without a trace: each action is taken up, and each request gets its answer or
+//! `Unanswered`.
+
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_engine::codec;
+use saga_model::decide::{Command, State};
+use saga_model::definition::{ANSWERS, NodeKind};
+use saga_model::journal::Entry;
+use saga_model::run::CallNumber;
+use std::time::Duration;
+
+/// The inbox items that the run's waits have received, each with its wait.
+async fn received(stage: &Stage, run: &Stored) -> Vec<(u64, CallNumber)> {
+    let received = |entry| match entry {
+        Entry::SignalReceived { call, signal, .. } => Some((signal, call)),
+        _ => None,
+    };
+    stage.entries(run.id, 0).await.into_iter().filter_map(received).collect()
+}
+
+/// Marks the messages whose waits a rewind has undone.
+pub(super) async fn note_dropped_messages(stage: &Stage, run: &Stored) {
+    let received = received(stage, run).await;
+    for sent in stage.record().messages.iter_mut().filter(|sent| sent.run == run.id) {
+        sent.is_dropped |= received.iter().any(|(item, call)| *item == sent.item && run.is_rewound(*call));
+    }
+}
+
+pub(super) async fn check_requests(stage: &Stage, runs: &Runs) -> Option<String> {
+    let answers = |run: &&Stored| {
+        let nodes = stage.declarations(run).map_or(&[][..], |declared| declared.definition.nodes);
+        !stage.is_archived(run.id) && nodes.iter().any(|node| node.kind == NodeKind::Value(ANSWERS))
+    };
+    for run in runs.iter().filter(answers) {
+        for (item, call) in received(stage, run).await {
+            let can_be_answered = run.is_forward() && run.held.is_none() && !run.has_lost(call);
+            let handle = stage.operators.client.untyped_run(stage.declarations(run)?.definition, run.id);
+            let answer = async { handle.await?.answer_of("a request", run.id, item, false).await };
+            let asking = tokio::time::timeout(Duration::ZERO, answer);
+            if !can_be_answered && asking.await.is_err() {
+                return Some(format!(
+                    "a request that `{}` received in call {call} gets neither its answer nor `Unanswered`",
+                    run.saga
+                ));
+            }
+        }
+    }
+    None
+}
+
+pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> {
+    let accepted = stage.record().accepted.clone();
+    for (id, item, event) in accepted {
+        let run = runs.by_id(id)?;
+        let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
+        // A message that arrived during the action is not part of it, and may never be awaited.
+        let is_action = |stored| {
+            codec::item(stored, &stage.seal).is_ok_and(|item| {
+                item.is_directive() || !matches!(item.command, Command::Signal { .. } | Command::ChildReported { .. })
+            })
+        };
+        let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;
+        let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));
+        if is_unread && !may_wait {
+            return Some(format!("`{event}` was accepted, and `{}` never took it up", run.saga));
+        }
+    }
+    None
+}

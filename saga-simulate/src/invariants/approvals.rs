@@ -1,0 +1,25 @@
+//! One person alone never takes back or gives up an effect that needs two, wherever in the family its step is.
+
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_model::run::CallNumber;
+
+/// Checks an action that one person has carried out on the chosen calls of a run.
+pub(crate) fn done_by_one_person(
+    stage: &Stage,
+    runs: &Runs,
+    run: &Stored,
+    is_chosen: &dyn Fn(CallNumber) -> bool,
+    action: &str,
+) {
+    let needs_two = runs.calls_below(run.id, is_chosen).into_iter().find_map(|(owner, call)| {
+        let contract = stage.contract(owner, call).filter(|contract| contract.two_people)?;
+        let threshold = stage.declarations(owner)?.two_people_above.get(contract.name).copied();
+        let is_small = owner.amount(call).zip(threshold).is_some_and(|(amount, above)| amount.units <= above);
+        let stands = owner.step(call).is_some_and(|step| step.output().is_some() && step.is_unsettled());
+        (stands && !is_small && stage.has_effect(owner, call)).then_some(contract.name)
+    });
+    if let Some(step) = needs_two {
+        stage.director.fault(format!("one person has {action} `{}`, although `{step}` needs two", run.saga));
+    }
+}

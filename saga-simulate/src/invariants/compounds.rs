@@ -1,0 +1,44 @@
+//! A run that completes keeps no compensable effect of a part, or of branches, that failed. Unlike the other invariants,
+//! this one is checked in every exploration.
+
+use crate::runs::Runs;
+use crate::stage::Stage;
+use saga_model::decide::{BodyState, Next, answered};
+use saga_model::journal::{End, Run};
+use saga_model::run::CallNumber;
+
+pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
+    runs.iter().filter(|run| matches!(run.ended(), Some(End::Completed { .. }))).find_map(|run| {
+        let definition = stage.declarations(run)?.definition;
+        let is_there = |call: CallNumber| {
+            let step = run.step(call).filter(|step| step.output().is_some())?;
+            (step.undone.is_none() && step.consumed_by.is_none() && !run.has_lost(call)).then_some(step)
+        };
+        let mut left = calls_of_failures(stage, run).into_iter().filter_map(|call| Some((call, is_there(call)?)));
+        let (call, step) = left.find(|(_, step)| definition.step(&step.step).is_some_and(|step| step.is_compensable()))?;
+        let mut later = run.steps().filter(|(other, _)| *other > call && is_there(*other).is_some());
+        let again = later.find(|(_, other)| other.step == step.step && other.inputs.same_value(&step.inputs));
+        let harm = match again {
+            Some((again, _)) => format!("it took effect again as call {again}"),
+            None => "the run completed and kept it".to_owned(),
+        };
+        Some(format!(
+            "`{}` ({call}) completed in a part or in branches that then failed, and {harm}: wrap them in `undo_on_error!`; \
+             if the effect is meant to stay, add `allow(half_done)` to the saga or part",
+            step.step
+        ))
+    })
+}
+
+/// The journal does not say where a part begins, so the body is replayed.
+fn calls_of_failures(stage: &Stage, run: &Run) -> Vec<CallNumber> {
+    let Some(build) = stage.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
+    let mut body = build(run.id, run.inputs.clone());
+    body.recall(run);
+    while let BodyState::Asks(requests) = body.poll()
+        && let Some(Next::Answer(call, answer)) = answered(run, &requests)
+    {
+        body.answer(call, answer);
+    }
+    body.calls_of_failures()
+}

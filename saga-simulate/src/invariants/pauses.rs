@@ -1,0 +1,59 @@
+//! A paused run and its descendants send no step, a paused saga starts nothing that had to wait, and a cancel or the
+//! deadline ends a pause.
+
+use super::commit::{Commit, TOLERANCE};
+use crate::record::Pause;
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+use saga_model::journal::PauseCause;
+
+pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+    let (call, step) = commit.sends(run).next()?;
+    let (record, now) = (stage.record(), stage.now());
+    let is_ending = |run: &Stored| {
+        run.row.cancel_requested || run.cause.is_some() || run.deadline.is_some_and(|deadline| deadline <= now)
+    };
+    let holds = |pause: &&Pause| {
+        let is_known = pause.is_effective || pause.run == run.id && commit.previous.is_some();
+        is_known && runs.is_within(run.id, pause.run) && !runs.lineage(run.id).any(is_ending)
+    };
+    if let Some(pause) = record.pauses.iter().find(holds) {
+        let who = if pause.run == run.id { "its run" } else { "an ancestor of its run" };
+        return Some(format!("`{}` ({call}) is sent while {who} is paused", step.step));
+    }
+    let pause = record.saga_pause.as_ref().filter(|pause| pause.definition == run.row.definition)?;
+    // A worker that stood still when the pause began has not heard of it.
+    if record.excused_until > Some(pause.since) && stage.director.has_frozen_a_worker() {
+        return None;
+    }
+    // A run that a worker has already goes on until it waits.
+    let since = [commit.previous, Some(pause.since), record.excused_until].into_iter().flatten().max()?;
+    (commit.was_ready_to_send(call) && now.since(since) > TOLERANCE)
+        .then(|| format!("`{}` ({call}) has waited, and is sent while its saga is paused", step.step))
+}
+
+/// Notes that the workers have taken up all pauses, and forgets those that are over.
+pub(super) fn note_settled(stage: &Stage, runs: &Runs) {
+    let mut record = stage.record();
+    let before = record.pauses.len();
+    // An unwind that begins ends the pause: a cancel, the parent or the deadline has asked for it.
+    let is_over = |run: &Stored| !run.is_open() || run.cause.is_some() && run.paused().is_none();
+    record.pauses.retain(|pause| !runs.by_id(pause.run).is_some_and(is_over));
+    record.pauses.iter_mut().for_each(|pause| pause.is_effective = true);
+    if record.pauses.len() < before {
+        record.excuse_until(stage.now());
+    }
+}
+
+pub(super) fn check_ends(stage: &Stage, runs: &Runs) -> Option<String> {
+    stage.record().pauses.iter().find_map(|pause| {
+        // A run that is still due waits for a worker that has its version.
+        let run = runs.by_id(pause.run).filter(|run| run.open_review().is_none() && run.row.due.is_none())?;
+        // Its own pause may be over, and a later one of a relative hold it.
+        let is_own = |cause| matches!(cause, PauseCause::Operator { run, .. } if run == pause.run);
+        run.active_pauses().find(|active| is_own(active.cause))?;
+        let has_a_deadline = !run.past_pivot() && run.held.is_none() && run.deadline.is_some_and(|at| at > pause.since);
+        let cause = if pause.is_cancelled { Some("a cancel") } else { has_a_deadline.then_some("its deadline") };
+        cause.map(|cause| format!("{cause} does not end the pause of `{}`", run.saga))
+    })
+}

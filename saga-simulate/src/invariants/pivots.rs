@@ -1,0 +1,26 @@
+//! No step is sent on evidence that is undone, and no pivot while an effect that its family relies on is reported
+//! missing.
+
+use super::commit::Commit;
+use crate::record::Call;
+use crate::runs::{Runs, Stored};
+use crate::stage::Stage;
+
+pub(super) fn check(stage: &Stage, runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+    commit.sends(run).find_map(|(call, step)| {
+        let mut evidence = step.needs.iter().chain(&step.consumes).filter_map(|call| run.step(*call));
+        if let Some(undone) = evidence.find(|evidence| evidence.undone.is_some()) {
+            return Some(format!(
+                "`{}` ({call}) is sent on the evidence of `{}`, which is undone",
+                step.step, undone.step
+            ));
+        }
+        let record = stage.record();
+        let is_relied_on =
+            |(owner, call): &&Call| runs.family(*owner) == runs.family(run.id) && runs.relies_on(*owner, *call);
+        let &(owner, missing) =
+            record.missing.difference(&record.only_disputed).filter(|_| step.pivot).find(is_relied_on)?;
+        let missing = &runs.by_id(owner)?.step(missing)?.step;
+        Some(format!("the pivot `{}` ({call}) is sent while the effect of `{missing}` is reported missing", step.step))
+    })
+}

@@ -1,0 +1,65 @@
+//! No effect repeats unless the operator's preview said so, the shown state follows a rewind, and a branch that loses a
+//! race leaves no detached run.
+
+use super::commit::Commit;
+use crate::runs::{Runs, Stored, detached_by};
+use crate::stage::Stage;
+use saga_model::journal::Entry;
+use saga_model::run::CallNumber;
+use saga_operator::WayBack;
+
+/// The saga of a detached run that one of these calls has started, itself or through a child.
+fn detached<'a>(runs: &'a Runs, run: &Stored, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
+    runs.calls_below(run.id, is_chosen).into_iter().find_map(|(run, call)| Some(detached_by(run, call)?.0))
+}
+
+pub(super) fn check_starts(runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+    let saga = commit.has("went_back").then(|| detached(runs, run, &|call| run.is_rewound(call)))??;
+    Some(format!("a rewind passes over the detached start of `{saga}`, which would be started twice"))
+}
+
+pub(super) fn check_races(runs: &Runs) -> Option<String> {
+    runs.iter().find_map(|run| {
+        let saga = detached(runs, run, &|call| run.has_lost(call))?;
+        Some(format!("calls of `{}` that no longer count have left a detached run of `{saga}`", run.saga))
+    })
+}
+
+/// Whether the preview names the step among the effects that it is about.
+fn announces(preview: &WayBack, step: &str) -> bool {
+    preview.plan.iter().any(|planned| planned.step == step)
+}
+
+pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
+    let has_rewound = |run: &&Stored| !run.withdrawn().is_empty() && !run.is_going_back() && run.cause.is_none();
+    for run in runs.iter().filter(has_rewound).filter(|run| !stage.is_archived(run.id)) {
+        for (owner, call) in runs.calls_below(run.id, &|call| run.is_rewound(call)) {
+            let Some(contract) = stage.contract(owner, call).filter(|_| stage.has_effect(owner, call)) else {
+                continue;
+            };
+            let is_announced = stage.record().rewinds.iter().any(|preview| announces(preview, contract.name));
+            let is_consumed = owner.step(call).is_some_and(|step| step.consumed_by.is_some());
+            // An effect that was sent between the preview and the rewind, or whose outcome is unknown, cannot be in the
+            // preview.
+            let is_confirmed = owner.step(call).is_some_and(|step| step.output().is_some());
+            let is_abandoned = runs.lineage(owner.id).any(|run| run.row.state == saga_model::decide::State::Abandoned);
+            if is_confirmed && !is_announced && !is_consumed && !is_abandoned {
+                return Some(format!(
+                    "`{}` stays and is repeated by a rewind whose preview does not say so",
+                    contract.name
+                ));
+            }
+        }
+        let shown = stage.entries(run.id, 0).await.into_iter().rev().find_map(|entry| match entry {
+            Entry::StateShown { call, state } if !run.is_rewound(call) => Some(state),
+            _ => None,
+        });
+        // Without a state of its own, a later turn shows that of the turn before.
+        let is_inherited = shown.is_none() && run.turn > 1;
+        if !is_inherited && run.shown.as_deref().map(|state| state.bytes()) != shown.as_ref().map(|state| state.bytes())
+        {
+            return Some(format!("`{}` shows a state from the calls that a rewind has undone", run.saga));
+        }
+    }
+    None
+}

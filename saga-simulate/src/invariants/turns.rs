@@ -1,0 +1,13 @@
+//! An endless saga can be found by its labels at every moment, also between two turns.
+
+use super::commit::Commit;
+use crate::runs::{Runs, Stored};
+
+pub(super) fn check(runs: &Runs, run: &Stored, commit: &Commit) -> Option<String> {
+    let had_labels = !runs.by_id(run.previous_turn?)?.labels.is_empty();
+    // A new version may add labels to a run that an old worker has stored.
+    let has_only_these = run.labels.len() == commit.entries.iter().filter(|(kind, _)| *kind == "labelled").count();
+    (had_labels && commit.has("labelled") && has_only_these).then(|| {
+        format!("turn {} of `{}` was stored without its labels, and could not be found by them", run.turn, run.saga)
+    })
+}

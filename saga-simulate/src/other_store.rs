@@ -1,0 +1,192 @@
+//! Lets a schedule play on a database.
+//!
+//! Virtual time passes whenever the simulator's runtime is idle, and the places of a schedule are numbered in the order
+//! in which they come. So the database must seem to answer at once, as the memory store does: each request sets the
+//! database's clock, runs on another runtime, and blocks the simulator's thread until it is answered.
+
+use saga_model::decide::State;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
+use saga_store::{
+    Append, BatchRow, Change, Claim, Claimed, Clock, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
+    MachineRow, ManualClock, NewRun, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
+    Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleRow, ScheduleStore, ScheduleWrite,
+    SetAside, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
+};
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Handle;
+use uuid::Uuid;
+
+type Open = Box<dyn Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync>;
+
+/// How a test makes its stores.
+pub(crate) struct OtherStore {
+    pub(crate) runtime: Handle,
+    pub(crate) open: Open,
+}
+
+impl OtherStore {
+    /// An empty store that follows this clock.
+    pub(crate) fn open(&self, time: VirtualClock) -> Result<Arc<dyn OperatorStore>, StoreError> {
+        let clock = ManualClock::at(time.reading());
+        let store = wait_for(&self.runtime, (self.open)(clock.clone()))?;
+        Ok(Arc::new(Blocking { store: Some(store), runtime: self.runtime.clone(), time, clock }))
+    }
+}
+
+fn wait_for<T: Send + 'static>(
+    runtime: &Handle,
+    request: impl Future<Output = Result<T, StoreError>> + Send + 'static,
+) -> Result<T, StoreError> {
+    let (sender, mut answer) = tokio::sync::oneshot::channel();
+    run_to_end(runtime, Box::pin(async move { drop(sender.send(request.await)) }));
+    answer
+        .try_recv()
+        .map_err(|_| StoreError::Unavailable("the store panicked, or its runtime has stopped".to_owned()))?
+}
+
+/// Blocks until the task has ended or is dropped. Not generic, so that the task and the channel are compiled once.
+fn run_to_end(runtime: &Handle, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
+    let (is_running, ended) = std::sync::mpsc::channel::<Infallible>();
+    runtime.spawn(async move {
+        task.await;
+        drop(is_running);
+    });
+    let Err(_disconnected) = ended.recv();
+}
+
+struct Blocking {
+    /// `None` only while this is dropped.
+    store: Option<Arc<dyn OperatorStore>>,
+    runtime: Handle,
+    time: VirtualClock,
+    clock: ManualClock,
+}
+
+impl Blocking {
+    fn call<T: Send + 'static, F: Future<Output = Result<T, StoreError>> + Send + 'static>(
+        &self,
+        request: impl FnOnce(Arc<dyn OperatorStore>) -> F,
+    ) -> StoreFuture<'_, T> {
+        self.clock.set(self.time.reading());
+        let store = self.store.clone().ok_or_else(|| lacks("connection"));
+        Box::pin(std::future::ready(store.and_then(|store| wait_for(&self.runtime, request(store)))))
+    }
+}
+
+impl Drop for Blocking {
+    fn drop(&mut self) {
+        // A pool closes its connections on the runtime that drops it.
+        let store = self.store.take();
+        self.runtime.spawn(async move { drop(store) });
+    }
+}
+
+fn lacks(part: &str) -> StoreError {
+    StoreError::Unavailable(format!("the store has no {part}"))
+}
+
+/// Passes requests on. The first form is for a part of the store, named in brackets, and for arguments that the store
+/// borrows.
+macro_rules! blocking {
+    ($([$part:ident])? $name:ident($($argument:ident: $type:ty),*) -> $answer:ty, $passed:tt) => {
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+            $(let $argument = $argument.to_owned();)*
+            self.call(move |store| async move {
+                $(let store = store.$part().ok_or_else(|| lacks(stringify!($part)))?;)?
+                store.$name $passed.await
+            })
+        }
+    };
+    ($($name:ident($($argument:ident: $type:ty),*) -> $answer:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+            self.call(move |store| async move { store.$name($($argument),*).await })
+        }
+    )*};
+}
+
+impl Store for Blocking {
+    blocking! {
+        now() -> Timestamp;
+        commit(writes: Vec<Write>) -> Vec<Result<Written, Refused>>;
+        begin_again(append: Append, next: NewRun) -> Result<Written, Refused>;
+        journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
+        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
+        run(run: RunId) -> Option<RunRow>;
+        ended(runs: Vec<RunId>) -> Vec<RunId>;
+        runs_matching(pattern: saga_store::RunIdPattern) -> Vec<RunId>;
+        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
+        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
+        notices(wait: Duration, limit: u32) -> Vec<Notice>;
+        quarantine(aside: SetAside, retry_in: Duration) -> Result<(), Refused>;
+        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
+        quarantined(page: Page) -> Vec<Quarantined>;
+        describe(machines: Vec<(DefinitionRow, String)>) -> ();
+        paused() -> Vec<PausedRow>;
+        workers() -> Vec<WorkerRow>;
+        health() -> Health;
+    }
+    blocking!(renew(worker: &WorkerId, lease: Duration) -> Vec<Lease>, (&worker, lease));
+    blocking!(find(tenant: &str, key: &str) -> Option<RunRow>, (&tenant, &key));
+    blocking!(notified(notice: &Notice) -> (), (&notice));
+    blocking!(enroll(worker: &WorkerId, sagas: Vec<DefinitionRow>, lease: Duration) -> Vec<u64>, (&worker, sagas, lease));
+    blocking!(leave(worker: &WorkerId) -> (), (&worker));
+    blocking!(described(definition: &DefinitionRow) -> Option<String>, (&definition));
+
+    fn claim(&self, claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        self.call(move |store| async move {
+            let mut claimed = store.claim(claim).await?;
+            // The contract leaves the order open among runs that are due at one instant.
+            claimed.sort_by_key(|claimed| (claimed.due, claimed.row.run));
+            Ok(claimed)
+        })
+    }
+
+    fn schedules(&self) -> Option<&dyn ScheduleStore> {
+        Some(self)
+    }
+
+    fn deduplication(&self) -> Option<&dyn DeduplicationStore> {
+        Some(self)
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
+    }
+}
+
+impl OperatorStore for Blocking {
+    blocking! {
+        act(change: Change, record: AuditRecord) -> Result<Changed, Refused>;
+        audit(filter: AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry>;
+        count(filter: RunFilter) -> Vec<(State, u64)>;
+        questions(filter: QuestionFilter, page: Page) -> Vec<QuestionRow>;
+        machines() -> Vec<MachineRow>;
+        batches(page: Page) -> Vec<BatchRow>;
+        removable(runs: Vec<RunId>) -> Vec<RunId>;
+        batch(batch: Uuid) -> Option<BatchRow>;
+        change_review(run: RunId, change: ReviewChange, record: AuditRecord) -> Result<Changed, Refused>;
+        remove(runs: Vec<RunId>, record: AuditRecord) -> Result<Changed, Refused>;
+    }
+}
+
+impl RegisterStore for Blocking {
+    blocking!([registers] registers_from(from: &str, limit: u32) -> Vec<(String, String)>, (&from, limit));
+    blocking!([registers] swap_register(name: &str, old: Option<String>, new: Option<String>) -> bool, (&name, old, new));
+}
+
+impl DeduplicationStore for Blocking {
+    blocking!([deduplication] sent_once(run: RunId, once: &str) -> Option<(RunId, InboxItem)>, (run, &once));
+}
+
+impl ScheduleStore for Blocking {
+    blocking!([schedules] schedules_from(from: &str, limit: u32) -> Vec<ScheduleRow>, (&from, limit));
+    blocking!([schedules] write_schedule(write: ScheduleWrite) -> bool, (write));
+    blocking!(
+        [schedules] due_schedules(sagas: Option<Vec<String>>, at: Timestamp, limit: u32) -> Vec<ScheduleRow>,
+        (sagas, at, limit)
+    );
+}

@@ -1,0 +1,220 @@
+//! The simulator's own record of one schedule: what the provider saw, and what was accepted from operators and senders.
+//!
+//! Truthful reports and decisions come from here, and the invariants compare the engine with it.
+
+use super::runs::Stored;
+use saga_model::contract::Limit;
+use saga_model::payload::Payload;
+use saga_model::run::{CallNumber, RunId, Timestamp};
+use saga_operator::WayBack;
+use saga_store::{DefinitionRow, RunRow};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+pub(crate) type Call = (RunId, CallNumber);
+
+#[derive(Debug, Default)]
+pub(crate) struct Record {
+    pub(crate) provider: BTreeMap<Call, Requests>,
+    /// Effects that the provider does not have although it confirmed them. A report or a dispute has said so.
+    pub(crate) missing: BTreeSet<Call>,
+    /// Those of them that only a reconciliation has found. A person is asked, and the run goes on.
+    pub(crate) only_disputed: BTreeSet<Call>,
+    /// Calls about which a person must be asked, each with the reason.
+    pub(crate) needs_review: Vec<(Call, &'static str)>,
+    /// Calls with a report that the engine cannot tell from a contradiction.
+    pub(crate) ambiguous: BTreeSet<Call>,
+    /// The inbox items of accepted actions, each with the name of its event.
+    pub(crate) accepted: Vec<(RunId, u64, &'static str)>,
+    pub(crate) pauses: Vec<Pause>,
+    pub(crate) saga_pause: Option<SagaPause>,
+    /// The previews of the accepted rewinds.
+    pub(crate) rewinds: Vec<WayBack>,
+    pub(crate) messages: Vec<Sent>,
+    /// Runs whose timer ran out before a person answered, and the length of their journal at that moment.
+    pub(crate) late_answers: Vec<(RunId, u64)>,
+    /// The waits and reviews that somebody has responded to, or has left alone.
+    pub(crate) handled: BTreeSet<(RunId, Topic)>,
+    /// The competing runs, with all that they have started.
+    pub(crate) competitors: BTreeSet<RunId>,
+    pub(crate) limited: Vec<LimitedAttempt>,
+    /// The runs that have made calls, and the generation of the worker that wrote their last one.
+    pub(crate) active: HashMap<RunId, Generation>,
+    pub(crate) rollout: Rollout,
+    pub(crate) has_rolled_back: bool,
+    pub(crate) old_definitions: Vec<DefinitionRow>,
+    /// The generation whose workers are to stop cleanly.
+    pub(crate) stopping: Option<Generation>,
+    pub(crate) restarts: u32,
+    pub(crate) archived: Vec<Stored>,
+    /// Until when a lost worker, a pause or an outage explains any delay.
+    pub(crate) excused_until: Option<Timestamp>,
+    /// Where the clock stood after its last jump past a deadline.
+    pub(crate) jumped_to: Option<Timestamp>,
+}
+
+/// The requests of one call, as the provider saw them.
+#[derive(Debug, Default)]
+pub(crate) struct Requests {
+    /// When the effect took place, and its output.
+    pub(crate) applied: Option<(Timestamp, Payload)>,
+    /// When attempts failed for good, while no other one could still take effect.
+    pub(crate) failed: Vec<Timestamp>,
+    /// The reports that were passed on: the index of the failed attempt, or `None` for the effect.
+    pub(crate) reported: BTreeSet<Option<usize>>,
+    /// Whether one of them went to the run's inbox.
+    pub(crate) has_settled: bool,
+    /// How often the provider has lost the effect.
+    pub(crate) losses: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Topic {
+    Wait(CallNumber),
+    Review(u32),
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Pause {
+    pub(crate) run: RunId,
+    /// When it was accepted. The journal may record it much later.
+    pub(crate) since: Timestamp,
+    /// Whether the workers have had time to take it up.
+    pub(crate) is_effective: bool,
+    /// Whether the operator has chosen how it ends.
+    pub(crate) is_handled: bool,
+    pub(crate) is_cancelled: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct SagaPause {
+    pub(crate) definition: DefinitionRow,
+    pub(crate) since: Timestamp,
+    pub(crate) until: Timestamp,
+}
+
+/// A message that a run accepted.
+#[derive(Debug, Clone)]
+pub(crate) struct Sent {
+    pub(crate) run: RunId,
+    /// Its number in the inbox.
+    pub(crate) item: u64,
+    pub(crate) message: usize,
+    /// Its deduplication ID.
+    pub(crate) id: String,
+    /// Whether a rewind has dropped it, so that its sender has to send it again.
+    pub(crate) is_dropped: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct LimitedAttempt {
+    pub(crate) limit: Limit,
+    pub(crate) worker: u32,
+    pub(crate) began: Timestamp,
+    pub(crate) ended: Option<Timestamp>,
+}
+
+/// The code that a worker runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Generation {
+    Old,
+    New,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(crate) enum Rollout {
+    /// There never were old workers.
+    #[default]
+    None,
+    Before,
+    Deployed,
+    /// Old and new workers run, and an old one makes the next claim.
+    Overlap,
+    RolledBack,
+}
+
+impl Rollout {
+    /// The generations that must have a worker. The first one starts runs.
+    pub(crate) fn generations(self) -> &'static [Generation] {
+        match self {
+            Rollout::None | Rollout::Deployed => &[Generation::New],
+            Rollout::Before | Rollout::RolledBack => &[Generation::Old],
+            Rollout::Overlap => &[Generation::New, Generation::Old],
+        }
+    }
+}
+
+impl Record {
+    pub(crate) fn excuse_until(&mut self, until: Timestamp) {
+        self.excused_until = self.excused_until.max(Some(until));
+    }
+
+    /// Whether something from outside may hold runs up at the moment.
+    pub(crate) fn holds_runs_up(&self) -> bool {
+        !self.pauses.is_empty()
+            || self.saga_pause.is_some()
+            || !self.missing.is_empty()
+            || !self.ambiguous.is_empty()
+            || matches!(self.rollout, Rollout::Overlap | Rollout::RolledBack)
+    }
+
+    /// Whether a worker of this generation gets runs of this definition at this point of a deploy.
+    pub(crate) fn is_served_by(&self, generation: Generation, definition: &DefinitionRow) -> bool {
+        let is_known_to_old = self.old_definitions.contains(definition);
+        self.rollout.generations().contains(&generation)
+            && match generation {
+                Generation::Old => is_known_to_old,
+                Generation::New => self.rollout != Rollout::Overlap || !is_known_to_old,
+            }
+    }
+
+    /// Whether a worker will get on with this run when it is due.
+    pub(crate) fn can_be_claimed(&self, row: &RunRow) -> bool {
+        let is_paused = self.saga_pause.as_ref().is_some_and(|pause| pause.definition == row.definition);
+        let is_left_to_new = row.quarantined.is_some() && self.rollout == Rollout::RolledBack;
+        let is_served = |generation: &Generation| self.is_served_by(*generation, &row.definition);
+        !is_paused && !is_left_to_new && self.rollout.generations().iter().any(is_served)
+    }
+
+    /// A number for all of the record that can still change what happens. Runs count by their position, because their
+    /// IDs differ in each schedule.
+    pub(crate) fn digest(&self, runs: &[RunId], has_turns: bool) -> u64 {
+        let position = |id: RunId| runs.iter().position(|run| *run == id);
+        let mut parts: Vec<u64> = Vec::new();
+        let mut add = |tag: u8, run: RunId, value: &dyn Fn(&mut DefaultHasher)| {
+            let mut hasher = DefaultHasher::new();
+            (tag, position(run)).hash(&mut hasher);
+            value(&mut hasher);
+            parts.push(hasher.finish());
+        };
+        for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| !requests.failed.is_empty()) {
+            add(0, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
+        }
+        // The deduplication IDs of a turn's reports live on in later turns.
+        for ((run, call), requests) in self.provider.iter().filter(|(_, requests)| has_turns && requests.has_settled) {
+            add(7, *run, &|hasher| (call, requests.failed.len()).hash(hasher));
+        }
+        self.missing.iter().for_each(|(run, call)| {
+            add(1, *run, &|hasher| (call, self.only_disputed.contains(&(*run, *call))).hash(hasher))
+        });
+        self.needs_review.iter().for_each(|((run, call), _)| add(2, *run, &|hasher| call.hash(hasher)));
+        for pause in &self.pauses {
+            add(3, pause.run, &|hasher| (pause.is_effective, pause.is_handled, pause.is_cancelled).hash(hasher));
+        }
+        for (run, topic) in &self.handled {
+            // Reviews are numbered by the run's history, which does not matter here.
+            add(4, *run, &|hasher| {
+                if let Topic::Wait(call) = topic {
+                    call.hash(hasher)
+                }
+            });
+        }
+        self.late_answers.iter().for_each(|(run, _)| add(5, *run, &|_| ()));
+        self.archived.iter().for_each(|run| add(6, run.id, &|_| ()));
+        parts.sort_unstable();
+        let mut hasher = DefaultHasher::new();
+        let paused_saga = self.saga_pause.as_ref().map(|pause| &pause.definition.saga);
+        (parts, paused_saga, self.rollout, self.restarts).hash(&mut hasher);
+        hasher.finish()
+    }
+}

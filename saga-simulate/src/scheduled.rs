@@ -1,0 +1,94 @@
+//! A schedule in the simulator. Decides what can happen around its commits, and what must hold of its runs.
+
+use super::choice::Choice;
+use super::stage::Stage;
+use super::store::SimulatedStore;
+use super::verdict::End;
+use saga_engine::Client;
+use saga_model::run::Timestamp;
+use saga_model::schedule::{Cron, Overlap, Repeated, Skipped};
+use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, StoreError, StoreFuture};
+use std::time::Duration;
+
+pub(crate) async fn declare(stage: &Stage, overlap: Overlap) -> Result<(), String> {
+    let each_minute = Cron::checked("* * * * *", "UTC", Skipped::Skip, Repeated::First);
+    let schedule = stage.cast.schedule(&Client::new(stage.store.clone()), each_minute).overlap(overlap);
+    let declared = schedule.not_after(stage.now().plus(Duration::from_secs(120))).await;
+    declared.map(drop).map_err(|error| error.to_string())
+}
+
+/// What is wrong with the runs of the two times.
+pub(crate) fn verdict(first: &End, overlap: Overlap) -> Option<String> {
+    let later: Vec<&End> =
+        first.children.iter().filter(|end| end.run.saga == first.run.saga && end.run.turn == 1).collect();
+    let is_open_at = |at: Timestamp| !first.state.is_terminal() || first.run.updated > at;
+    let words = match (later.as_slice(), overlap) {
+        ([_], Overlap::SideBySide) => return None,
+        ([second], _) if !is_open_at(second.run.started) => return None,
+        ([_], _) => "two runs of the schedule were open at once",
+        ([], Overlap::Wait) if !first.state.is_terminal() || first.run.next_turn.is_some() => return None,
+        ([], Overlap::Skip) if is_open_at(first.run.started) || first.run.next_turn.is_some() => return None,
+        ([], _) => "a time of the schedule got no run",
+        _ => "a time of the schedule got two runs",
+    };
+    Some(words.to_owned())
+}
+
+impl SimulatedStore {
+    fn schedule_store(&self) -> Result<&dyn ScheduleStore, StoreError> {
+        self.stage.store.schedules().ok_or_else(|| StoreError::Unavailable("the store keeps no schedules".to_owned()))
+    }
+}
+
+impl ScheduleStore for SimulatedStore {
+    fn schedules_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        let from = from.to_owned();
+        Box::pin(async move { self.schedule_store()?.schedules_from(&from, limit).await })
+    }
+
+    fn due_schedules(
+        &self,
+        sagas: Option<Vec<String>>,
+        at: Timestamp,
+        limit: u32,
+    ) -> StoreFuture<'_, Vec<ScheduleRow>> {
+        Box::pin(async move { self.schedule_store()?.due_schedules(sagas, at, limit).await })
+    }
+
+    fn write_schedule(&self, write: ScheduleWrite) -> StoreFuture<'_, bool> {
+        Box::pin(async move {
+            let (Stage { director, lease, .. }, store) = (&*self.stage, self.schedule_store()?);
+            director.gate(self.worker).await;
+            let place = format!("worker {} commits the schedule and {} runs", self.worker, write.starts.len());
+            let options = vec![
+                Choice::Go,
+                Choice::DieBefore,
+                Choice::DieAfter,
+                Choice::StoreFails,
+                Choice::ReplyLost,
+                Choice::Freeze,
+            ];
+            let Some(choice) = self.stage.choose(None, place, options).await else {
+                return std::future::pending().await;
+            };
+            if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
+                self.stage.lose_a_worker();
+            }
+            if choice == Choice::Freeze {
+                director.freeze(self.worker, *lease / 2, write.starts.len() as u64);
+                director.gate(self.worker).await;
+            }
+            let is_written =
+                !matches!(choice, Choice::DieBefore | Choice::StoreFails) && store.write_schedule(write).await?;
+            if is_written {
+                self.stage.change();
+            }
+            director.happened.notify_one();
+            match choice {
+                Choice::DieBefore | Choice::DieAfter => director.die(self.worker).await,
+                Choice::StoreFails | Choice::ReplyLost => Err(StoreError::Unavailable("simulated".to_owned())),
+                _ => Ok(is_written),
+            }
+        })
+    }
+}

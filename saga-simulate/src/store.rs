@@ -1,0 +1,357 @@
+//! The memory store as one simulated worker sees it: it dies, stands still and meets others at every commit.
+//!
+//! Decides what may happen around a commit. The store behind it is the real one.
+
+use super::choice::Choice;
+use super::events::{self, deploys};
+use super::invariants::{self, Commit};
+use super::record::{Generation, Rollout};
+use super::reduction;
+use super::stage::Stage;
+use saga_model::decide::State;
+use saga_model::definition::Definition;
+use saga_model::journal::Reason;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::{
+    Append, Claim, Claimed, DefinitionRow, Due, Health, InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page,
+    PausedRow, Quarantined, Refused, RegisterStore, Relative, ReviewRow, RunFilter, RunRow, SetAside, Store,
+    StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
+};
+use std::sync::Arc;
+use std::time::Duration;
+
+type Answers = Result<Vec<Result<Written, Refused>>, StoreError>;
+
+/// The store of one worker.
+pub(crate) struct SimulatedStore {
+    pub(crate) stage: Arc<Stage>,
+    pub(crate) worker: u32,
+    pub(crate) generation: Generation,
+}
+
+impl SimulatedStore {
+    async fn committed(&self, writes: Vec<Write>) -> Answers {
+        if !self.stage.has_events {
+            return self.committed_with(writes, None, &|| ()).await;
+        }
+        // One by one, so that events can come between the writes of different runs.
+        let mut answers = Vec::new();
+        for write in writes {
+            match self.committed_with(vec![write], None, &|| ()).await {
+                Ok(answer) => answers.extend(answer),
+                Err(error) if answers.is_empty() => return Err(error),
+                Err(_) => break,
+            }
+        }
+        Ok(answers)
+    }
+
+    /// An append, and an effect that takes place if it is accepted.
+    pub(crate) async fn commit_with(
+        &self,
+        append: Append,
+        effect: &(impl Fn() + Sync),
+    ) -> Result<Result<Written, Refused>, StoreError> {
+        let mut answers = self.committed_with(vec![Write::Append(append)], None, effect).await?;
+        answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
+    }
+
+    async fn committed_with(
+        &self,
+        writes: Vec<Write>,
+        next_turn: Option<NewRun>,
+        effect: &(impl Fn() + Sync),
+    ) -> Answers {
+        let commit = async |writes: Vec<Write>| {
+            let answers = self.write(writes, next_turn.clone()).await?;
+            if matches!(answers.first(), Some(Ok(_))) {
+                effect();
+            }
+            Ok(answers)
+        };
+        let stage = &self.stage;
+        stage.director.gate(self.worker).await;
+        let (run, entries) = match writes.first() {
+            Some(Write::Create(new)) => (new.run, &new.entries),
+            Some(Write::Append(append)) if !stage.pace().is_poll(append) && events::is_explored(stage, append.run) => {
+                (append.run, &append.entries)
+            }
+            _ => {
+                let written = commit(writes).await;
+                stage.director.happened.notify_one();
+                return written;
+            }
+        };
+        let words = words(entries);
+        let definition = stage.definition(run).await;
+        let mut options = self.options(&writes, definition);
+        if let Some(Write::Append(append)) = writes.first().filter(|_| stage.has_events) {
+            reduction::faults_of_a_commit(stage, append, &mut options);
+            options.extend(events::before_a_commit(stage, append).await);
+        }
+        // What is about to be written is known nowhere else: it belongs to the state.
+        let state = if stage.director.asks_for_the_state() { stage.state(run, &words, entries).await } else { 0 };
+        let choice = stage.director.at(format!("worker {} commits {words}", self.worker), options, state).await;
+        if matches!(choice, Choice::DieBefore | Choice::DieAfter | Choice::Freeze) {
+            stage.lose_a_worker();
+        }
+        match choice {
+            Choice::DieBefore => return stage.director.die(self.worker).await,
+            Choice::DieAfter => {
+                commit(writes).await?;
+                return stage.director.die(self.worker).await;
+            }
+            Choice::StoreFails => return Err(StoreError::Unavailable("simulated".to_owned())),
+            Choice::Freeze => {
+                stage.director.freeze(self.worker, stage.lease * 3, state);
+                stage.director.gate(self.worker).await;
+            }
+            Choice::Disconnect => stage.disconnect(self.worker).await,
+            Choice::Cancel => stage.cancel(run).await,
+            Choice::Deadline => {
+                if let Some(deadline) = definition.and_then(|definition| definition.deadline) {
+                    // A worker that is well keeps its leases meanwhile.
+                    stage.clock.skip(deadline + Duration::from_secs(1));
+                    stage.record().jumped_to = Some(stage.now());
+                    // Its timers do not see the jump.
+                    stage.lose_a_worker();
+                    if stage.has_events {
+                        stage.change();
+                    }
+                    if let Some(worker) = stage.store.run(run).await?.and_then(|row| row.worker) {
+                        stage.store.renew(&worker, stage.lease).await?;
+                    }
+                }
+            }
+            Choice::Post(message) => stage.send(run, message).await,
+            Choice::Event(event) => events::perform(stage, event).await,
+            _ => {}
+        }
+        let written = commit(writes).await;
+        stage.director.happened.notify_one();
+        written
+    }
+
+    /// Passes writes on to the store, and has the invariants look at those that it accepts.
+    async fn write(&self, writes: Vec<Write>, next_turn: Option<NewRun>) -> Answers {
+        let stage = &self.stage;
+        let commit = if stage.has_events { self.describe_commit(&writes, next_turn.as_ref()).await } else { None };
+        let answers = match (&writes[..], next_turn) {
+            ([Write::Append(append)], Some(next)) => vec![stage.store.begin_again(append.clone(), next).await?],
+            _ => stage.store.commit(writes.clone()).await?,
+        };
+        for (write, _) in writes.iter().zip(&answers).filter(|(_, answer)| answer.is_ok()) {
+            match write {
+                Write::Append(append) => stage.pace().appended(append, stage.now()),
+                _ => stage.change(),
+            }
+        }
+        stage.changed.notify_waiters();
+        if let (Some(commit), Some(Ok(Written::Created { .. } | Written::Appended { .. }))) = (commit, answers.first())
+            && let Some(fault) = invariants::after_commit(stage, &commit).await
+        {
+            stage.director.fault(fault);
+        }
+        Ok(answers)
+    }
+
+    /// What the invariants need to know of a write. Also notes the runs that a competitor begins with it.
+    async fn describe_commit(&self, writes: &[Write], next_turn: Option<&NewRun>) -> Option<Commit> {
+        let stage = &self.stage;
+        let (run, entries, previous) = match writes.first()? {
+            Write::Create(new) => (new.run, &new.entries, None),
+            Write::Append(append) => {
+                if !events::is_explored(stage, append.run) {
+                    let begun = append.relatives.iter().filter_map(|relative| match relative {
+                        Relative::Begin(new) => Some(&**new),
+                        Relative::Tell(_) => None,
+                    });
+                    stage.record().competitors.extend(begun.chain(next_turn).map(|new| new.run));
+                }
+                (append.run, &append.entries, stage.store.run(append.run).await.ok()?.map(|row| row.updated))
+            }
+            Write::Post(_) => return None,
+        };
+        let entries: Vec<_> = entries.iter().map(|entry| (entry.kind, entry.call)).collect();
+        (!entries.is_empty()).then_some(Commit { run, entries, previous, generation: self.generation })
+    }
+
+    fn register_store(&self) -> Result<&dyn RegisterStore, StoreError> {
+        self.stage.store.registers().ok_or_else(|| StoreError::Unavailable("the store keeps no registers".to_owned()))
+    }
+
+    fn options(&self, writes: &[Write], definition: Option<&Definition>) -> Vec<Choice> {
+        let mut options = vec![Choice::Go, Choice::DieBefore, Choice::DieAfter, Choice::StoreFails];
+        if let (Some(Write::Append(_)), Some(definition)) = (writes.first(), definition) {
+            options.push(Choice::Freeze);
+            options.extend(reduction::may_disconnect(&self.stage, false).then_some(Choice::Disconnect));
+            if !self.stage.director.was_cancelled() {
+                options.push(Choice::Cancel);
+            }
+            // The clock would jump past a settle window, and leave the late request behind.
+            let is_congested = {
+                let record = self.stage.record();
+                !record.competitors.is_empty() && record.limited.iter().any(|attempt| attempt.ended.is_none())
+            };
+            let can_jump = !(self.stage.has_events && (is_congested || self.stage.world.has_requests_under_way()));
+            options.extend(definition.deadline.filter(|_| can_jump).map(|_| Choice::Deadline));
+            let signals = definition.signals();
+            options.extend(self.stage.messages_for(|name| signals.contains(&name)).into_iter().map(Choice::Post));
+        }
+        options
+    }
+}
+
+fn words(entries: &[NewEntry]) -> String {
+    let one = |entry: &NewEntry| match &entry.step {
+        Some(step) => format!("{} of {step}", entry.kind),
+        None => entry.kind.to_owned(),
+    };
+    if entries.is_empty() { "its leave".to_owned() } else { entries.iter().map(one).collect::<Vec<_>>().join(", ") }
+}
+
+/// Everything but a commit: only the dead and those who stand still notice.
+macro_rules! passed_on {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $answer:ty;)*) => {$(
+        fn $name(&self, $($argument: $type),*) -> StoreFuture<'_, $answer> {
+            Box::pin(async move {
+                self.stage.director.gate(self.worker).await;
+                self.stage.store.$name($($argument),*).await
+            })
+        }
+    )*};
+}
+
+impl Store for SimulatedStore {
+    fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
+        Box::pin(self.committed(writes))
+    }
+
+    fn begin_again(&self, append: Append, mut next: NewRun) -> StoreFuture<'_, Result<Written, Refused>> {
+        Box::pin(async move {
+            if self.stage.with_run(append.run, |run| run.turn >= self.stage.turns).await.unwrap_or(true) {
+                (next.then, next.head.state) = (LeaseAction::Release(Due::Never), State::Waiting);
+            }
+            let mut answers = self.committed_with(vec![Write::Append(append)], Some(next), &|| ()).await?;
+            answers.pop().ok_or_else(|| StoreError::Unavailable("the simulated store gave no answer".to_owned()))
+        })
+    }
+
+    passed_on! {
+        now() -> Timestamp;
+        journal(run: RunId, after: u64, limit: u32) -> Vec<StoredEntry>;
+        inbox(run: RunId, after: u64, limit: u32) -> Vec<InboxItem>;
+        run(run: RunId) -> Option<RunRow>;
+        list(filter: RunFilter, page: Page) -> Vec<RunRow>;
+        reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
+        notices(wait: Duration, limit: u32) -> Vec<Notice>;
+        sweep(grace: Duration, limit: u32) -> Vec<RunId>;
+        quarantined(page: Page) -> Vec<Quarantined>;
+        workers() -> Vec<WorkerRow>;
+        health() -> Health;
+        paused() -> Vec<PausedRow>;
+    }
+
+    fn claim(&self, mut claim: Claim) -> StoreFuture<'_, Vec<Claimed>> {
+        Box::pin(async move {
+            let stage = &self.stage;
+            stage.director.gate(self.worker).await;
+            claim.definitions.retain(|definition| stage.record().is_served_by(self.generation, definition));
+            let (worker, lease) = (claim.worker.clone(), claim.lease);
+            let claimed = stage.store.claim(claim).await?;
+            if !claimed.is_empty() {
+                stage.pace().claim(stage.now());
+                deploys::claimed(stage, self.generation);
+                // An idle worker does not renew here, and others would take its share of a limit for a lost one.
+                if stage.has_events && stage.limits().next().is_some() {
+                    stage.store.renew(&worker, lease).await?;
+                    stage.changed.notify_waiters();
+                }
+            }
+            Ok(claimed)
+        })
+    }
+
+    fn registers(&self) -> Option<&dyn RegisterStore> {
+        Some(self)
+    }
+
+    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+        Box::pin(async move {
+            self.stage.director.gate(self.worker).await;
+            // An old worker has to leave a run that a new one has taken further.
+            let is_outdated = self.generation == Generation::Old && self.stage.record().rollout != Rollout::Before;
+            // A worker that has stood still may have lost the run. The store refuses its quarantine.
+            let answer = self.stage.store.quarantine(aside.clone(), retry_in).await;
+            if is_outdated {
+                self.stage.record().excuse_until(self.stage.now().plus(retry_in));
+                self.stage.director.happened.notify_one();
+            } else if aside.reason != Reason::CrashLoop && matches!(answer, Ok(Ok(()))) {
+                // Otherwise every journal can be read and every definition is known.
+                self.stage.director.fault(match aside.cause.split_once(": run the code that fits") {
+                    // It is the same code here.
+                    Some((difference, _)) => format!(
+                        "the run was set aside, as its body did something else when it ran again: {difference}. It reads something that changes, \
+                         like a counter or a setting: read that in a step"
+                    ),
+                    None => format!("the run was set aside: {}", aside.cause),
+                });
+            }
+            answer
+        })
+    }
+
+    fn renew(&self, worker: &WorkerId, lease: Duration) -> StoreFuture<'_, Vec<Lease>> {
+        let worker = worker.clone();
+        Box::pin(async move {
+            self.stage.director.gate(self.worker).await;
+            self.stage.store.renew(&worker, lease).await
+        })
+    }
+
+    fn find(&self, tenant: &str, key: &str) -> StoreFuture<'_, Option<RunRow>> {
+        self.stage.store.find(tenant, key)
+    }
+
+    #[cfg(feature = "schedules")]
+    fn schedules(&self) -> Option<&dyn saga_store::ScheduleStore> {
+        Some(self)
+    }
+
+    fn notified(&self, notice: &Notice) -> StoreFuture<'_, ()> {
+        self.stage.store.notified(notice)
+    }
+
+    fn enroll(&self, worker: &WorkerId, definitions: Vec<DefinitionRow>, lease: Duration) -> StoreFuture<'_, Vec<u64>> {
+        if self.generation == Generation::Old {
+            self.stage.record().old_definitions.clone_from(&definitions);
+        }
+        self.stage.store.enroll(worker, definitions, lease)
+    }
+
+    fn leave(&self, worker: &WorkerId) -> StoreFuture<'_, ()> {
+        self.stage.store.leave(worker)
+    }
+}
+
+impl RegisterStore for SimulatedStore {
+    fn registers_from(&self, from: &str, limit: u32) -> StoreFuture<'_, Vec<(String, String)>> {
+        let (stage, from) = (&self.stage, from.to_owned());
+        Box::pin(async move {
+            let delay = stage.pace().throttle(stage.now());
+            if let Some(delay) = delay {
+                let _ = tokio::time::timeout(delay, stage.changed.notified()).await;
+            }
+            stage.director.gate(self.worker).await;
+            self.register_store()?.registers_from(&from, limit).await
+        })
+    }
+
+    fn swap_register(&self, name: &str, expected: Option<String>, value: Option<String>) -> StoreFuture<'_, bool> {
+        let name = name.to_owned();
+        Box::pin(async move {
+            self.stage.director.gate(self.worker).await;
+            self.register_store()?.swap_register(&name, expected, value).await
+        })
+    }
+}

@@ -1,0 +1,168 @@
+//! Removes the pieces of runs that are gone. That a store lacks a run proves nothing, because the run may belong to
+//! another store: pieces go only with evidence that they are this store's.
+
+use super::BlobStore;
+use super::ownership::{Marker, Record, Records};
+use crate::{Store, StoreError, limits};
+use saga_model::run::{RunId, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use uuid::Uuid;
+
+/// How long a record outlives its run and its pieces. A worker with the wrong blob store sees no pieces either, and
+/// must leave the record to the other workers.
+const KEEP_RECORDS: Duration = Duration::from_secs(7 * 86_400);
+
+/// Who asked for the cleaning.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Caller {
+    /// A worker, which may have been given any blob store.
+    Worker,
+    /// A program that has chosen to clean this blob store. Less evidence is enough for pieces without a marker.
+    Program,
+}
+
+/// Cleans one blob store for one store of runs.
+pub struct Cleaner<'a> {
+    place: &'a dyn BlobStore,
+    runs: &'a dyn Store,
+    caller: Caller,
+    /// A copy of the store's records. For a store without registers, this is all there is.
+    records: BTreeMap<RunId, Record>,
+}
+
+impl<'a> Cleaner<'a> {
+    pub(super) fn new(place: &'a dyn BlobStore, runs: &'a dyn Store, caller: Caller) -> Cleaner<'a> {
+        Cleaner { place, runs, caller, records: BTreeMap::new() }
+    }
+
+    pub async fn clean(&mut self, grace: Duration) -> Result<(), StoreError> {
+        let now = self.runs.now().await?;
+        // Listed before the records are read: a record is written before its run's first piece.
+        let owners: BTreeSet<RunId> = self.place.owners().await?.into_iter().collect();
+        let mut store = None;
+        if let Some(records) = self.runs.registers().map(Records) {
+            self.records = records.all().await?;
+            if !owners.is_empty() {
+                store = Some(records.store_id().await?);
+            }
+        }
+        let all = owners.iter().chain(self.records.keys()).copied().collect();
+        let gone = gone(self.runs, &all).await?;
+        for run in owners.difference(&gone) {
+            self.adopt(*run, store).await?;
+        }
+        let orphans: Vec<RunId> = owners.intersection(&gone).copied().collect();
+        let unmarked_before = self.unmarked_before(&owners, now).map(|before| before.minus(grace));
+        for (run, before) in self.removals(&orphans, store, now.minus(grace), unmarked_before).await? {
+            self.place.remove(run, before).await?;
+        }
+        for run in gone.difference(&owners) {
+            self.expire(*run, now).await?;
+        }
+        Ok(())
+    }
+
+    /// Records and marks a run of this store whose writer did not.
+    async fn adopt(&mut self, run: RunId, store: Option<Uuid>) -> Result<(), StoreError> {
+        if self.records.contains_key(&run) {
+            return Ok(());
+        }
+        match Marker::read(self.place, run).await? {
+            // Both stores have the run, so one is a copy of the other.
+            Some(marker) if marker.store.is_some() && marker.store != store => Ok(()),
+            Some(marker) => {
+                self.set_record(run, Some(Record::default())).await?;
+                if marker.store == store { Ok(()) } else { Marker { store }.write(self.place, run).await }
+            }
+            None => {
+                let unmarked_run_created = self.runs.run(run).await?.map(|row| row.created);
+                self.set_record(run, Some(Record { unmarked_run_created, gone_since: None })).await?;
+                Marker { store }.write(self.place, run).await
+            }
+        }
+    }
+
+    /// The time before which pieces without a marker count as this store's.
+    fn unmarked_before(&self, owners: &BTreeSet<RunId>, now: Timestamp) -> Option<Timestamp> {
+        // The store used this place when its last unmarked run began. Later pieces may be those of a store from which
+        // this one was copied.
+        let last = owners.iter().filter_map(|run| self.records.get(run)?.unmarked_run_created).max();
+        let was_first = owners.first().is_some_and(|run| self.records.contains_key(run));
+        match self.caller {
+            Caller::Worker => last.map(|last| last.min(now)),
+            Caller::Program => (last.is_some() || was_first).then_some(now),
+        }
+    }
+
+    /// The orphans whose pieces go, each with the time before which they must have been written.
+    async fn removals(
+        &self,
+        orphans: &[RunId],
+        store: Option<Uuid>,
+        before: Timestamp,
+        unmarked_before: Option<Timestamp>,
+    ) -> Result<Vec<(RunId, Timestamp)>, StoreError> {
+        // A program has no memory of the runs that a store without registers had.
+        let ignores_anonymous_markers = store.is_none() && self.caller == Caller::Program;
+        let (mut removals, mut unproven) = (Vec::new(), 0_usize);
+        for &run in orphans {
+            if self.records.contains_key(&run) {
+                removals.push((run, before));
+                continue;
+            }
+            match Marker::read(self.place, run).await?.map(|marker| marker.store) {
+                Some(Some(marked)) if Some(marked) == store => {
+                    tracing::warn!(
+                        %run,
+                        "no blobs are removed: this store lacks a run that wrote blobs under its ID, so the store was \
+                         restored, or a copy of it uses the same blob store; give a copy its own blob store, then call \
+                         `Blobs::clean_unchecked`"
+                    );
+                    return Ok(Vec::new());
+                }
+                Some(named) if named.is_some() || !ignores_anonymous_markers => unproven += 1,
+                _ => {
+                    removals.extend(unmarked_before.map(|before| (run, before)));
+                    unproven += usize::from(unmarked_before != Some(before));
+                }
+            }
+        }
+        if unproven > 0 {
+            tracing::info!(runs = unproven, "the blob store has pieces that may belong to another store; they stay");
+        }
+        Ok(removals)
+    }
+
+    /// Removes, in two steps, the record of a run that is gone with its pieces.
+    async fn expire(&mut self, run: RunId, now: Timestamp) -> Result<(), StoreError> {
+        let Some(&record) = self.records.get(&run) else { return Ok(()) };
+        match record.gone_since {
+            None => self.set_record(run, Some(Record { gone_since: Some(now), ..record })).await,
+            Some(since) if now.since(since) > KEEP_RECORDS => self.set_record(run, None).await,
+            Some(_) => Ok(()),
+        }
+    }
+
+    async fn set_record(&mut self, run: RunId, new: Option<Record>) -> Result<(), StoreError> {
+        let old = self.records.remove(&run);
+        self.records.extend(new.map(|record| (run, record)));
+        match self.runs.registers() {
+            Some(registers) => Records(registers).swap(run, old, new).await,
+            None => Ok(()),
+        }
+    }
+}
+
+/// Those of these runs that the store does not have.
+pub(super) async fn gone(store: &dyn Store, runs: &BTreeSet<RunId>) -> Result<BTreeSet<RunId>, StoreError> {
+    let (runs, mut gone) = (Vec::from_iter(runs.iter().copied()), BTreeSet::new());
+    for batch in runs.chunks(limits::LONGEST_BATCH as usize) {
+        for run in store.ended(batch.to_vec()).await? {
+            if store.run(run).await?.is_none() {
+                gone.insert(run);
+            }
+        }
+    }
+    Ok(gone)
+}

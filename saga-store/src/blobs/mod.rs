@@ -1,0 +1,123 @@
+//! Data that is too large for a journal. It is kept in a [`BlobStore`], in pieces that are named by their digests, and belongs to one run.
+//!
+//! Knows nothing of journals: the engine decides what goes here.
+
+mod cleaner;
+mod error;
+mod memory;
+#[cfg(feature = "object-store")]
+mod objects;
+mod ownership;
+mod stream;
+
+pub use error::BlobError;
+pub use memory::MemoryBlobs;
+#[cfg(feature = "object-store")]
+pub use objects::ObjectBlobs;
+pub use stream::BlobAccess;
+pub use stream::{Blob, BlobReader, BlobWriter};
+
+use self::cleaner::{Caller, Cleaner};
+use crate::{Store, StoreError, StoreFuture};
+use saga_model::payload::LARGEST_PAYLOAD;
+use saga_model::run::{RunId, Timestamp};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A blob is cut into pieces of this size, 4 MiB, before a codec encodes them.
+pub const PIECE: usize = 4 << 20;
+
+/// The largest input or output with a blob store, 128 MiB. A worker has all values of a run in memory.
+pub const LARGEST_VALUE: usize = 128 << 20;
+
+/// A place for the pieces of blobs. `SqliteStore` and `PgStore` are one, and so is every store of the crate `object_store`, through `ObjectBlobs`.
+pub trait BlobStore: Send + Sync + 'static {
+    /// Keeps a piece. It is durable when this returns. The same digest may come again; either copy may be kept.
+    ///
+    /// `digest` is the SHA-256 of `bytes`, except for one small piece of each run, which names the run's store.
+    /// Of that piece, the later copy should be kept.
+    fn put(&self, run: RunId, digest: &str, bytes: Vec<u8>) -> StoreFuture<'_, ()>;
+
+    /// The piece, if it is there. The caller checks it.
+    fn get(&self, run: RunId, digest: &str) -> StoreFuture<'_, Option<Vec<u8>>>;
+
+    /// The runs that have pieces, each once.
+    fn owners(&self) -> StoreFuture<'_, Vec<RunId>>;
+
+    /// Removes those pieces of a run that were written before this instant.
+    fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()>;
+}
+
+/// A blob store, and the size from which payloads go there. Pass it to [`EngineBuilder::blobs`](crate::EngineBuilder::blobs) and
+/// [`Client::with_blobs`](crate::Client::with_blobs). Cheap to clone.
+#[derive(Clone)]
+pub struct Blobs {
+    store: Arc<dyn BlobStore>,
+    #[doc(hidden)]
+    pub above: usize,
+    /// The store of the engine or client that uses it.
+    runs: Option<Arc<dyn Store>>,
+}
+
+impl fmt::Debug for Blobs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Blobs").field("above", &self.above).finish_non_exhaustive()
+    }
+}
+
+impl Blobs {
+    /// Keeps payloads of more than 256 KiB there.
+    pub fn new(store: impl BlobStore) -> Blobs {
+        Blobs { store: Arc::new(store), above: 256 << 10, runs: None }
+    }
+
+    /// Keeps payloads of more than this many bytes there. More than [`LARGEST_PAYLOAD`] counts as that.
+    #[must_use]
+    pub fn above(self, bytes: usize) -> Blobs {
+        Blobs { above: bytes.min(LARGEST_PAYLOAD), ..self }
+    }
+
+    /// Removes the pieces of runs that `runs` had and no longer has: they were purged, or their start failed. Pieces
+    /// that are younger than `grace` stay, because the input of a run is written before the run. Each worker does this
+    /// when it starts and once an hour, with a grace of one hour.
+    ///
+    /// The pieces of other stores stay. If `runs` turns out to be a restored or copied store, all pieces stay, and a
+    /// warning is logged.
+    ///
+    /// Releases up to 0.1.1 did not mark pieces with their store. This function removes such pieces if `runs` has the
+    /// oldest run in the blob store, or a run whose pieces were unmarked too.
+    ///
+    /// # Errors
+    /// When one of the two stores does not answer.
+    pub async fn clean(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
+        Cleaner::new(&*self.store, runs, Caller::Program).clean(grace).await
+    }
+
+    /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger
+    /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share it, pass the
+    /// [view](saga_operator::shards::Shards::view) of all of them.
+    ///
+    /// # Errors
+    /// When one of the two stores does not answer.
+    pub async fn clean_unchecked(&self, runs: &dyn Store, grace: Duration) -> Result<(), StoreError> {
+        let before = runs.now().await?.minus(grace);
+        let owners = self.store.owners().await?.into_iter().collect();
+        for run in cleaner::gone(runs, &owners).await? {
+            self.store.remove(run, before).await?;
+        }
+        Ok(())
+    }
+
+    /// The cleaner of a worker.
+    #[doc(hidden)]
+    pub fn cleaner<'a>(&'a self, runs: &'a dyn Store) -> Cleaner<'a> {
+        Cleaner::new(&*self.store, runs, Caller::Worker)
+    }
+
+    /// The same blob store for the runs of this store.
+    #[doc(hidden)]
+    pub fn for_store(self, runs: Arc<dyn Store>) -> Blobs {
+        Blobs { runs: Some(runs), ..self }
+    }
+}

@@ -1,0 +1,122 @@
+//! The evidence that the pieces of a run belong to one store: a record in that store, and a marker among the pieces.
+//!
+//! The record is written first. So a marker that names a store which lacks the record proves that the store was copied
+//! or restored. Ownership is per run, and nothing is claimed for a whole blob store: any number of stores can share one.
+
+use super::BlobStore;
+use crate::{RegisterStore, StoreError, limits};
+use saga_model::payload::hex;
+use saga_model::run::{RunId, Timestamp};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// The register with the ID of the store.
+const STORE_ID: &str = "blob-store-id";
+
+/// The name of a record's register is this and the ID of its run.
+const RECORD_PREFIX: &str = "blobs-of ";
+
+/// A piece that names the store of its run. Releases up to 0.1.1 wrote none.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct Marker {
+    /// `None` if the writer could not use the store's registers.
+    pub(super) store: Option<Uuid>,
+}
+
+impl Marker {
+    /// It has the form of a digest, which is all that a blob store has to accept.
+    fn name(run: RunId) -> String {
+        hex(&Sha256::digest(format!("marker of {run}")))
+    }
+
+    pub(super) async fn read(place: &dyn BlobStore, run: RunId) -> Result<Option<Marker>, StoreError> {
+        let bytes = place.get(run, &Marker::name(run)).await?;
+        Ok(bytes.map(|bytes| serde_json::from_slice(&bytes).unwrap_or_default()))
+    }
+
+    pub(super) async fn write(self, place: &dyn BlobStore, run: RunId) -> Result<(), StoreError> {
+        place.put(run, &Marker::name(run), serde_json::json!(self).to_string().into_bytes()).await
+    }
+}
+
+/// A store's record that a run with pieces is its own. It outlives the run.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct Record {
+    /// The creation time of the run, if its pieces were found without a marker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) unmarked_run_created: Option<Timestamp>,
+    /// When a worker first found neither the run nor its pieces.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) gone_since: Option<Timestamp>,
+}
+
+/// The records of a store that has registers.
+#[derive(Clone, Copy)]
+pub(super) struct Records<'a>(pub(super) &'a dyn RegisterStore);
+
+impl Records<'_> {
+    /// Returns the ID of the store. The first caller chooses it.
+    pub(super) async fn store_id(self) -> Result<Uuid, StoreError> {
+        let unreadable = || StoreError::Unavailable(format!("expected a UUID in the register `{STORE_ID}`"));
+        let read = async || {
+            Ok::<_, StoreError>(self.0.registers_from(STORE_ID, 1).await?.pop().filter(|(name, _)| name == STORE_ID))
+        };
+        let mut found = read().await?;
+        if found.is_none() {
+            self.0.swap_register(STORE_ID, None, Some(Uuid::new_v4().to_string())).await?;
+            found = read().await?;
+        }
+        found.and_then(|(_, id)| id.parse().ok()).ok_or_else(unreadable)
+    }
+
+    pub(super) async fn all(self) -> Result<BTreeMap<RunId, Record>, StoreError> {
+        let (mut all, mut from) = (BTreeMap::new(), RECORD_PREFIX.to_owned());
+        loop {
+            let mut page = self.0.registers_from(&from, limits::LONGEST_BATCH).await?;
+            page.retain(|(name, _)| name.starts_with(RECORD_PREFIX));
+            all.extend(page.iter().filter_map(|(name, value)| {
+                Some((name[RECORD_PREFIX.len()..].parse::<RunId>().ok()?, serde_json::from_str::<Record>(value).ok()?))
+            }));
+            match page.last() {
+                Some((last, _)) if page.len() == limits::LONGEST_BATCH as usize => from = format!("{last} "),
+                _ => return Ok(all),
+            }
+        }
+    }
+
+    /// Changes nothing if another worker was faster.
+    pub(super) async fn swap(self, run: RunId, old: Option<Record>, new: Option<Record>) -> Result<(), StoreError> {
+        let text = |record: Record| serde_json::json!(record).to_string();
+        self.0.swap_register(&format!("{RECORD_PREFIX}{run}"), old.map(text), new.map(text)).await.map(drop)
+    }
+}
+
+/// Marks a run's pieces before the first of them is written.
+pub(super) async fn mark(
+    place: &dyn BlobStore,
+    records: Option<Records<'_>>,
+    run: RunId,
+    in_transaction: bool,
+) -> Result<(), StoreError> {
+    let mut marker = Marker::default();
+    if let Some(records) = records.filter(|_| !in_transaction) {
+        let recorded = async { records.swap(run, None, Some(Record::default())).await.and(records.store_id().await) };
+        match recorded.await {
+            Ok(store) => marker.store = Some(store),
+            // The role of a client may lack the privilege.
+            Err(error) => tracing::warn!(%run, %error, "could not record the run's blobs; a worker does that later"),
+        }
+    }
+    // An anonymous marker must not replace one with a name.
+    if marker.store.is_none() {
+        match Marker::read(place, run).await {
+            Ok(Some(_)) => return Ok(()),
+            Err(error) if in_transaction => return Err(error),
+            // A client may lack the right to read.
+            Ok(None) | Err(_) => {}
+        }
+    }
+    marker.write(place, run).await
+}

@@ -1,0 +1,252 @@
+//! Writes and reads a blob piece by piece.
+//!
+//! Decides its form: the pieces, and one more piece that lists their digests, a line each. The digest of that list names the blob. No byte reaches a
+//! reader before its piece is checked.
+
+use super::ownership::{self, Records};
+use super::{BlobError, BlobStore, Blobs, PIECE};
+use saga_model::exchange::cut;
+use saga_model::payload::{CodecError, PayloadCodec, hex};
+use saga_model::run::RunId;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+use tokio::sync::OnceCell;
+
+/// Names data in the blob store. It is small, so it can be an input or an output. The data stays until the run that
+/// wrote it is removed, which does not happen while an open run has the blob.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Blob {
+    run: RunId,
+    sha256: String,
+    size: u64,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    coded: bool,
+}
+
+impl Blob {
+    /// How many bytes were written.
+    pub fn size(&self) -> u64 {
+        self.size
+    }
+
+    /// The runs that wrote the blobs within a value. `json` is its compact text, in which the fields of a blob have the
+    /// order of their declaration.
+    #[doc(hidden)]
+    pub fn owners_in(json: &[u8]) -> impl Iterator<Item = RunId> {
+        const AFTER_OWNER: &str = "\",\"sha256\":\"";
+        let text = std::str::from_utf8(json).unwrap_or_default();
+        text.match_indices(AFTER_OWNER).filter_map(|(at, _)| {
+            let (before, owner) = text[..at].rsplit_once('"')?;
+            before.ends_with("\"run\":").then(|| owner.parse().ok())?
+        })
+    }
+}
+
+/// The blob store as one run uses it.
+pub struct BlobAccess {
+    blobs: Blobs,
+    codec: Option<Arc<dyn PayloadCodec>>,
+    /// The owner of what is written.
+    run: RunId,
+    /// A transactional step holds a lock or a connection that another write to its store could wait for.
+    in_transaction: bool,
+    marked: OnceCell<()>,
+    failure: OnceLock<BlobError>,
+    /// Set only by the simulator.
+    outage: OnceLock<BlobError>,
+}
+
+impl fmt::Debug for BlobAccess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BlobAccess").field("run", &self.run).finish_non_exhaustive()
+    }
+}
+
+impl BlobAccess {
+    pub fn new(blobs: Blobs, codec: Option<Arc<dyn PayloadCodec>>, run: RunId) -> BlobAccess {
+        let (marked, failure, outage) = Default::default();
+        BlobAccess { blobs, codec, run, in_transaction: false, marked, failure, outage }
+    }
+
+    /// Makes every further read and write fail.
+    #[cfg(feature = "simulate")]
+    pub fn simulate_outage(&self) {
+        self.outage.get_or_init(|| BlobError::Unavailable("simulated".to_owned()));
+    }
+
+    fn place(&self) -> Result<&dyn BlobStore, BlobError> {
+        self.outage.get().cloned().map_or(Ok(&*self.blobs.store), Err)
+    }
+
+    pub fn in_transaction(self, in_transaction: bool) -> BlobAccess {
+        BlobAccess { in_transaction, ..self }
+    }
+
+    /// The first failure of the blob store itself. The step may have turned it into any error of its own.
+    pub fn failure(&self) -> Option<&BlobError> {
+        self.failure.get()
+    }
+
+    fn observe(&self, error: &BlobError) {
+        if error.is_store_failure() {
+            self.failure.get_or_init(|| error.clone());
+        }
+    }
+
+    async fn put(&self, piece: Vec<u8>) -> Result<String, BlobError> {
+        let digest = hex(&Sha256::digest(&piece));
+        let put = async {
+            let place = self.place()?;
+            if let Some(runs) = &self.blobs.runs {
+                let records = runs.registers().map(Records);
+                self.marked.get_or_try_init(|| ownership::mark(place, records, self.run, self.in_transaction)).await?;
+            }
+            Ok(place.put(self.run, &digest, piece).await?)
+        };
+        put.await.inspect_err(|error| self.observe(error))?;
+        Ok(digest)
+    }
+
+    /// Reads a piece of a blob, or its list of pieces.
+    async fn read(&self, blob: &Blob, digest: &str) -> Result<Vec<u8>, BlobError> {
+        let read = async {
+            match self.get(blob.run, digest).await {
+                Err(BlobError::Missing(name)) if self.is_misplaced(blob).await? => Err(BlobError::Misplaced(name)),
+                read => read,
+            }
+        };
+        read.await.inspect_err(|error| self.observe(error))
+    }
+
+    /// A missing bucket, a wrong prefix and an unmounted folder all answer "not found". That answer is believed only if
+    /// the blob's run is gone, or if the blob store has the blob's list of pieces and so is the right one.
+    async fn is_misplaced(&self, blob: &Blob) -> Result<bool, BlobError> {
+        let Some(runs) = self.blobs.runs.as_ref().filter(|_| is_digest(&blob.sha256)) else { return Ok(false) };
+        Ok(runs.run(blob.run).await?.is_some() && self.blobs.store.get(blob.run, &blob.sha256).await?.is_none())
+    }
+
+    async fn get(&self, owner: RunId, digest: &str) -> Result<Vec<u8>, BlobError> {
+        let name = || cut(&format!("{owner}/{digest}"));
+        // A blob may come from outside, and its digest becomes part of a path.
+        if !is_digest(digest) {
+            return Err(BlobError::Missing(name()));
+        }
+        let piece = self.place()?.get(owner, digest).await?.ok_or_else(|| BlobError::Missing(name()))?;
+        if hex(&Sha256::digest(&piece)) == digest { Ok(piece) } else { Err(BlobError::Damaged(name())) }
+    }
+}
+
+fn is_digest(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+fn codec_failed(error: CodecError) -> BlobError {
+    BlobError::Codec(cut(&error.to_string()))
+}
+
+/// Writes a blob. It holds at most one piece in memory. After an error, begin with a new writer.
+#[must_use = "the blob exists only after `finish`"]
+pub struct BlobWriter {
+    access: Arc<BlobAccess>,
+    piece: Vec<u8>,
+    digests: String,
+    size: u64,
+    /// Set while a piece is on its way: if that fails or is dropped, the blob would have a gap.
+    is_broken: bool,
+}
+
+impl fmt::Debug for BlobWriter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BlobWriter").field("size", &self.size).finish_non_exhaustive()
+    }
+}
+
+impl BlobWriter {
+    #[doc(hidden)]
+    pub fn new(access: Arc<BlobAccess>) -> BlobWriter {
+        BlobWriter { access, piece: Vec::new(), digests: String::new(), size: 0, is_broken: false }
+    }
+
+    /// Adds bytes.
+    ///
+    /// # Errors
+    /// When the blob store does not answer, or the codec fails.
+    pub async fn write(&mut self, mut bytes: &[u8]) -> Result<(), BlobError> {
+        while !bytes.is_empty() {
+            let (fits, rest) = bytes.split_at(bytes.len().min(PIECE - self.piece.len()));
+            self.piece.extend_from_slice(fits);
+            bytes = rest;
+            if self.piece.len() == PIECE {
+                self.send_piece().await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the rest, and returns the blob's name.
+    ///
+    /// # Errors
+    /// As [`BlobWriter::write`], and if an earlier write has failed.
+    pub async fn finish(mut self) -> Result<Blob, BlobError> {
+        self.send_piece().await?;
+        let sha256 = self.access.put(self.digests.into_bytes()).await?;
+        Ok(Blob { run: self.access.run, sha256, size: self.size, coded: self.access.codec.is_some() })
+    }
+
+    async fn send_piece(&mut self) -> Result<(), BlobError> {
+        if std::mem::replace(&mut self.is_broken, true) {
+            return Err(BlobError::Unavailable("an earlier write of this blob did not succeed".to_owned()));
+        }
+        let piece = std::mem::take(&mut self.piece);
+        if !piece.is_empty() {
+            self.size += piece.len() as u64;
+            let stored = match &self.access.codec {
+                Some(codec) => codec.encode(&piece).map_err(codec_failed)?,
+                None => piece,
+            };
+            let digest = self.access.put(stored).await?;
+            self.digests.extend([digest.as_str(), "\n"]);
+        }
+        self.is_broken = false;
+        Ok(())
+    }
+}
+
+/// Reads a blob, one checked piece at a time.
+#[derive(Debug)]
+pub struct BlobReader {
+    access: Arc<BlobAccess>,
+    blob: Blob,
+    /// Those of the pieces that are left, the next one last.
+    digests: Vec<String>,
+}
+
+impl BlobReader {
+    #[doc(hidden)]
+    pub async fn open(access: Option<Arc<BlobAccess>>, blob: &Blob) -> Result<BlobReader, BlobError> {
+        let access = access.ok_or(BlobError::NotSet)?;
+        let list = access.read(blob, &blob.sha256).await?;
+        let digests = String::from_utf8_lossy(&list).lines().rev().map(str::to_owned).collect();
+        Ok(BlobReader { access, blob: blob.clone(), digests })
+    }
+
+    /// Returns the next piece, of at most [`PIECE`] bytes; `None` at the end. After an error, the next call tries the same piece again.
+    ///
+    /// # Errors
+    /// When the blob store does not answer, the piece is missing or damaged, or the codec fails.
+    pub async fn next(&mut self) -> Result<Option<Vec<u8>>, BlobError> {
+        let Some(digest) = self.digests.last() else { return Ok(None) };
+        let stored = self.access.read(&self.blob, digest).await?;
+        let piece = match (self.blob.coded, &self.access.codec) {
+            (false, _) => stored,
+            (true, Some(codec)) => codec.decode(&stored).map_err(codec_failed)?,
+            (true, None) => {
+                return Err(BlobError::Codec("it was written with a codec, and none is set here".to_owned()));
+            }
+        };
+        self.digests.pop();
+        Ok(Some(piece))
+    }
+}

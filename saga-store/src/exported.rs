@@ -1,0 +1,273 @@
+//! A run outside of its store, as a line of JSON: the format of exports and archives.
+//!
+//! Decides that format, whose version is the field `format`. Entries stand as the store has them, so encoded payloads stay encoded.
+
+use super::{DefinitionRow, InboxItem, ReviewRow, RunRow, StoredEntry};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use saga_model::decide::State;
+use saga_model::definition::Fingerprint;
+use saga_model::exchange::FailureReport;
+use saga_model::journal::{Action, Reason};
+use saga_model::run::{CallNumber, RunId, Timestamp, text};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+const FORMAT: u32 = 1;
+
+/// All that a store has of one run, apart from the audit records and the pieces in a blob store.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct ExportedRun {
+    /// Its summary, without a lease.
+    pub row: RunRow,
+    /// Its journal.
+    pub journal: Vec<StoredEntry>,
+    /// Its reviews.
+    pub reviews: Vec<ReviewRow>,
+    /// The items of its inbox that it has not taken up.
+    pub unread: Vec<InboxItem>,
+    /// Its definition as JSON text. An export has it with the first run of each definition.
+    pub machine: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Line {
+    format: u32,
+    run: RunId,
+    tenant: String,
+    key: String,
+    saga: String,
+    version: u32,
+    fingerprint: String,
+    owner: String,
+    state: State,
+    step: Option<String>,
+    why: Option<String>,
+    error: Option<String>,
+    past_pivot: bool,
+    #[serde(with = "text")]
+    created: Timestamp,
+    #[serde(with = "text")]
+    updated: Timestamp,
+    journal: Vec<Entry>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    reviews: Vec<Review>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unread: Vec<Item>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    definition: Option<Body>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Entry {
+    sequence: u64,
+    #[serde(with = "text")]
+    at: Timestamp,
+    kind: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    call: Option<CallNumber>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    step: Option<String>,
+    body: Body,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Item {
+    number: u64,
+    #[serde(with = "text")]
+    at: Timestamp,
+    by: String,
+    note: String,
+    body: Body,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Review {
+    review: u32,
+    call: Option<CallNumber>,
+    step: Option<String>,
+    reason: Reason,
+    owner: String,
+    level: u32,
+    last: FailureReport,
+    first: Option<FailureReport>,
+    actions: Vec<Action>,
+    #[serde(with = "text")]
+    opened: Timestamp,
+    settled: Option<Settled>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Settled {
+    decision: String,
+    by: String,
+    #[serde(with = "text")]
+    at: Timestamp,
+}
+
+/// Stored bytes: as they are if they are a JSON object on one line, and otherwise as a text in Base64.
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
+struct Body(Box<RawValue>);
+
+impl Body {
+    fn of(bytes: &[u8]) -> serde_json::Result<Body> {
+        let is_a_line =
+            bytes.starts_with(b"{") && bytes.ends_with(b"}") && !bytes.contains(&b'\n') && !bytes.contains(&b'\r');
+        match serde_json::from_slice(bytes) {
+            Ok(json) if is_a_line => Ok(Body(json)),
+            _ => serde_json::value::to_raw_value(&BASE64.encode(bytes)).map(Body),
+        }
+    }
+
+    fn bytes(&self) -> Result<Vec<u8>, String> {
+        match serde_json::from_str::<&str>(self.0.get()) {
+            Ok(coded) => BASE64.decode(coded).map_err(|error| error.to_string()),
+            Err(_) => Ok(self.0.get().as_bytes().to_vec()),
+        }
+    }
+}
+
+impl ExportedRun {
+    #[doc(hidden)]
+    pub fn new(
+        row: RunRow,
+        journal: Vec<StoredEntry>,
+        reviews: Vec<ReviewRow>,
+        unread: Vec<InboxItem>,
+        machine: Option<String>,
+    ) -> ExportedRun {
+        ExportedRun { row, journal, reviews, unread, machine }
+    }
+
+    /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen:
+    /// [`Export::has_blobs`](saga_operator::Export::has_blobs) sees it.
+    pub fn has_blobs(&self) -> bool {
+        let mut bodies = self.journal.iter().map(|entry| &entry.body).chain(self.unread.iter().map(|item| &item.body));
+        bodies.any(|body| self.is_blob_in(body))
+    }
+
+    /// Whether a `Blob` of this run is written in the text: as one that stands for a large payload, or, with escaped quotes, within a payload.
+    #[doc(hidden)]
+    pub fn is_blob_in(&self, text: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(text);
+        text.contains("sha256") && text.replace('\\', "").contains(&format!("\"run\":\"{}\",\"sha256\":", self.row.run))
+    }
+
+    /// Writes it as one line, without the line break.
+    ///
+    /// # Errors
+    /// When it cannot be written as JSON.
+    pub fn to_line(&self) -> serde_json::Result<String> {
+        let RunRow {
+            run, tenant, key, definition, owner, state, step, why, error, past_pivot, created, updated, ..
+        } = self.row.clone();
+        let entry = |StoredEntry { sequence, at, kind, call, step, body }: StoredEntry| {
+            Ok(Entry { sequence, at, kind, call, step, body: Body::of(&body)? })
+        };
+        let item = |InboxItem { number, at, body, by, note }: InboxItem| {
+            Ok(Item { number, at, by, note, body: Body::of(&body)? })
+        };
+        let review = |row: ReviewRow| {
+            let ReviewRow { review, call, step, reason, owner, level, last, first, actions, opened, settled, .. } = row;
+            let settled = settled.map(|(decision, by, at)| Settled { decision, by, at });
+            Review { review, call, step, reason, owner, level, last, first, actions, opened, settled }
+        };
+        serde_json::to_string(&Line {
+            format: FORMAT,
+            run,
+            tenant,
+            key,
+            saga: definition.saga,
+            version: definition.version,
+            fingerprint: definition.fingerprint.to_string(),
+            owner,
+            state,
+            step,
+            why,
+            error,
+            past_pivot,
+            created,
+            updated,
+            journal: self.journal.iter().cloned().map(entry).collect::<serde_json::Result<_>>()?,
+            reviews: self.reviews.iter().cloned().map(review).collect(),
+            unread: self.unread.iter().cloned().map(item).collect::<serde_json::Result<_>>()?,
+            definition: self.machine.as_ref().map(|machine| Body::of(machine.as_bytes())).transpose()?,
+        })
+    }
+
+    /// Reads such a line.
+    ///
+    /// # Errors
+    /// Why it is none, in words that do not quote it.
+    pub fn from_line(text: &str) -> Result<ExportedRun, String> {
+        #[derive(Deserialize)]
+        struct Versioned {
+            format: u32,
+        }
+        let text = text.trim_start_matches('\u{feff}');
+        let unreadable = |error| format!("it is no exported run: {}", saga_model::payload::unreadable(&error));
+        let Versioned { format } = serde_json::from_str(text).map_err(unreadable)?;
+        if format != FORMAT {
+            return Err(format!("it has the format {format}, and this version of the library reads format {FORMAT}"));
+        }
+        let line: Line = serde_json::from_str(text).map_err(unreadable)?;
+        let Line {
+            run, tenant, key, saga, version, owner, state, step, why, error, past_pivot, created, updated, ..
+        } = line;
+        let fingerprint = Fingerprint(u64::from_str_radix(&line.fingerprint, 16).map_err(|error| error.to_string())?);
+        let entry = |Entry { sequence, at, kind, call, step, body }| {
+            Ok(StoredEntry { sequence, at, kind, call, step, body: body.bytes()? })
+        };
+        let item = |Item { number, at, by, note, body }| Ok(InboxItem { number, at, body: body.bytes()?, by, note });
+        let review = |Review { review, call, step, reason, owner, level, last, first, actions, opened, settled }| {
+            let (saga, settled) = (saga.clone(), settled.map(|Settled { decision, by, at }| (decision, by, at)));
+            ReviewRow {
+                run,
+                saga,
+                review,
+                call,
+                step,
+                reason,
+                owner,
+                level,
+                last,
+                first,
+                actions,
+                opened,
+                requested: None,
+                settled,
+            }
+        };
+        let reviews = line.reviews.into_iter().map(review).collect();
+        let journal: Vec<StoredEntry> = line.journal.into_iter().map(entry).collect::<Result<_, String>>()?;
+        let unread: Vec<InboxItem> = line.unread.into_iter().map(item).collect::<Result<_, String>>()?;
+        let row = RunRow {
+            run,
+            tenant,
+            key,
+            definition: DefinitionRow { saga, version, fingerprint },
+            owner,
+            state,
+            step,
+            why,
+            error,
+            past_pivot,
+            cancel_requested: false,
+            length: journal.last().map_or(0, |last| last.sequence),
+            inbox_last: unread.last().map_or(0, |last| last.number),
+            unconsumed_signals: 0,
+            fence: 0,
+            worker: None,
+            due: None,
+            claims: 0,
+            quarantined: None,
+            created,
+            updated,
+        };
+        let machine = line.definition.map(|body| body.bytes()).transpose()?;
+        let machine = machine.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+        Ok(ExportedRun { row, journal, reviews, unread, machine })
+    }
+}

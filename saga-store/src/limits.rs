@@ -1,0 +1,110 @@
+//! The limits that every store keeps, with the same answers: checked here, before anything is stored.
+
+use super::audit::AuditRecord;
+use super::error::Refused;
+use super::writes::{AsideDecision, InboxKind, InboxPost, NewEntry, NewRun, Relative, Write};
+
+pub use saga_model::payload::LARGEST_PAYLOAD;
+
+/// The longest tenant, key, saga name, signal name, owner or worker name: 255 bytes.
+pub const LONGEST_NAME: usize = 255;
+
+/// The largest entry: a payload, its escapes and what stands around it.
+pub const LARGEST_ENTRY: usize = 8 * LARGEST_PAYLOAD;
+
+/// The longest free text (reasons, notes, messages): 8 KiB. Longer texts are refused at the door, never stored cut.
+pub const LONGEST_NOTE: usize = 8 * 1_024;
+
+/// The most entries in one append, and items in one page.
+pub const LONGEST_BATCH: u32 = 1_000;
+
+/// A name: 1 to [`LONGEST_NAME`] bytes without control characters.
+///
+/// # Errors
+/// [`Refused::BadText`].
+pub fn name(what: &'static str, text: &str) -> Result<(), Refused> {
+    if text.is_empty() || text.len() > LONGEST_NAME || text.chars().any(char::is_control) {
+        return Err(Refused::BadText { what, limit: LONGEST_NAME });
+    }
+    Ok(())
+}
+
+/// A tenant: a name, or nothing.
+///
+/// # Errors
+/// [`Refused::BadText`].
+pub fn tenant(text: &str) -> Result<(), Refused> {
+    if text.is_empty() { Ok(()) } else { name("a tenant", text) }
+}
+
+fn size(what: &'static str, size: usize, limit: usize) -> Result<(), Refused> {
+    if size > limit { Err(Refused::TooLarge { what, size, limit, unit: "bytes" }) } else { Ok(()) }
+}
+
+fn entries(entries: &[NewEntry]) -> Result<(), Refused> {
+    let (size_of, limit) = (entries.len(), LONGEST_BATCH as usize);
+    if size_of > limit {
+        return Err(Refused::TooLarge { what: "one write", size: size_of, limit, unit: "entries" });
+    }
+    entries.iter().try_for_each(|entry| size("an entry", entry.body.len(), LARGEST_ENTRY))
+}
+
+/// Checks a write before it is stored. Every store calls this first.
+///
+/// # Errors
+/// [`Refused::TooLarge`] or [`Refused::BadText`].
+pub fn check(write: &Write) -> Result<(), Refused> {
+    match write {
+        Write::Create(run) => new(run),
+        Write::Append(append) => {
+            entries(&append.entries)?;
+            relatives(&append.relatives)
+        }
+        Write::Post(item) => post(item),
+    }
+}
+
+pub fn new(run: &NewRun) -> Result<(), Refused> {
+    tenant(&run.tenant)?;
+    name("a key", &run.key)?;
+    name("a saga's name", &run.definition.saga)?;
+    name("an owner", &run.owner)?;
+    size("the input", run.input_size, LARGEST_PAYLOAD)?;
+    entries(&run.entries)
+}
+
+pub fn post(post: &InboxPost) -> Result<(), Refused> {
+    name("the sender", &post.by)?;
+    size("the note", post.note.len(), LONGEST_NOTE)?;
+    post.once.as_deref().map_or(Ok(()), |once| name("the mark of what is sent once", once))?;
+    match &post.kind {
+        InboxKind::Aside(AsideDecision::Escalate { owner }) => name("an owner", owner)?,
+        InboxKind::Aside(AsideDecision::Abandon { entries: ending, relatives: told, .. }) => {
+            entries(ending)?;
+            relatives(told)?;
+        }
+        _ => {}
+    }
+    size("the message", post.body.len(), LARGEST_ENTRY)
+}
+
+/// Checks what is to be written down about a deed, before anything is done.
+///
+/// # Errors
+/// [`Refused::TooLarge`] or [`Refused::BadText`].
+pub fn deed(deed: &AuditRecord) -> Result<(), Refused> {
+    name("an actor", &deed.actor.id)?;
+    name("an action", &deed.action)?;
+    for (what, text) in [("an actor's name", &deed.actor.name), ("a role", &deed.role), ("an origin", &deed.origin)] {
+        size(what, text.len(), LONGEST_NAME)?;
+    }
+    size("the reason", deed.why.len(), LONGEST_NOTE)?;
+    size("what belongs to a deed", deed.detail.len(), LONGEST_NOTE)
+}
+
+fn relatives(relatives: &[Relative]) -> Result<(), Refused> {
+    relatives.iter().try_for_each(|relative| match relative {
+        Relative::Begin(run) => new(run),
+        Relative::Tell(item) => post(item),
+    })
+}
