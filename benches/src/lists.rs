@@ -9,7 +9,7 @@ use saga_core::definition::Fingerprint;
 use saga_core::journal::Reason;
 use saga_core::operator::open_states;
 use saga_core::store::{
-    DefinitionRow, Due, LeaseAction, NewEntry, NewRun, OperatorStore, Page, QuestionFilter, RunFilter, Write,
+    DefinitionRow, Due, LeaseAction, NewEntry, NewRun, OperatorStore, Page, ReviewFilter, RunFilter, Write,
 };
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
@@ -70,7 +70,7 @@ async fn on(name: &str, store: &dyn OperatorStore, options: &Options) -> Outcome
     let mut asked = Vec::new();
     for _ in 0..options.rounds {
         let began = Instant::now();
-        store.questions(QuestionFilter::default(), page).await?;
+        store.questions(ReviewFilter::default(), page).await?;
         store.health().await?;
         asked.push(began.elapsed().as_secs_f64() * 1_000.0);
     }

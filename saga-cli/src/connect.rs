@@ -4,7 +4,7 @@ use crate::arguments::{Arguments, Asked, Named};
 use crate::exit::Exit;
 use saga_core::RunId;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{Operator, OperatorClient, Principal, Question};
+use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView};
 use saga_core::shards::{ShardTable, ShardedStore};
 use saga_core::store::OperatorStore;
 use saga_core::store::audit::{Actor, ActorKind};
@@ -178,12 +178,12 @@ pub(crate) async fn run(operator: &Operator, named: &Named) -> Result<RunId, Exi
 }
 
 /// The review that somebody names: by its number, or the open one.
-pub(crate) async fn question(operator: &Operator, asked: &Asked) -> Result<Question, Exit> {
+pub(crate) async fn question(operator: &Operator, asked: &Asked) -> Result<ReviewView, Exit> {
     question_where(operator, asked, |_| true).await
 }
 
 /// The same for a decision: of several open reviews, one that offers it.
-pub(crate) async fn question_for(operator: &Operator, asked: &Asked, action: Action) -> Result<Question, Exit> {
+pub(crate) async fn question_for(operator: &Operator, asked: &Asked, action: Action) -> Result<ReviewView, Exit> {
     question_where(operator, asked, |question| question.offers.iter().any(|offer| offer.action == action)).await
 }
 
@@ -191,15 +191,15 @@ pub(crate) async fn question_for(operator: &Operator, asked: &Asked, action: Act
 pub(crate) async fn question_where(
     operator: &Operator,
     asked: &Asked,
-    fits: impl Fn(&Question) -> bool,
-) -> Result<Question, Exit> {
+    fits: impl Fn(&ReviewView) -> bool,
+) -> Result<ReviewView, Exit> {
     let run = run(operator, &asked.run).await?;
     let mut questions = operator.run(run, false).await?.questions;
     let found = match asked.number {
         Some(number) => questions.into_iter().find(|question| question.review == number),
         // Where none is open, the last one: a person who is late learns who decided it.
         None => {
-            let is_side = |question: &Question| matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy);
+            let is_side = |question: &ReviewView| matches!(question.reason, Reason::AnswerWanted | Reason::Discrepancy);
             let open = questions.iter().enumerate().filter(|(_, question)| !question.offers.is_empty());
             let open = open.min_by_key(|(_, question)| (!fits(question), is_side(question))).map(|(place, _)| place);
             open.map(|open| questions.swap_remove(open)).or_else(|| questions.pop())

@@ -4,17 +4,17 @@ use crate::shop::{self, Act, Got, TestShop, dinner, get, path, payout, post, rem
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use saga_core::decide::State;
-use saga_core::operator::{Principal, Question};
+use saga_core::operator::{Principal, ReviewView};
 use saga_faults::wait_until;
 
 /// A transfer about which nobody knows, and two people have to decide.
-async fn transfer(shop: &TestShop) -> Question {
+async fn transfer(shop: &TestShop) -> ReviewView {
     shop.remote.script("transfer", &[Act::LoseReply]);
     let run = shop.engine.start(payout(1.1, 7, "fish market".to_owned())).await.unwrap().run();
     shop.question(run).await
 }
 
-async fn propose(shop: &TestShop, question: &Question, form: &[(&str, &str)]) {
+async fn propose(shop: &TestShop, question: &ReviewView, form: &[(&str, &str)]) {
     post(&shop.app, "anna approver", &path(question, "/decide"), form).await.to();
 }
 

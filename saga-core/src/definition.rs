@@ -4,7 +4,9 @@
 //! `#[saga]` reads the control flow of the body and writes this as a constant; the compile-time rules, the console's
 //! picture and the guard of running instances all read the same value.
 
+#[allow(deprecated, reason = "released names")]
+pub use crate::legacy::{Blueprint, BlueprintEdge, BlueprintNode};
 pub use saga_model::definition::{
-    Blueprint, BlueprintEdge, BlueprintNode, Checked, Definition, Edge, Fault, Fingerprint, Flow, LONGEST_BODY, Node,
-    NodeKind, On, Promise, Returned, Shape, can_be_required, required,
+    Checked, Definition, Edge, Fault, Fingerprint, Flow, LONGEST_BODY, Node, NodeKind, On, Promise, Returned, Shape,
+    StoredDefinition, StoredEdge, StoredNode, can_be_required, required,
 };

@@ -21,11 +21,11 @@
 //! ```
 
 #[allow(deprecated, reason = "released names")]
-pub use crate::legacy::{Desk, Moment, Who};
+pub use crate::legacy::{Desk, Moment, ProposedWayBack, Question, WayBack, Who};
 pub use saga_engine::{Adopted, Adopter, Adoption};
 pub use saga_operator::{
     Amounts, Answer, AttemptView, BatchAction, CarriedOut, Consequences, Effect, EffectDetails, EffectState, Effects,
     Expected, Export, Field, FieldError, FieldKind, Form, HistoryEntry, NewStart, Offer, Operator, OperatorClient,
-    Overview, Principal, Progress, Proposed, ProposedWayBack, Question, Report, Reported, Restart, Right, Role,
-    RunPage, SearchResult, StepFacts, StepPage, Sums, UndeliveredPlace, WayBack, is_sensitive, open_states,
+    Overview, Principal, Progress, Proposed, Report, Reported, Restart, ReviewView, RewindPreview, RewindProposal,
+    Right, Role, RunPage, SearchResult, StepFacts, StepPage, Sums, UndeliveredPlace, is_sensitive, open_states,
 };

@@ -18,16 +18,18 @@
 //!
 //! The conformance suite (feature `conformance`) checks all of this; a third-party store runs it in a ten-line test.
 
+#[doc(hidden)]
+pub use crate::legacy::{AsideDecision, Relative};
 #[allow(deprecated, reason = "released names")]
-pub use crate::legacy::{Poster, Then};
+pub use crate::legacy::{MachineRow, News, Poster, QuestionFilter, QuestionRow, SetAside, Then};
 pub use saga_store::{
-    Append, AsideDecision, BadLabelFilter, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock,
-    DeduplicationStore, DefinitionRow, Due, ExportedRun, Health, Heard, InboxItem, InboxKind, InboxPost, LabelFilter,
-    Lease, LeaseAction, Listener, MachineRow, ManualClock, MemoryStore, MessageAction, NewBatch, NewEntry, NewRun,
-    News, Notice, OperatorStore, Pace, Page, PausedRow, Proposal, Quarantined, QuestionFilter, QuestionRow, Refused,
-    RegisterStore, Relative, ReviewChange, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleRow, ScheduleStore,
-    ScheduleWrite, SetAside, Store, StoreError, StoreFuture, StoredEntry, SystemClock, TenantLimits,
-    TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written, in_turn,
+    Append, BadLabelFilter, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore,
+    DefinitionRow, DescriptionRow, Due, ExportedRun, Health, Heard, InboxItem, InboxKind, InboxPost, LabelFilter,
+    Lease, LeaseAction, ListedReview, Listener, ManualClock, MemoryStore, MessageAction, NewBatch, NewEntry, NewRun,
+    Notice, OperatorStore, Pace, Page, PausedRow, Proposal, QuarantineDecision, QuarantineRequest, Quarantined,
+    Refused, RegisterStore, RelatedWrite, ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunIdPattern, RunRow,
+    RunUpdates, ScheduleRow, ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry, SystemClock,
+    TenantLimits, TransactionalStore, UndeliveredRow, VirtualClock, WorkerId, WorkerRow, Write, Written, in_turn,
 };
 
 /// The audit records: who did what, when, why, from where, and with which result.
@@ -49,11 +51,13 @@ pub mod limits {
 
 /// The answers that every store gives to the same request: what is refused, in which order, and when a run is due next.
 ///
-/// Decides from the few facts of a run's head that stand in [`Standing`]. Knows no database: a store reads the facts, asks
+/// Decides from the few facts of a run's head that stand in `Standing`. Knows no database: a store reads the facts, asks
 /// here within its transaction, and writes what follows. So stores cannot disagree.
 pub mod rules {
+    #[allow(deprecated, reason = "released names")]
+    pub use crate::legacy::SET_ASIDE;
     pub use saga_store::rules::{
-        FORGET_WORKERS, LONGEST_NOTIFY_WAIT, OPERATORS, Ownership, REPAIRED, SET_ASIDE, Standing, begun, cause,
+        FORGET_WORKERS, LONGEST_NOTIFY_WAIT, OPERATORS, Ownership, QUARANTINE_REVIEW, REPAIRED, Standing, begun, cause,
         child_taken, decides, definition_missing, done_once, identity_taken, instant, is_no_crash, is_progress,
         missing_since, no_such_batch, no_such_message, notify_again, on_its_way, open_review, ownership, page, propose,
         purged, retired_key, same_run, set_aside_review, settled, stamp, wants,
@@ -63,7 +67,7 @@ pub mod rules {
 /// The part of a store that some writes touch: loaded by a store with a database, judged here, and written back as differences.
 ///
 /// Decides nothing of its own: the writes are done by the memory store's code, on what was loaded. So a database that locks the rows
-/// which [`Touched`] names, loads them, and stores the [`Changes`], gives the same answers as every other store, in a handful
+/// which `Touched` names, loads them, and stores the `Changes`, gives the same answers as every other store, in a handful
 /// of statements however many writes there are. Knows no database.
 pub mod working {
     pub use saga_store::working::{Changes, ItemKind, LoadedItem, LoadedRun, NewItem, ToTell, Touched, WorkingSet};
@@ -85,9 +89,9 @@ pub mod working {
 /// }
 /// ```
 ///
-/// Every case begins with a new, empty store and answers with a text, which is compared with the expected one; [`answers`]
+/// Every case begins with a new, empty store and answers with a text, which is compared with the expected one; `answers`
 /// gives the texts, so that two stores can be compared line by line. A store whose clock cannot be moved leaves
-/// [`Fresh::with_clock`] out: then spans really pass, and the cases that turn the clock back are left out.
+/// `Fresh::with_clock` out: then spans really pass, and the cases that turn the clock back are left out.
 #[cfg(feature = "conformance")]
 pub mod conformance {
     pub use saga_store_suite::{Bench, Case, Fresh, answers, run, run_part, suite};

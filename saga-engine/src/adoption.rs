@@ -8,7 +8,7 @@ use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, St
 use crate::view::{self, StepView};
 use crate::{ClientError, ClientFuture, Engine, StartOptions, UntypedEngine, UntypedStart, codec};
 use saga_model::decide::{Outcome, RunSummary, State};
-use saga_model::definition::Blueprint;
+use saga_model::definition::StoredDefinition;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::{RunId, Timestamp};
@@ -124,7 +124,7 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
     }
 
     /// The next call of this step took place, and returned `output`. `key` is the key that the other side knows the effect by: the undo gets it from
-    /// [`StepCx::effect_key`](crate::StepCx::effect_key). `evidence` says how you know this, and goes into the audit records.
+    /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). `evidence` says how you know this, and goes into the audit records.
     pub fn applied<T: Step>(mut self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         let output = Payload::of(output).map(Some);
         self.untyped = self.untyped.with(T::CONTRACT.name, output, key.into(), evidence.into());
@@ -209,7 +209,7 @@ impl UntypedAdoption {
             let saga = self.start.saga;
             let (_, run, _) = self.played(engine).await?;
             let RunSummary { state, why, .. } = RunSummary::of(&run);
-            let steps = view::steps(&run, Some(&Blueprint::of(saga)));
+            let steps = view::steps(&run, Some(&StoredDefinition::of(saga)));
             Ok(Adopted { state, why, steps })
         })
     }

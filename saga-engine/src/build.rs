@@ -345,7 +345,7 @@ impl<P> fmt::Debug for Engine<P> {
 }
 
 impl Engine<()> {
-    /// Begins to build an engine for this store. Steps get the environment from [`StepCx::env`](crate::StepCx::env); use `()` if they need
+    /// Begins to build an engine for this store. Steps get the environment from [`StepCx::env`](crate::authoring::StepCx::env); use `()` if they need
     /// none.
     pub fn builder<P: Send + Sync + 'static>(store: Arc<dyn Store>, environment: P) -> EngineBuilder<P> {
         EngineBuilder {

@@ -13,7 +13,7 @@ use saga_model::definition::Definition;
 use saga_model::journal::{Delay, Entry, Parent, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{DefinitionRow, Due, InboxKind, InboxPost, LeaseAction, NewRun, Relative};
+use saga_store::{DefinitionRow, Due, InboxKind, InboxPost, LeaseAction, NewRun, RelatedWrite};
 
 /// What stands in place of the digest of an input that is coded.
 const CODED_INPUT: &str = "coded";
@@ -140,29 +140,33 @@ pub(crate) fn relative(
     effect: ChildEffect,
     labels_of: impl FnOnce(&DefinitionRow) -> Option<Labels>,
     seal: &Seal,
-) -> Result<Relative, String> {
+) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             let known = Known { run: child, tenant: tenant.to_owned(), key };
             let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
             let labels = labels_of(&begun.new.definition);
-            Relative::Begin(Box::new(begun.with_notes(labels, seal)?.new))
+            RelatedWrite::Begin(Box::new(begun.with_notes(labels, seal)?.new))
         }
-        ChildEffect::TellChild(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?)),
-        ChildEffect::TellParent(run, command) => Relative::Tell(Box::new(word(run, InboxKind::Child, command, seal)?)),
+        ChildEffect::TellChild(run, command) => {
+            RelatedWrite::Tell(Box::new(word(run, InboxKind::Parent, command, seal)?))
+        }
+        ChildEffect::TellParent(run, command) => {
+            RelatedWrite::Tell(Box::new(word(run, InboxKind::Child, command, seal)?))
+        }
     })
 }
 
 /// What an end of `run` tells others.
-pub(crate) fn of_an_end(run: &Run, end: &Entry, seal: &Seal) -> Result<Vec<Relative>, ClientError> {
+pub(crate) fn of_an_end(run: &Run, end: &Entry, seal: &Seal) -> Result<Vec<RelatedWrite>, ClientError> {
     let words = saga_model::decide::child_effects(run, end).into_iter().filter_map(|effect| match effect {
         ChildEffect::TellChild(to, command) => Some(word(to, InboxKind::Parent, command, seal)),
         ChildEffect::TellParent(to, command) => Some(word(to, InboxKind::Child, command, seal)),
         ChildEffect::Begin { .. } => None,
     });
     words
-        .map(|word| word.map(|word| Relative::Tell(Box::new(word))))
+        .map(|word| word.map(|word| RelatedWrite::Tell(Box::new(word))))
         .collect::<Result<_, _>>()
         .map_err(ClientError::Journal)
 }

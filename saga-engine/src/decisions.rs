@@ -4,13 +4,13 @@ use super::client::Client;
 use super::error::ClientError;
 use super::quarantine;
 use saga_model::decide::Command;
-use saga_model::journal::{Decision, SET_ASIDE};
+use saga_model::journal::{Decision, QUARANTINE_REVIEW};
 use saga_model::run::RunId;
 use saga_store::InboxKind;
 
 impl Client {
     /// Decides a review. [`ReviewRow::actions`] has the possible decisions. A worker carries the decision out after this returns. For a
-    /// quarantined run (review [`SET_ASIDE`]) the store carries it out before this returns, because there may be no worker that can.
+    /// quarantined run (review [`QUARANTINE_REVIEW`]) the store carries it out before this returns, because there may be no worker that can.
     ///
     /// # Errors
     /// [`Refused::ReviewNotOpen`]; [`Refused::AlreadyRequested`] when a worker is about to carry out another decision; for a quarantined
@@ -29,7 +29,7 @@ impl Client {
         by: &str,
         note: &str,
     ) -> Result<(), ClientError> {
-        if review == SET_ASIDE {
+        if review == QUARANTINE_REVIEW {
             return quarantine::decide(self, run, decision, by, note).await;
         }
         let command = Command::Decide { review, decision, by: by.to_owned(), note: note.to_owned() };

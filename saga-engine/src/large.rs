@@ -10,7 +10,7 @@ use saga_model::journal::{Broken, Entry};
 use saga_model::payload::{LARGE, Payload, PayloadError};
 use saga_model::run::RunId;
 use saga_store::blobs::{Blob, BlobAccess, BlobError, BlobReader, BlobWriter, Blobs};
-use saga_store::{Append, InboxItem, NewRun, Relative, Store, StoreError, StoredEntry};
+use saga_store::{Append, InboxItem, NewRun, RelatedWrite, Store, StoreError, StoredEntry};
 use std::sync::Arc;
 
 impl Seal {
@@ -32,8 +32,8 @@ impl Seal {
         }
         for relative in &mut append.relatives {
             match relative {
-                Relative::Begin(child) => self.slim_run(child).await?,
-                Relative::Tell(item) => Box::pin(move_out(blobs, item.run, &mut item.body, of_item)).await?,
+                RelatedWrite::Begin(child) => self.slim_run(child).await?,
+                RelatedWrite::Tell(item) => Box::pin(move_out(blobs, item.run, &mut item.body, of_item)).await?,
             }
         }
         Ok(())

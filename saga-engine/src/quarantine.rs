@@ -8,9 +8,9 @@ use super::client::Client;
 use super::codec::{self, LoadError};
 use super::error::ClientError;
 use saga_model::decide::{Command, RunSummary, left};
-use saga_model::journal::{Decision, End, Entry, SET_ASIDE};
+use saga_model::journal::{Decision, End, Entry, QUARANTINE_REVIEW};
 use saga_model::run::{CallNumber, RunId};
-use saga_store::{AsideDecision, InboxKind, NewEntry, Refused, RunRow, Store, StoreError, limits};
+use saga_store::{InboxKind, NewEntry, QuarantineDecision, Refused, RunRow, Store, StoreError, limits};
 use std::collections::BTreeSet;
 
 /// How often an abandonment is computed anew because the run moved meanwhile.
@@ -27,8 +27,12 @@ pub(crate) async fn decide(
     let mut tries = 1;
     loop {
         let (row, aside) = prepare(client, run, &decision, by, note).await?;
-        let command =
-            Command::Decide { review: SET_ASIDE, decision: decision.clone(), by: by.to_owned(), note: note.to_owned() };
+        let command = Command::Decide {
+            review: QUARANTINE_REVIEW,
+            decision: decision.clone(),
+            by: by.to_owned(),
+            note: note.to_owned(),
+        };
         match client.post(client.item(run, InboxKind::Aside(aside), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
                 client.completions.ended(run, None);
@@ -51,18 +55,18 @@ pub async fn prepare(
     decision: &Decision,
     by: &str,
     note: &str,
-) -> Result<(RunRow, AsideDecision), ClientError> {
+) -> Result<(RunRow, QuarantineDecision), ClientError> {
     let row = client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
     let aside = match decision {
-        Decision::Retry => AsideDecision::Retry,
-        Decision::Escalate { owner } => AsideDecision::Escalate { owner: owner.clone() },
+        Decision::Retry => QuarantineDecision::Retry,
+        Decision::Escalate { owner } => QuarantineDecision::Escalate { owner: owner.clone() },
         Decision::Abandon => abandon(client, &row, by, note).await?,
-        other => return Err(Refused::NotOffered { run, review: SET_ASIDE, action: other.action() }.into()),
+        other => return Err(Refused::NotOffered { run, review: QUARANTINE_REVIEW, action: other.action() }.into()),
     };
     Ok((row, aside))
 }
 
-async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<AsideDecision, ClientError> {
+async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
     let (run, left) = match codec::load(&*client.store, &client.seal, row.run).await {
         Ok(run) => {
             let left = left(&run);
@@ -72,7 +76,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         Err(_) => (None, perhaps_left(&*client.store, row.run).await?),
     };
     let mut settled = Entry::ReviewSettled {
-        review: SET_ASIDE,
+        review: QUARANTINE_REVIEW,
         request: row.inbox_last + 1,
         decision: Decision::Abandon,
         by: by.to_owned(),
@@ -94,7 +98,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         }
         None => Vec::new(),
     };
-    Ok(AsideDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
+    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
 }
 
 /// What may be left of a run whose entries cannot be read: their kinds and calls stand beside them.

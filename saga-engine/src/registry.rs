@@ -4,7 +4,7 @@ use super::body::Body;
 use crate::authoring::table::{AnyStep, BoundSteps, StepTable};
 use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
 use saga_model::contract::{KeyMemory, Limit};
-use saga_model::definition::{Blueprint, Definition, SignalNotes, StepNotes, Values};
+use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::Run;
 use saga_model::journaled::Journaled;
@@ -94,7 +94,7 @@ impl Registered {
     }
 }
 
-/// Stores the texts of [`Registry::described`].
+/// Stores the texts of `Registry::described`.
 pub async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, String)>) -> Result<(), StoreError> {
     for (row, text) in &mut texts {
         if let Some(merged) = store.described(row).await?.and_then(|stored| Values::merge(text, &stored)) {
@@ -285,7 +285,7 @@ impl Registry {
     /// The machines, for people and programs that do not have this code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         let text = |saga: &Registered| {
-            let blueprint = Blueprint { version: saga.row.version, ..Blueprint::of(saga.definition) };
+            let blueprint = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
             Values { is_coded, ..self.values(saga) }.beside(&blueprint)
         };
         self.sagas.iter().filter_map(|(row, saga)| Some((row.clone(), text(saga)?))).collect()

@@ -19,7 +19,7 @@ use saga_store::{Refused, limits};
 type Reading<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
 
 impl<S: SagaType> Handle<S> {
-    /// Returns the state that the body showed last with [`show_state`](crate::show_state()), also after the run's end. It reads the journal, and needs no worker.
+    /// Returns the state that the body showed last with [`show_state`](crate::authoring::show_state()), also after the run's end. It reads the journal, and needs no worker.
     ///
     /// A turn of an endless saga that has shown nothing yet has the state of the turn before.
     ///

@@ -18,7 +18,7 @@ use saga_model::decide::RunSummary;
 use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
 use saga_model::run::RunId;
-use saga_store::{DefinitionRow, PausedRow, SetAside, Store, WorkerId};
+use saga_store::{DefinitionRow, PausedRow, QuarantineRequest, Store, WorkerId};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -144,7 +144,7 @@ impl Shared {
         // Kept from 0.1.0: alerts look for these words.
         tracing::error!(%run, reason = reason.name(), cause, "run set aside");
         let retry_in = if reason == Reason::CrashLoop { QUARANTINE_RETRY * 120 } else { QUARANTINE_RETRY };
-        let aside = SetAside { run, fence, reason, cause: cut(&cause) };
+        let aside = QuarantineRequest { run, fence, reason, cause: cut(&cause) };
         match self.store.quarantine(aside, retry_in).await {
             Ok(Ok(())) => self.report_quarantine(run, reason),
             Ok(Err(refused)) => tracing::warn!(%run, %refused, "could not quarantine the run"),

@@ -46,7 +46,7 @@ pub struct StartOptions {
 impl<S: SagaType> StartRun<S> {
     /// Sets the tenant of the run: 1 to 255 bytes without control characters. Two tenants can use the same key for different runs. All
     /// tenants share the workers, see [`TenantLimits`](saga_store::TenantLimits). Steps read the tenant with
-    /// [`StepCx::tenant`](crate::StepCx::tenant).
+    /// [`StepCx::tenant`](crate::authoring::StepCx::tenant).
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
         self.options.tenant = Some(tenant.into());
         self
@@ -111,7 +111,7 @@ impl UntypedStart {
         }
     }
 
-    /// The run that is to be written; see [`children::beginning`] about `now`.
+    /// The run that is to be written; see `children::beginning` about `now`.
     pub fn prepare(self, options: StartOptions, seal: &Seal, now: Timestamp) -> Result<Beginning, ClientError> {
         let StartOptions { tenant, key, delay } = options;
         // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.

@@ -10,7 +10,7 @@ use super::error::{ClientError, ClientFuture};
 use super::status::Status;
 use super::view::{self, StepView};
 use saga_model::decide::State;
-use saga_model::definition::{Blueprint, Definition};
+use saga_model::definition::{Definition, StoredDefinition};
 use saga_model::journal::Entry;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxPost, NewRun, Refused, RunRow, rules};
@@ -237,7 +237,7 @@ impl UntypedHandle {
     pub(crate) fn steps(&self) -> ClientFuture<'_, Vec<StepView>> {
         Box::pin(async move {
             let run = self.client.inspect(self.row().await?.run).await?;
-            Ok(view::steps(&run, Some(&Blueprint::of(self.saga))))
+            Ok(view::steps(&run, Some(&StoredDefinition::of(self.saga))))
         })
     }
 

@@ -1,6 +1,6 @@
 //! The steps of a run as a person may see them: inputs and outputs as text, with what was declared `redact` masked.
 
-use saga_model::definition::{Blueprint, Promise};
+use saga_model::definition::{Promise, StoredDefinition};
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{By, Run, StepState, StepStatus};
 use saga_model::payload::Payload;
@@ -35,7 +35,7 @@ pub struct StepView {
 }
 
 /// The steps of a run. A step whose promise is not known shows nothing of its payloads.
-pub fn steps(run: &Run, blueprint: Option<&Blueprint>) -> Vec<StepView> {
+pub fn steps(run: &Run, blueprint: Option<&StoredDefinition>) -> Vec<StepView> {
     run.steps().map(|(call, step)| view(call, step, blueprint.and_then(|known| known.step(&step.step)))).collect()
 }
 

@@ -85,7 +85,7 @@ pub enum PayloadError {
 pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values. Pass the same codec to
-/// [`EngineBuilder::codec`](crate::EngineBuilder::codec) and [`Client::with_codec`](crate::Client::with_codec) in every process that uses the
+/// `EngineBuilder::codec` and `Client::with_codec` in every process that uses the
 /// store.
 ///
 /// - The engine calls both functions on its own threads, between commits: they should not block.

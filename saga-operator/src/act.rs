@@ -7,11 +7,11 @@ use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
 use saga_engine::{ClientError, codec, quarantine};
 use saga_model::decide::{Command, State};
-use saga_model::journal::{Action, Decision, Entry, Run, SET_ASIDE, side};
+use saga_model::journal::{Action, Decision, Entry, QUARANTINE_REVIEW, Run, side};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{
-    Change, Changed, InboxKind, InboxPost, Proposal, QuestionFilter, QuestionRow, Refused, ReviewChange, limits,
+    Change, Changed, InboxKind, InboxPost, ListedReview, Proposal, Refused, ReviewChange, ReviewFilter, limits,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -88,8 +88,8 @@ impl Operator {
         self.act(Change::Post(post), deed).await
     }
 
-    /// Decides a review. [`Question::offers`](super::Question::offers) has the possible decisions. `why` is the reason, or the evidence if you mark an
-    /// effect; it must not be empty if the decision cannot be taken back. `seen` is the [`Question::length`](super::Question::length) that the
+    /// Decides a review. `Question::offers` has the possible decisions. `why` is the reason, or the evidence if you mark an
+    /// effect; it must not be empty if the decision cannot be taken back. `seen` is the `Question::length` that the
     /// decision is based on: if the run has moved since then, the decision is refused.
     ///
     /// # Errors
@@ -376,7 +376,7 @@ impl Operator {
         let deed = AuditRecord { seen: deed.seen.filter(|_| !side::is_side(review)), ..deed };
         let mut tries = 1;
         loop {
-            let kind = if review == SET_ASIDE {
+            let kind = if review == QUARANTINE_REVIEW {
                 match quarantine::prepare(&self.desk.client, run, &decision, by, why).await {
                     Ok((_, decision)) => InboxKind::Aside(decision),
                     Err(ClientError::Refused(refused)) => return self.refuse(deed, refused.to_string()).await,
@@ -484,14 +484,18 @@ impl Operator {
 }
 
 impl OperatorClient {
-    pub(crate) async fn question(&self, run: RunId, review: u32) -> Result<Option<QuestionRow>, ClientError> {
-        let filter = QuestionFilter { settled: true, run: Some(run), ..QuestionFilter::default() };
+    pub(crate) async fn question(&self, run: RunId, review: u32) -> Result<Option<ListedReview>, ClientError> {
+        let filter = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
         let page = saga_store::Page::first(limits::LONGEST_BATCH);
         Ok(self.store.questions(filter, page).await?.into_iter().find(|question| question.review.review == review))
     }
 
     /// Why a decision that the review offers would not do what it says, if so.
-    async fn stands_against(&self, question: &QuestionRow, decision: &Decision) -> Result<Option<String>, ClientError> {
+    async fn stands_against(
+        &self,
+        question: &ListedReview,
+        decision: &Decision,
+    ) -> Result<Option<String>, ClientError> {
         let review = &question.review;
         if sends_forward(decision.action(), review.call, review.reason) {
             if self.store.run(review.run).await?.is_some_and(|row| row.cancel_requested) {
@@ -541,7 +545,7 @@ impl OperatorClient {
 }
 
 /// Who was first, if a review is decided.
-fn already(question: &QuestionRow) -> Option<Answer> {
+fn already(question: &ListedReview) -> Option<Answer> {
     let review = &question.review;
     if let Some((what, by, at)) = review.settled.clone() {
         return Some(Answer::Already { by, at, what });

@@ -1,6 +1,6 @@
 //! What the effects of runs are worth, and where people find them at the other side. Reads journals only for sagas that declare an amount.
 
-use super::{Amounts, Operator, Question, StepPage};
+use super::{Amounts, Operator, ReviewView, StepPage};
 use saga_engine::{ClientError, Status, amounts, codec};
 use saga_model::decide::State;
 use saga_model::definition::Values;
@@ -83,7 +83,10 @@ impl Operator {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn amounts_in_review(&self, reviews: &[Question]) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
+    pub async fn amounts_in_review(
+        &self,
+        reviews: &[ReviewView],
+    ) -> Result<BTreeMap<(RunId, u32), Amount>, ClientError> {
         let (sagas, mut found) = (self.sagas_with_amounts().await?, BTreeMap::new());
         for review in reviews.iter().filter(|review| sagas.contains(&review.saga)) {
             let Some(call) = review.call else { continue };

@@ -12,7 +12,7 @@ use saga_model::journal::{Action, Decision};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, AuditRecord};
 use saga_store::{
-    BatchRow, Change, NewBatch, Page, QuestionFilter, QuestionRow, Refused, RunFilter, RunRow, RunWalk, limits,
+    BatchRow, Change, ListedReview, NewBatch, Page, Refused, ReviewFilter, RunFilter, RunRow, RunWalk, limits,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -130,7 +130,7 @@ impl Operator {
             match action.offered() {
                 None => items.extend(can_be_cancelled(&row).then_some((*run, None))),
                 Some(action) => {
-                    let open = QuestionFilter { run: Some(*run), ..QuestionFilter::default() };
+                    let open = ReviewFilter { run: Some(*run), ..ReviewFilter::default() };
                     let mut reviews = self
                         .desk
                         .store
@@ -152,13 +152,13 @@ impl Operator {
     /// is met.
     async fn asking_for(&self, filter: RunFilter, action: Action) -> Result<Vec<(RunId, Option<u32>)>, ClientError> {
         let (mut items, mut met, mut page) = (Vec::new(), BTreeSet::new(), Page::first(limits::LONGEST_BATCH));
-        let of_saga = QuestionFilter { saga: filter.saga.clone(), ..QuestionFilter::default() };
+        let of_saga = ReviewFilter { saga: filter.saga.clone(), ..ReviewFilter::default() };
         let mut met_before = 0;
         loop {
             let questions = self.desk.store.questions(of_saga.clone(), page).await?;
             let is_last = questions.len() < limits::LONGEST_BATCH as usize;
             page.skip += questions.len() as u64;
-            for QuestionRow { review, tenant, key, .. } in questions {
+            for ListedReview { review, tenant, key, .. } in questions {
                 let is_other = filter.key.as_ref().is_some_and(|wanted| *wanted != key)
                     || filter.tenant.as_ref().is_some_and(|wanted| *wanted != tenant);
                 if is_other

@@ -12,7 +12,7 @@ use saga_model::exchange::FailureReport;
 use saga_model::journal::{Discrepancy, Reason, Run, side};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
-use saga_store::{Page, QuestionFilter, ReviewRow, limits, rules};
+use saga_store::{Page, ReviewFilter, ReviewRow, limits, rules};
 
 /// A discrepancy that somebody has found.
 struct Finding {
@@ -132,7 +132,7 @@ impl Operator {
     /// All reviews of a run about discrepancies, open and settled.
     async fn discrepancies(&self, run: RunId) -> Result<Vec<ReviewRow>, ClientError> {
         let filter =
-            QuestionFilter { settled: true, run: Some(run), reason: Some(Reason::Discrepancy), ..Default::default() };
+            ReviewFilter { settled: true, run: Some(run), reason: Some(Reason::Discrepancy), ..Default::default() };
         let rows = self.desk.store.questions(filter, Page::first(limits::LONGEST_BATCH)).await?;
         Ok(rows.into_iter().map(|row| row.review).collect())
     }

@@ -6,7 +6,7 @@ use saga_engine::{ClientError, codec};
 use saga_model::run::RunId;
 use saga_store::audit::AuditRecord;
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{Changed, DefinitionRow, ExportedRun, InboxItem, Page, QuestionFilter, RunFilter, RunRow, RunWalk};
+use saga_store::{Changed, DefinitionRow, ExportedRun, InboxItem, Page, ReviewFilter, RunFilter, RunRow, RunWalk};
 use std::collections::HashSet;
 
 /// Walks through runs, the newest first, in constant memory. See [`Operator::export`].
@@ -49,7 +49,7 @@ impl Export<'_> {
             if (journal.len() as u64) < row.length && desk.store.run(row.run).await?.is_none() {
                 continue;
             }
-            let all = QuestionFilter { settled: true, run: Some(row.run), ..QuestionFilter::default() };
+            let all = ReviewFilter { settled: true, run: Some(row.run), ..ReviewFilter::default() };
             let mut reviews = Vec::new();
             while reviews.len() % LONGEST_BATCH as usize == 0
                 && let page =

@@ -4,7 +4,7 @@ use super::OperatorClient;
 use saga_engine::ClientError;
 use saga_model::contract::Reversibility;
 use saga_model::decide::{Plan, Planned, preview};
-use saga_model::definition::{Blueprint, Values};
+use saga_model::definition::{StoredDefinition, Values};
 use saga_model::journal::{Run, RunPhase};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Refused, rules};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// A run, with what a worker has stored about its definition.
 pub(crate) struct Member {
     pub(crate) run: Run,
-    pub(crate) blueprint: Option<Arc<Blueprint>>,
+    pub(crate) blueprint: Option<Arc<StoredDefinition>>,
     pub(crate) values: Values,
 }
 

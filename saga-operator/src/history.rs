@@ -5,7 +5,7 @@
 use saga_engine::codec;
 use saga_engine::seal::Seal;
 use saga_engine::view::{MASK, inputs};
-use saga_model::definition::Blueprint;
+use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Entry, Phase, describe};
 use saga_model::payload::Payload;
@@ -73,7 +73,7 @@ pub(crate) const MOST_SHOWN: usize = 4 * 1_024;
 /// What may be shown of payloads.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Shown<'a> {
-    pub(crate) blueprint: Option<&'a Blueprint>,
+    pub(crate) blueprint: Option<&'a StoredDefinition>,
     pub(crate) payloads: bool,
     /// At most this many bytes of each.
     pub(crate) most: usize,

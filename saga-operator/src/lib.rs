@@ -41,11 +41,11 @@ pub use effects::{Effect, EffectDetails, EffectState, Effects};
 pub use export::Export;
 pub use find::SearchResult;
 pub use history::{AttemptView, HistoryEntry};
-pub use look::{Consequences, Offer, Overview, Proposed, Question};
+pub use look::{Consequences, Offer, Overview, Proposed, ReviewView};
 pub use messages::UndeliveredPlace;
 pub use page::{RunPage, StepPage};
 pub use report::Report;
-pub use rewind::{ProposedWayBack, WayBack};
+pub use rewind::{RewindPreview, RewindProposal};
 pub use role::{Principal, Right, Role, is_sensitive, open_states};
 pub use saga_engine::amounts::{Amounts, Sums};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
@@ -53,7 +53,7 @@ pub use start::NewStart;
 pub use typed::Expected;
 
 use saga_engine::{Client, ClientError, PayloadCodec};
-use saga_model::definition::Blueprint;
+use saga_model::definition::StoredDefinition;
 use saga_model::run::Timestamp;
 use saga_store::{DefinitionRow, OperatorStore, Store};
 use std::collections::HashMap;
@@ -67,7 +67,7 @@ pub struct OperatorClient {
     #[doc(hidden)]
     pub client: Client,
     /// Definitions that were read once: one with this fingerprint never changes.
-    machines: Arc<Mutex<HashMap<DefinitionRow, Arc<Blueprint>>>>,
+    machines: Arc<Mutex<HashMap<DefinitionRow, Arc<StoredDefinition>>>>,
 }
 
 impl fmt::Debug for OperatorClient {
@@ -120,14 +120,14 @@ impl OperatorClient {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn blueprint(&self, definition: &DefinitionRow) -> Result<Option<Arc<Blueprint>>, ClientError> {
-        let known = |machines: &HashMap<DefinitionRow, Arc<Blueprint>>| machines.get(definition).cloned();
+    pub async fn blueprint(&self, definition: &DefinitionRow) -> Result<Option<Arc<StoredDefinition>>, ClientError> {
+        let known = |machines: &HashMap<DefinitionRow, Arc<StoredDefinition>>| machines.get(definition).cloned();
         if let Some(known) = known(&self.machines.lock().unwrap_or_else(PoisonError::into_inner)) {
             return Ok(Some(known));
         }
         let Some(text) = self.described(definition).await? else { return Ok(None) };
         // A newer version of this library may have registered it in another format: it is not known here.
-        let Ok(blueprint) = serde_json::from_str::<Blueprint>(&text).map(Arc::new) else { return Ok(None) };
+        let Ok(blueprint) = serde_json::from_str::<StoredDefinition>(&text).map(Arc::new) else { return Ok(None) };
         let mut machines = self.machines.lock().unwrap_or_else(PoisonError::into_inner);
         machines.insert(definition.clone(), blueprint.clone());
         Ok(Some(blueprint))

@@ -8,11 +8,11 @@ use super::{Operator, OperatorClient};
 use saga_engine::authoring::FailureReport;
 use saga_engine::{ClientError, Status, view::MASK};
 use saga_model::decide::{Command, Plan, Planned, State};
-use saga_model::definition::Blueprint;
+use saga_model::definition::StoredDefinition;
 use saga_model::journal::{Action, Decision, Reason, Run, side};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter};
-use saga_store::{Health, MachineRow, Page, PausedRow, Proposal, QuestionFilter, QuestionRow, RunFilter, WorkerRow};
+use saga_store::{DescriptionRow, Health, ListedReview, Page, PausedRow, Proposal, ReviewFilter, RunFilter, WorkerRow};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ pub struct Overview {
     /// Counts of runs, reviews and workers.
     pub health: Health,
     /// The oldest open review.
-    pub oldest: Option<Question>,
+    pub oldest: Option<ReviewView>,
     /// The running workers.
     pub workers: Vec<WorkerRow>,
     /// The paused sagas: workers take up none of their runs.
@@ -33,7 +33,7 @@ pub struct Overview {
 
 /// A review: a decision that waits for a person, with its evidence and the decisions that it offers.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Question {
+pub struct ReviewView {
     /// The run.
     pub run: RunId,
     /// Its tenant; empty if no tenant was named.
@@ -87,7 +87,7 @@ pub enum Consequences {
     Leaves(Vec<Planned>),
 }
 
-impl Question {
+impl ReviewView {
     /// Returns what a decision does to the effects of the run. `plan` is what an undo of the whole run would do, see [`Operator::preview`].
     pub fn consequences(&self, action: Action, mut plan: Vec<Planned>) -> Consequences {
         match action {
@@ -140,7 +140,7 @@ impl Operator {
         let store = &self.desk.store;
         Ok(Overview {
             health: store.health().await?,
-            oldest: self.questions(QuestionFilter::default(), Page::first(1)).await?.pop(),
+            oldest: self.questions(ReviewFilter::default(), Page::first(1)).await?.pop(),
             workers: store.workers().await?,
             paused: store.paused().await?,
             now: store.now().await?,
@@ -172,7 +172,7 @@ impl Operator {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn definitions(&self) -> Result<Vec<(MachineRow, Option<Arc<Blueprint>>)>, ClientError> {
+    pub async fn definitions(&self) -> Result<Vec<(DescriptionRow, Option<Arc<StoredDefinition>>)>, ClientError> {
         let mut known = Vec::new();
         for row in self.desk.store.machines().await? {
             let blueprint = self.desk.blueprint(&row.definition).await?;
@@ -214,7 +214,7 @@ impl Operator {
         Ok(Ok(self.desk.store.audit(filter, after, limit).await?))
     }
 
-    pub(crate) async fn question(&self, row: QuestionRow) -> Result<Question, ClientError> {
+    pub(crate) async fn question(&self, row: ListedReview) -> Result<ReviewView, ClientError> {
         let (blueprint, mut need_two) = (self.desk.blueprint(&row.definition).await?, Vec::new());
         for action in row.review.actions.iter().filter(|_| row.review.settled.is_none()) {
             need_two.extend(self.desk.needs_two(&row, *action).await?.then_some(*action));
@@ -222,8 +222,8 @@ impl Operator {
         Ok(self.with_offers(row, blueprint.as_deref(), &need_two))
     }
 
-    fn with_offers(&self, row: QuestionRow, blueprint: Option<&Blueprint>, need_two: &[Action]) -> Question {
-        let QuestionRow { review, tenant, key, length, assignee, proposal, .. } = row;
+    fn with_offers(&self, row: ListedReview, blueprint: Option<&StoredDefinition>, need_two: &[Action]) -> ReviewView {
+        let ListedReview { review, tenant, key, length, assignee, proposal, .. } = row;
         let decided = match (&review.settled, &review.requested) {
             (Some((what, by, at)), _) => Some(Answer::Already { by: by.clone(), at: *at, what: what.clone() }),
             (None, Some((by, at))) => {
@@ -247,7 +247,7 @@ impl Operator {
             },
         );
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
-        Question {
+        ReviewView {
             run: review.run,
             tenant,
             key,
@@ -271,7 +271,7 @@ impl Operator {
 }
 
 impl Operator {
-    fn proposed_output(&self, body: &[u8], blueprint: Option<&Blueprint>, step: Option<&str>) -> Option<String> {
+    fn proposed_output(&self, body: &[u8], blueprint: Option<&StoredDefinition>, step: Option<&str>) -> Option<String> {
         let Ok(Command::Decide { decision: Decision::MarkApplied { mut output }, .. }) = serde_json::from_slice(body)
         else {
             return None;
@@ -287,7 +287,7 @@ impl Operator {
 }
 
 impl OperatorClient {
-    pub(crate) async fn blueprint_of(&self, run: RunId) -> Result<Option<Arc<Blueprint>>, ClientError> {
+    pub(crate) async fn blueprint_of(&self, run: RunId) -> Result<Option<Arc<StoredDefinition>>, ClientError> {
         match self.store.run(run).await? {
             Some(row) => self.blueprint(&row.definition).await,
             None => Ok(None),
@@ -300,7 +300,7 @@ impl OperatorClient {
     /// forgotten.
     pub(crate) async fn withdraw(
         &self,
-        question: &mut Question,
+        question: &mut ReviewView,
         status: &Status,
         run: Option<&Run>,
     ) -> Result<(), ClientError> {

@@ -2,15 +2,15 @@
 
 use super::Operator;
 use super::history::{AttemptView, HistoryEntry, MOST_SHOWN, Shown, attempts, history, readable};
-use super::look::Question;
+use super::look::ReviewView;
 use saga_engine::view::{self, MASK, StepView};
 use saga_engine::{ClientError, Status, codec, key_of};
-use saga_model::definition::{Blueprint, Fingerprint, Promise};
+use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
 use saga_model::journal::{End, Phase, Run};
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditFilter, Recorded};
-use saga_store::{Page, QuestionFilter, Refused, Store, StoredEntry, limits};
+use saga_store::{Page, Refused, ReviewFilter, Store, StoredEntry, limits};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub struct RunPage {
     pub fingerprint: Fingerprint,
     /// Its definition, if a worker has registered it.
     #[serde(skip)]
-    pub blueprint: Option<Arc<Blueprint>>,
+    pub blueprint: Option<Arc<StoredDefinition>>,
     /// The reason why its journal cannot be read, if so. The fields below then have what can be read.
     pub broken: Option<String>,
     /// The run that it is a child of.
@@ -40,7 +40,7 @@ pub struct RunPage {
     /// Its steps, in the order of their calls.
     pub steps: Vec<StepPage>,
     /// Its reviews, open and settled.
-    pub questions: Vec<Question>,
+    pub questions: Vec<ReviewView>,
     /// Its history, in order.
     pub moments: Vec<HistoryEntry>,
     /// Its audit records: what people did about it.
@@ -127,7 +127,7 @@ impl Operator {
         };
         let redacts = blueprint.as_ref().is_none_or(|known| known.redacts);
         let value = |payload| shown.text(if redacts { MASK.to_owned() } else { readable(payload) });
-        let questions = QuestionFilter { settled: true, run: Some(run), ..QuestionFilter::default() };
+        let questions = ReviewFilter { settled: true, run: Some(run), ..ReviewFilter::default() };
         let page = Page::first(limits::LONGEST_BATCH);
         let about = AuditFilter { run: Some(run), ..AuditFilter::default() };
         let deeds = store.audit(about, 0, limits::LONGEST_BATCH).await?;

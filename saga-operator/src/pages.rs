@@ -1,10 +1,10 @@
 //! Lists of runs, reviews and batches, a page at a time. What happens between two pages moves no row from one to the other.
 
-use super::{Operator, Question};
+use super::{Operator, ReviewView};
 use saga_engine::{ClientError, Status, status::Around};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
-use saga_store::{BatchRow, Page, Quarantined, QuestionFilter, QuestionRow, Refused, RunFilter, RunRow, after, rules};
+use saga_store::{BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunRow, after, rules};
 use std::cmp::Reverse;
 use std::time::Duration;
 use uuid::Uuid;
@@ -43,7 +43,7 @@ impl Operator {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn questions(&self, filter: QuestionFilter, page: Page) -> Result<Vec<Question>, ClientError> {
+    pub async fn questions(&self, filter: ReviewFilter, page: Page) -> Result<Vec<ReviewView>, ClientError> {
         self.offered(self.desk.store.questions(filter, page).await?).await
     }
 
@@ -53,14 +53,14 @@ impl Operator {
     /// When there is no such review, or the store does not answer.
     pub async fn questions_after(
         &self,
-        filter: QuestionFilter,
+        filter: ReviewFilter,
         run: RunId,
         review: u32,
         limit: u32,
-    ) -> Result<Vec<Question>, ClientError> {
+    ) -> Result<Vec<ReviewView>, ClientError> {
         let last = self.desk.question(run, review).await?;
         let last = last.ok_or_else(|| Refused::Rejected(format!("run {run} has no review {review}")))?;
-        let key = |row: &QuestionRow| (row.review.opened, row.review.run, row.review.review);
+        let key = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
         let store = &self.desk.store;
         let rows = after(|page| store.questions(filter.clone(), page), key, &key(&last), limit).await?;
         self.offered(rows).await
@@ -70,11 +70,11 @@ impl Operator {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn awaiting_agreement(&self, filter: QuestionFilter, limit: u32) -> Result<Vec<Question>, ClientError> {
-        let (filter, mut page) = (QuestionFilter { settled: false, ..filter }, Page::first(LONGEST_BATCH));
+    pub async fn awaiting_agreement(&self, filter: ReviewFilter, limit: u32) -> Result<Vec<ReviewView>, ClientError> {
+        let (filter, mut page) = (ReviewFilter { settled: false, ..filter }, Page::first(LONGEST_BATCH));
         let is_of_another =
-            |row: &QuestionRow| row.proposal.as_ref().is_some_and(|proposal| proposal.by != self.who.actor.id);
-        let mut found: Vec<QuestionRow> = Vec::new();
+            |row: &ListedReview| row.proposal.as_ref().is_some_and(|proposal| proposal.by != self.who.actor.id);
+        let mut found: Vec<ListedReview> = Vec::new();
         while found.len() < limit as usize
             && let rows = self.desk.store.questions(filter.clone(), page).await?
             && !rows.is_empty()
@@ -86,7 +86,7 @@ impl Operator {
         self.offered(found).await
     }
 
-    async fn offered(&self, rows: Vec<QuestionRow>) -> Result<Vec<Question>, ClientError> {
+    async fn offered(&self, rows: Vec<ListedReview>) -> Result<Vec<ReviewView>, ClientError> {
         let mut questions = Vec::new();
         for row in rows {
             questions.push(self.question(row).await?);

@@ -11,7 +11,7 @@ use saga_model::decide::reported::missing_effect;
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
-use saga_store::{Change, Page, QuestionFilter, Refused, limits};
+use saga_store::{Change, Page, Refused, ReviewFilter, limits};
 
 impl Operator {
     /// Pauses a run and its descendants: attempts that are under way end, and no other begins until somebody resumes
@@ -116,7 +116,7 @@ impl Operator {
             _ => None,
         });
         for owner in std::iter::once(run).chain(relatives).collect::<Vec<RunId>>() {
-            let open = QuestionFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
+            let open = ReviewFilter { run: Some(owner), reason: Some(Reason::Discrepancy), ..Default::default() };
             let rows = self.desk.store.questions(open, Page::first(limits::LONGEST_BATCH)).await?;
             let missing = rows.iter().find(|row| row.review.last.code.as_deref() == Some(Discrepancy::OnlyHere.name()));
             if let Some(review) = missing.map(|row| row.review.review) {

@@ -19,7 +19,7 @@ use serde::Serialize;
 /// What going back to a step would do.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct WayBack {
+pub struct RewindPreview {
     /// The run.
     pub run: RunId,
     /// The call that is made again first.
@@ -36,7 +36,7 @@ pub struct WayBack {
     /// Whether a second person has to agree.
     pub two_people: bool,
     /// The request that waits for a second person.
-    pub proposed: Option<ProposedWayBack>,
+    pub proposed: Option<RewindProposal>,
     /// Why the run cannot go back there, if it cannot.
     pub refused: Option<String>,
 }
@@ -44,7 +44,7 @@ pub struct WayBack {
 /// Somebody's request to go back, which waits for a second person.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct ProposedWayBack {
+pub struct RewindProposal {
     /// Who asked.
     pub by: String,
     /// When.
@@ -60,7 +60,7 @@ const WITHDRAW: &str = "withdraw_going_back";
 /// So many of the newest proposals are looked at for a list.
 const NEWEST: u32 = 100;
 
-impl WayBack {
+impl RewindPreview {
     /// What the audit records say of it. Two requests with the same words mean the same.
     fn detail(&self) -> String {
         format!("to call {} ({}), of {} calls", self.to, self.step, self.calls)
@@ -115,7 +115,7 @@ impl Operator {
     ///
     /// # Errors
     /// When there is no such run, its journal cannot be read, or the store does not answer.
-    pub async fn way_back(&self, run: RunId, to: CallNumber) -> Result<WayBack, ClientError> {
+    pub async fn way_back(&self, run: RunId, to: CallNumber) -> Result<RewindPreview, ClientError> {
         let member = self.desk.member(run).await?;
         let folded = &member.run;
         let descendants = self.desk.descendants(folded, |call| call >= to).await?;
@@ -132,7 +132,7 @@ impl Operator {
         let may_grow = folded
             .open_steps()
             .any(|(call, step)| call >= to && step.child.is_some() && may_need_approval(&member, call));
-        let mut way = WayBack {
+        let mut way = RewindPreview {
             run,
             to,
             step: folded.step(to).map(|step| step.step.clone()).unwrap_or_default(),
@@ -147,17 +147,17 @@ impl Operator {
             self.proposals(Some(run)).await?.into_iter().find(|recorded| recorded.deed.detail == way.detail());
         way.proposed = proposal
             .filter(|_| way.two_people && way.refused.is_none())
-            .map(|Recorded { at, deed, .. }| ProposedWayBack { by: deed.actor.id, at, why: deed.why });
+            .map(|Recorded { at, deed, .. }| RewindProposal { by: deed.actor.id, at, why: deed.why });
         Ok(way)
     }
 
-    /// Takes a run back: it undoes its effects from the last one to [`WayBack::to`], and then makes these calls again, under new keys.
+    /// Takes a run back: it undoes its effects from the last one to [`RewindPreview::to`], and then makes these calls again, under new keys.
     ///
-    /// Where [`WayBack::two_people`] says so, the answer to the first person is [`Answer::Proposed`], and the same request of an approver carries it out.
+    /// Where [`RewindPreview::two_people`] says so, the answer to the first person is [`Answer::Proposed`], and the same request of an approver carries it out.
     ///
     /// # Errors
     /// When the run cannot be read, or the store does not answer; then nothing was done.
-    pub async fn go_back(&self, seen: &WayBack, why: &str) -> Result<Answer, ClientError> {
+    pub async fn go_back(&self, seen: &RewindPreview, why: &str) -> Result<Answer, ClientError> {
         let (run, deed) =
             (seen.run, AuditRecord { detail: seen.detail(), ..self.deed("go_back", Some(seen.run), why) });
         let way = self.way_back(run, seen.to).await?;
@@ -206,7 +206,7 @@ impl Operator {
     }
 
     /// Returns why [`Operator::withdraw_way_back`] would refuse, if it would.
-    pub fn withdrawal_refused(&self, way: &WayBack) -> Option<String> {
+    pub fn withdrawal_refused(&self, way: &RewindPreview) -> Option<String> {
         match &way.proposed {
             Some(first) => self.may_not(if first.by == self.id() { Right::Arrange } else { Right::Approve }),
             None => self.may_not(Right::Arrange).or(Some("nobody proposes to go back there".to_owned())),
@@ -217,8 +217,8 @@ impl Operator {
     ///
     /// # Errors
     /// When the store does not answer.
-    pub async fn ways_back_awaiting_agreement(&self) -> Result<Vec<WayBack>, ClientError> {
-        let mut ways: Vec<WayBack> = Vec::new();
+    pub async fn ways_back_awaiting_agreement(&self) -> Result<Vec<RewindPreview>, ClientError> {
+        let mut ways: Vec<RewindPreview> = Vec::new();
         for Recorded { deed, .. } in self.proposals(None).await? {
             let to = deed.detail.split(' ').nth(2).and_then(|call| call.parse().ok()).map(CallNumber);
             let Some((run, to)) = deed.run.zip(to).filter(|_| deed.actor.id != self.id()) else { continue };

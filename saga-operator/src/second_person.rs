@@ -8,7 +8,7 @@ use saga_engine::ClientError;
 use saga_model::decide::left;
 use saga_model::journal::{Action, Discrepancy, Reason};
 use saga_model::run::CallNumber;
-use saga_store::QuestionRow;
+use saga_store::ListedReview;
 use std::collections::BTreeMap;
 
 /// Whether undoing or leaving the effects of these calls of a run, and all effects of these descendants, needs two
@@ -40,7 +40,7 @@ pub(crate) fn may_need_approval(member: &Member, call: CallNumber) -> bool {
 impl OperatorClient {
     /// Whether a decision needs a second person: its step, its child or its signal asks for one; or, if it is about the
     /// whole run, one of the steps of the family does.
-    pub(crate) async fn needs_two(&self, question: &QuestionRow, action: Action) -> Result<bool, ClientError> {
+    pub(crate) async fn needs_two(&self, question: &ListedReview, action: Action) -> Result<bool, ClientError> {
         let review = &question.review;
         let Some(blueprint) = self.blueprint(&question.definition).await?.filter(|_| is_sensitive(action)) else {
             return Ok(false);

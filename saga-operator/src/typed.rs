@@ -8,7 +8,7 @@ use saga_model::definition::Values;
 use saga_model::journal::{Decision, Reason};
 use saga_model::run::RunId;
 use saga_model::shape::JsonShape;
-use saga_store::{DefinitionRow, QuestionRow, Refused};
+use saga_store::{DefinitionRow, ListedReview, Refused};
 use serde::Serialize;
 
 /// Longer examples explain nothing.
@@ -86,7 +86,7 @@ impl OperatorClient {
     }
 
     /// The value that a review takes, in words, and its shape.
-    async fn output(&self, question: &QuestionRow) -> Result<Option<(String, JsonShape)>, ClientError> {
+    async fn output(&self, question: &ListedReview) -> Result<Option<(String, JsonShape)>, ClientError> {
         let Some(step) = question.review.step.clone() else { return Ok(None) };
         let values = self.values(&question.definition).await?.unwrap_or_default();
         let (mut shapes, whole) = match question.review.reason {
@@ -118,7 +118,7 @@ impl OperatorClient {
 
     pub(crate) async fn output_refused(
         &self,
-        question: &QuestionRow,
+        question: &ListedReview,
         decision: &Decision,
     ) -> Result<Option<String>, ClientError> {
         let Decision::MarkApplied { output } = decision else { return Ok(None) };

@@ -7,7 +7,7 @@ use crate::fault::Fault;
 use crate::servers::{Primary, Servers};
 use crate::session::Session;
 use saga_core::RunId;
-use saga_core::store::News;
+use saga_core::store::RunUpdates;
 use sqlx::postgres::{PgListener, PgNotification, PgPoolOptions};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -66,14 +66,14 @@ pub(crate) struct Hints {
     say: mpsc::Sender<()>,
     unsaid: Arc<Mutex<Unsaid>>,
     heard: watch::Sender<()>,
-    news: News,
+    news: RunUpdates,
 }
 
 impl Hints {
     pub(crate) fn start(servers: &Servers, schema: &str) -> Hints {
         // One that waits to be said says it for all.
         let (say, to_say) = mpsc::channel(1);
-        let hints = Hints { say, unsaid: Arc::default(), heard: watch::Sender::new(()), news: News::default() };
+        let hints = Hints { say, unsaid: Arc::default(), heard: watch::Sender::new(()), news: RunUpdates::default() };
         let session = Session::of(servers.within).named("typed-sagas listen");
         let Hints { unsaid, heard, news, .. } = hints.clone();
         let task = Task {
@@ -114,7 +114,7 @@ impl Hints {
         }
     }
 
-    pub(crate) fn news(&self) -> News {
+    pub(crate) fn news(&self) -> RunUpdates {
         self.news.clone()
     }
 
@@ -137,7 +137,7 @@ struct Task {
     /// The channels and payloads that are being said. They stay here if the connection is lost over them.
     owed: Vec<(&'static str, String)>,
     heard: watch::Sender<()>,
-    news: News,
+    news: RunUpdates,
     /// Before the next try to connect.
     pause: Duration,
 }

@@ -19,10 +19,11 @@ use saga_core::decide::State;
 use saga_core::outbox::Targets;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
-    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow, Health,
-    InboxItem, Lease, MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Page, PausedRow, Quarantined,
-    QuestionFilter, QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleStore,
-    SetAside, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow, WorkerId, WorkerRow, Write, Written,
+    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OperatorStore, Page,
+    PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewRow,
+    RunFilter, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry, UndeliveredRow,
+    WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use sqlx::PgPool;
@@ -194,7 +195,7 @@ impl Store for PgStore {
             if writes.is_empty() {
                 return Ok(Vec::new());
             }
-            let news = if self.hints.is_some() { News::among(&writes) } else { Vec::new() };
+            let news = if self.hints.is_some() { RunUpdates::among(&writes) } else { Vec::new() };
             let units = writes.into_iter().map(|write| Unit::Write(Arc::new(write))).collect();
             let answers = self.writer.perform(units).await?;
             self.hints.iter().for_each(|hints| hints.tell(&news));
@@ -237,7 +238,7 @@ impl Store for PgStore {
         })
     }
 
-    fn news(&self) -> Option<News> {
+    fn news(&self) -> Option<RunUpdates> {
         self.hints.as_ref().map(Hints::news)
     }
 
@@ -351,7 +352,7 @@ impl Store for PgStore {
         Some(self)
     }
 
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
             let answers = self.writer.perform(vec![Unit::Aside(aside, retry_in)]).await?;
             Ok(answers.into_iter().next().map_or(Ok(()), |answer| answer.map(drop)))
@@ -508,14 +509,14 @@ impl OperatorStore for PgStore {
         )
     }
 
-    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         let statements = self.statements();
         Box::pin(self.read(
             work!(connection, [statements, filter, page] operator_read::questions(connection, &statements, &filter, page)),
         ))
     }
 
-    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
         let statements = self.statements();
         Box::pin(self.read(work!(connection, [statements] operator_read::machines(connection, &statements))))
     }

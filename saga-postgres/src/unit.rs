@@ -2,7 +2,7 @@
 
 use saga_core::RunId;
 use saga_core::store::working::Touched;
-use saga_core::store::{Append, NewRun, Refused, SetAside, Write, Written};
+use saga_core::store::{Append, NewRun, QuarantineRequest, Refused, Write, Written};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use std::time::Duration;
 #[derive(Debug, Clone)]
 pub(crate) enum Unit {
     Write(Arc<Write>),
-    Aside(SetAside, Duration),
+    Aside(QuarantineRequest, Duration),
     /// A turn ends, and the next one begins.
     Again(Arc<(Append, NewRun)>),
     /// The run is due, and no worker has its definition.
@@ -30,7 +30,7 @@ impl Unit {
         match self {
             Unit::Write(write) => touched.add(write),
             Unit::Again(turns) => touched.append(&turns.0),
-            Unit::Aside(SetAside { run, .. }, _) | Unit::Missing(run, _) => touched.add_aside(*run),
+            Unit::Aside(QuarantineRequest { run, .. }, _) | Unit::Missing(run, _) => touched.add_aside(*run),
         }
     }
 

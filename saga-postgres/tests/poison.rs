@@ -4,7 +4,9 @@ use crate::common::{append, claim, leased, new_run, say, signal, written};
 use saga_cluster::Cluster;
 use saga_core::decide::RunSummary;
 use saga_core::journal::Reason;
-use saga_core::store::{AsideDecision, InboxKind, InboxPost, NewRun, Page, Refused, SetAside, Store, Write};
+use saga_core::store::{
+    InboxKind, InboxPost, NewRun, Page, QuarantineDecision, QuarantineRequest, Refused, Store, Write,
+};
 use saga_postgres::PgStore;
 use sqlx::{Connection, PgConnection};
 use std::time::Duration;
@@ -117,10 +119,10 @@ async fn a_run_whose_journal_reaches_beyond_its_length_can_be_given_up() {
     let run = leased(&store, "order-1").await;
     written(&store, Write::Append(append(run, 1))).await;
     say(&cluster.url(), "UPDATE saga.saga_runs SET length = 1").await;
-    let aside = SetAside { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
+    let aside = QuarantineRequest { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
     store.quarantine(aside, Duration::from_secs(9)).await.unwrap().unwrap();
     let (head, entries) = (RunSummary::abandoned("anna", 0, false), append(run, 1).entries);
-    let decision = AsideDecision::Abandon { length: 1, inbox_last: 0, entries, head, relatives: Vec::new() };
+    let decision = QuarantineDecision::Abandon { length: 1, inbox_last: 0, entries, head, relatives: Vec::new() };
     let Write::Post(post) = signal(run) else { panic!("a signal is posted") };
     written(&store, Write::Post(InboxPost { kind: InboxKind::Aside(decision), note: "seen".to_owned(), ..post })).await;
     let row = store.run(run).await.unwrap().unwrap();

@@ -181,7 +181,7 @@ impl<S: SagaType, P> Explore<S, P> {
         }
     }
 
-    /// Starts the run as [`StartRun::inside`](crate::StartRun::inside) does: alone, or in one commit with a signal or a cancel. The caller may die
+    /// Starts the run as `StartRun::inside` does: alone, or in one commit with a signal or a cancel. The caller may die
     /// before its commit, or miss the answer, and then repeats its transaction.
     pub fn in_a_transaction(mut self) -> Self {
         if !matches!(self.setup.starter, Starter::Caller(_)) {
@@ -190,7 +190,7 @@ impl<S: SagaType, P> Explore<S, P> {
         self
     }
 
-    /// As [`Explore::in_a_transaction`], with the delay of [`StartRun::after`](crate::StartRun::after). The signal or the cancel comes before the body begins.
+    /// As [`Explore::in_a_transaction`], with the delay of `StartRun::after`. The signal or the cancel comes before the body begins.
     pub fn after(mut self, delay: Duration) -> Self {
         self.setup.starter = Starter::Caller(Some(delay));
         self

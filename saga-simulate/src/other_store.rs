@@ -8,10 +8,11 @@ use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use saga_store::{
-    Append, BatchRow, Change, Claim, Claimed, Clock, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease,
-    MachineRow, ManualClock, NewRun, Notice, OperatorStore, Page, PausedRow, Quarantined, QuestionFilter, QuestionRow,
-    Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow, ScheduleRow, ScheduleStore, ScheduleWrite,
-    SetAside, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow, Write, Written,
+    Append, BatchRow, Change, Claim, Claimed, Clock, DeduplicationStore, DefinitionRow, DescriptionRow, Health,
+    InboxItem, Lease, ListedReview, ManualClock, NewRun, Notice, OperatorStore, Page, PausedRow, QuarantineRequest,
+    Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewRow, RunFilter, RunRow, ScheduleRow,
+    ScheduleStore, ScheduleWrite, Store, StoreError, StoreFuture, StoredEntry, VirtualClock, WorkerId, WorkerRow,
+    Write, Written,
 };
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -121,7 +122,7 @@ impl Store for Blocking {
         list(filter: RunFilter, page: Page) -> Vec<RunRow>;
         reviews(only_open: bool, page: Page) -> Vec<ReviewRow>;
         notices(wait: Duration, limit: u32) -> Vec<Notice>;
-        quarantine(aside: SetAside, retry_in: Duration) -> Result<(), Refused>;
+        quarantine(aside: QuarantineRequest, retry_in: Duration) -> Result<(), Refused>;
         sweep(grace: Duration, limit: u32) -> Vec<RunId>;
         quarantined(page: Page) -> Vec<Quarantined>;
         describe(machines: Vec<(DefinitionRow, String)>) -> ();
@@ -163,8 +164,8 @@ impl OperatorStore for Blocking {
         act(change: Change, record: AuditRecord) -> Result<Changed, Refused>;
         audit(filter: AuditFilter, after: u64, limit: u32) -> Vec<AuditEntry>;
         count(filter: RunFilter) -> Vec<(State, u64)>;
-        questions(filter: QuestionFilter, page: Page) -> Vec<QuestionRow>;
-        machines() -> Vec<MachineRow>;
+        questions(filter: ReviewFilter, page: Page) -> Vec<ListedReview>;
+        machines() -> Vec<DescriptionRow>;
         batches(page: Page) -> Vec<BatchRow>;
         removable(runs: Vec<RunId>) -> Vec<RunId>;
         batch(batch: Uuid) -> Option<BatchRow>;

@@ -6,7 +6,7 @@ use super::runs::Stored;
 use saga_model::contract::Limit;
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
-use saga_operator::WayBack;
+use saga_operator::RewindPreview;
 use saga_store::{DefinitionRow, RunRow};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -29,7 +29,7 @@ pub(crate) struct Record {
     pub(crate) pauses: Vec<Pause>,
     pub(crate) saga_pause: Option<SagaPause>,
     /// The previews of the accepted rewinds.
-    pub(crate) rewinds: Vec<WayBack>,
+    pub(crate) rewinds: Vec<RewindPreview>,
     pub(crate) messages: Vec<Sent>,
     /// Runs whose timer ran out before a person answered, and the length of their journal at that moment.
     pub(crate) late_answers: Vec<(RunId, u64)>,

@@ -14,8 +14,8 @@ use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
     Append, Claim, Claimed, DefinitionRow, Due, Health, InboxItem, Lease, LeaseAction, NewEntry, NewRun, Notice, Page,
-    PausedRow, Quarantined, Refused, RegisterStore, Relative, ReviewRow, RunFilter, RunRow, SetAside, Store,
-    StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
+    PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, RelatedWrite, ReviewRow, RunFilter, RunRow,
+    Store, StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -163,8 +163,8 @@ impl SimulatedStore {
             Write::Append(append) => {
                 if !events::is_explored(stage, append.run) {
                     let begun = append.relatives.iter().filter_map(|relative| match relative {
-                        Relative::Begin(new) => Some(&**new),
-                        Relative::Tell(_) => None,
+                        RelatedWrite::Begin(new) => Some(&**new),
+                        RelatedWrite::Tell(_) => None,
                     });
                     stage.record().competitors.extend(begun.chain(next_turn).map(|new| new.run));
                 }
@@ -276,7 +276,7 @@ impl Store for SimulatedStore {
         Some(self)
     }
 
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         Box::pin(async move {
             self.stage.director.gate(self.worker).await;
             // An old worker has to leave a run that a new one has taken further.

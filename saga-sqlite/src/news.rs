@@ -6,7 +6,7 @@
 use crate::options::Place;
 use notify::{RecommendedWatcher, RecursiveMode, Watcher};
 use saga_core::RunId;
-use saga_core::store::News;
+use saga_core::store::RunUpdates;
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -18,7 +18,7 @@ const PAUSE: Duration = Duration::from_millis(25);
 
 /// The news of one store, within its process and beyond.
 pub(crate) struct SharedNews {
-    news: News,
+    news: RunUpdates,
     /// None for a store in memory.
     file: Option<PathBuf>,
     /// Wakes the thread that touches the file. The thread begins with the first news, and ends when this is dropped.
@@ -37,7 +37,7 @@ impl SharedNews {
             }
             Place::Memory => None,
         };
-        SharedNews { news: News::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
+        SharedNews { news: RunUpdates::default(), file, touch: OnceLock::new(), watcher: OnceLock::new() }
     }
 
     /// Tells of runs whose commit is over.
@@ -50,7 +50,7 @@ impl SharedNews {
     }
 
     /// The channel, unless the file cannot be watched.
-    pub(crate) fn channel(&self) -> Option<News> {
+    pub(crate) fn channel(&self) -> Option<RunUpdates> {
         if let Some(file) = &self.file {
             let cannot = |error: &notify::Error| tracing::debug!(%error, "cannot watch the file: those who wait for a run poll instead");
             self.watcher.get_or_init(|| watch(file, self.news.clone()).inspect_err(cannot).ok()).as_ref()?;
@@ -73,7 +73,7 @@ fn toucher(file: PathBuf) -> SyncSender<()> {
     touch
 }
 
-fn watch(file: &Path, news: News) -> notify::Result<RecommendedWatcher> {
+fn watch(file: &Path, news: RunUpdates) -> notify::Result<RecommendedWatcher> {
     if !file.exists() {
         OpenOptions::new().append(true).create(true).open(file)?;
     }

@@ -7,7 +7,7 @@ use crate::rows::{self, ENTRY, ITEM, REVIEW, RUN, RUN_COLUMNS};
 use rusqlite::{Connection, OptionalExtension, Params, Row, params, params_from_iter};
 use saga_core::decide::State;
 use saga_core::journal::Reason;
-use saga_core::store::rules::{OPERATORS, SET_ASIDE};
+use saga_core::store::rules::{OPERATORS, QUARANTINE_REVIEW};
 use saga_core::store::{
     ClaimFigures, DefinitionRow, Health, InboxItem, Page, Quarantined, ReviewRow, RunFilter, RunIdPattern, RunRow,
     StoredEntry, WorkerId, WorkerRow, rules,
@@ -108,7 +108,7 @@ pub(crate) fn reviews(connection: &Connection, only_open: bool, part: Page) -> R
 pub(crate) fn quarantined(connection: &Connection, part: Page) -> Result<Vec<Quarantined>, Fault> {
     let sql = format!(
         "SELECT {RUN}, r.quarantined_as, r.run, v.owner, v.opened
-         FROM saga_runs r LEFT JOIN saga_reviews v ON v.run = r.run AND v.review = {SET_ASIDE} AND v.settled_at IS NULL
+         FROM saga_runs r LEFT JOIN saga_reviews v ON v.run = r.run AND v.review = {QUARANTINE_REVIEW} AND v.settled_at IS NULL
          WHERE r.rowid IN (SELECT rowid FROM saga_runs WHERE quarantined IS NOT NULL
                            UNION SELECT row FROM saga_unreadable)
          ORDER BY r.run"

@@ -11,11 +11,11 @@ use crate::{disk, log, notices, operator, read, schema, sweep, work, write};
 use saga_core::decide::State;
 use saga_core::store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_core::store::{
-    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow, Health,
-    InboxItem, Lease, MachineRow, MessageAction, NewRun, News, Notice, OperatorStore, Pace, Page, PausedRow,
-    Quarantined, QuestionFilter, QuestionRow, Refused, RegisterStore, ReviewChange, ReviewRow, RunFilter, RunRow,
-    ScheduleStore, SetAside, Store, StoreError, StoreFuture, StoredEntry, TransactionalStore, UndeliveredRow, WorkerId,
-    WorkerRow, Write, Written, rules,
+    Append, BatchRow, Change, Changed, Claim, ClaimFigures, Claimed, Clock, DeduplicationStore, DefinitionRow,
+    DescriptionRow, Health, InboxItem, Lease, ListedReview, MessageAction, NewRun, Notice, OperatorStore, Pace, Page,
+    PausedRow, QuarantineRequest, Quarantined, Refused, RegisterStore, ReviewChange, ReviewFilter, ReviewRow,
+    RunFilter, RunRow, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture, StoredEntry, TransactionalStore,
+    UndeliveredRow, WorkerId, WorkerRow, Write, Written, rules,
 };
 use saga_core::{RunId, Timestamp};
 use std::fmt;
@@ -149,11 +149,11 @@ impl Store for SqliteStore {
             let written = self.write_guarded(Urgency::Next, move |connection, now, guard| {
                 write::batch(connection, &writes, now, guard)
             });
-            written.await.inspect(|_| self.news.tell(&News::among(&kept)))
+            written.await.inspect(|_| self.news.tell(&RunUpdates::among(&kept)))
         })
     }
 
-    fn news(&self) -> Option<News> {
+    fn news(&self) -> Option<RunUpdates> {
         self.news.channel()
     }
 
@@ -264,7 +264,7 @@ impl Store for SqliteStore {
         Some(self)
     }
 
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         self.write(Urgency::Next, move |connection, now| {
             work::answer(work::quarantine(connection, &aside, retry_in, now))
         })
@@ -339,11 +339,11 @@ impl OperatorStore for SqliteStore {
         self.read(move |connection| operator::count(connection, &filter))
     }
 
-    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         self.read(move |connection| operator::questions(connection, &filter, page))
     }
 
-    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
         self.read(operator::machines)
     }
 

@@ -12,7 +12,7 @@ use saga_core::Timestamp;
 use saga_core::journal::Reason;
 use saga_core::store::working::Touched;
 use saga_core::store::{
-    Claim, ClaimFigures, Claimed, DefinitionRow, Lease, Refused, ReviewRow, RunRow, SetAside, WorkerId, rules,
+    Claim, ClaimFigures, Claimed, DefinitionRow, Lease, QuarantineRequest, Refused, ReviewRow, RunRow, WorkerId, rules,
 };
 use std::collections::HashSet;
 use std::time::Duration;
@@ -97,7 +97,7 @@ pub(crate) fn set_unreadable_aside(
 
 pub(crate) fn quarantine(
     connection: &Connection,
-    aside: &SetAside,
+    aside: &QuarantineRequest,
     retry_in: Duration,
     now: Timestamp,
 ) -> Result<(), Fault> {

@@ -5,7 +5,7 @@ use rusqlite::Connection;
 use rusqlite::types::ValueRef;
 use saga_core::decide::State;
 use saga_core::operator::{OperatorClient, Role};
-use saga_core::store::{Append, Due, LeaseAction, ReviewChange, SetAside, Store, WorkerId, Write};
+use saga_core::store::{Append, Due, LeaseAction, QuarantineRequest, ReviewChange, Store, WorkerId, Write};
 use saga_core::{journal::Reason, store::rules};
 use saga_faults::person;
 use std::sync::Arc;
@@ -68,7 +68,7 @@ async fn incident(sagas: &Sagas) {
     let ended = sagas.leased("order-2").await;
     sagas.accepted(Write::Append(Append { head: head_in(State::Completed), ..common::append(ended, 1) })).await;
     let aside = sagas.leased("order-3").await;
-    let why = SetAside {
+    let why = QuarantineRequest {
         run: aside,
         fence: Some(1),
         reason: Reason::JournalBroken,

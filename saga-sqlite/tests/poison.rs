@@ -3,7 +3,8 @@
 use crate::common::{self, Sagas, append, claim, new_run};
 use saga_core::journal::Reason;
 use saga_core::store::{
-    Append, AsideDecision, InboxKind, InboxPost, ManualClock, Page, Quarantined, RunFilter, SetAside, Store, Write,
+    Append, InboxKind, InboxPost, ManualClock, Page, QuarantineDecision, QuarantineRequest, Quarantined, RunFilter,
+    Store, Write,
 };
 use saga_core::{RunId, Timestamp};
 use std::time::Duration;
@@ -138,11 +139,11 @@ async fn a_run_whose_journal_reaches_beyond_its_length_can_be_given_up() {
     let run = sagas.leased("order-1").await;
     sagas.accepted(Write::Append(append(run, 1))).await;
     assert_eq!(sagas.sql().execute("UPDATE saga_runs SET length = 1", []).unwrap(), 1);
-    let aside = SetAside { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
+    let aside = QuarantineRequest { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
     sagas.store.quarantine(aside, Duration::from_secs(9)).await.unwrap().unwrap();
     let head = saga_core::decide::RunSummary::abandoned("anna", 0, false);
     let entries = append(run, 1).entries;
-    let decision = AsideDecision::Abandon { length: 1, inbox_last: 0, entries, head, relatives: Vec::new() };
+    let decision = QuarantineDecision::Abandon { length: 1, inbox_last: 0, entries, head, relatives: Vec::new() };
     let post = InboxPost { kind: InboxKind::Aside(decision), note: "seen".to_owned(), ..common::signal(run) };
     sagas.accepted(Write::Post(post)).await;
     let row = sagas.store.run(run).await.unwrap().unwrap();

@@ -6,8 +6,8 @@ use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
-    Append, AsideDecision, Due, InboxKind, InboxPost, LeaseAction, NewEntry, Page, Quarantined, ReviewChange,
-    ReviewRow, SetAside, StoreError, Write, rules,
+    Append, Due, InboxKind, InboxPost, LeaseAction, NewEntry, Page, QuarantineDecision, QuarantineRequest, Quarantined,
+    ReviewChange, ReviewRow, StoreError, Write, rules,
 };
 
 type Lines = Result<Vec<String>, StoreError>;
@@ -67,7 +67,7 @@ async fn set_aside(
     reason: Reason,
     cause: &str,
 ) -> Result<String, StoreError> {
-    let aside = SetAside { run, fence, reason, cause: cause.to_owned() };
+    let aside = QuarantineRequest { run, fence, reason, cause: cause.to_owned() };
     let outcome = bench.store.quarantine(aside, bench.ticks(10)).await?;
     Ok(outcome.map_or_else(|refused| words::refusal(&refused), |()| "set aside".to_owned()))
 }
@@ -238,7 +238,7 @@ fn offered(row: Option<&ReviewRow>) -> String {
     format!("may {}", actions.unwrap_or_default())
 }
 
-async fn decide(bench: &Bench, run: RunId, decision: AsideDecision, note: &str) -> Result<String, StoreError> {
+async fn decide(bench: &Bench, run: RunId, decision: QuarantineDecision, note: &str) -> Result<String, StoreError> {
     let kind = InboxKind::Aside(decision);
     bench.write(Write::Post(InboxPost { note: note.to_owned(), ..post(run, kind) })).await
 }
@@ -250,7 +250,7 @@ async fn set_aside_count(bench: &Bench) -> Result<String, StoreError> {
 async fn retry(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
     set_aside(bench, run, Some(1), Reason::CrashLoop, "it crashed").await?;
-    let mut lines = vec![decide(bench, run, AsideDecision::Retry, "").await?, bench.head(run).await?];
+    let mut lines = vec![decide(bench, run, QuarantineDecision::Retry, "").await?, bench.head(run).await?];
     lines.extend([questions(bench).await?, set_aside_count(bench).await?, bench.claimed("w2").await?]);
     Ok(lines)
 }
@@ -258,16 +258,16 @@ async fn retry(bench: &Bench) -> Lines {
 async fn escalate(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
     broken(bench, run).await?;
-    let to = |owner: &str| AsideDecision::Escalate { owner: owner.to_owned() };
+    let to = |owner: &str| QuarantineDecision::Escalate { owner: owner.to_owned() };
     let mut lines = vec![decide(bench, run, to("boss"), "").await?, bench.head(run).await?, questions(bench).await?];
     lines.push(set_aside(bench, run, None, Reason::JournalBroken, "still").await?);
     lines.extend([questions(bench).await?, decide(bench, run, to(""), "").await?]);
     Ok(lines)
 }
 
-fn giving_up(length: u64, inbox_last: u64) -> AsideDecision {
+fn giving_up(length: u64, inbox_last: u64) -> QuarantineDecision {
     let entries = vec![NewEntry { kind: "step_undone", ..entry("{}") }, NewEntry { kind: "ended", ..entry("{}") }];
-    AsideDecision::Abandon { length, inbox_last, entries, head: head_in(State::Abandoned), relatives: Vec::new() }
+    QuarantineDecision::Abandon { length, inbox_last, entries, head: head_in(State::Abandoned), relatives: Vec::new() }
 }
 
 async fn abandon(bench: &Bench) -> Lines {
@@ -298,9 +298,9 @@ fn set_aside_row(run: RunId, review: u32) -> ReviewChange {
 
 async fn refused(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    let mut lines = vec![decide(bench, run, AsideDecision::Retry, "").await?];
+    let mut lines = vec![decide(bench, run, QuarantineDecision::Retry, "").await?];
     broken(bench, run).await?;
-    lines.push(decide(bench, run, AsideDecision::Retry, "").await?);
+    lines.push(decide(bench, run, QuarantineDecision::Retry, "").await?);
     lines.push(decide(bench, run, giving_up(1, 0), " \n").await?);
     lines.push(decide(bench, run, giving_up(7, 0), "seen").await?);
     bench.write(Write::Post(signal(run))).await?;
@@ -316,8 +316,8 @@ async fn taken(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
     let crashed = || set_aside(bench, run, None, Reason::CrashLoop, "it crashed");
     crashed().await?;
-    let mut lines = vec![decide(bench, run, AsideDecision::Retry, "").await?];
+    let mut lines = vec![decide(bench, run, QuarantineDecision::Retry, "").await?];
     lines.push(format!("{} items", bench.store.inbox(run, 0, 9).await?.len()));
-    lines.extend([crashed().await?, decide(bench, run, AsideDecision::Retry, "").await?]);
+    lines.extend([crashed().await?, decide(bench, run, QuarantineDecision::Retry, "").await?]);
     Ok(lines)
 }

@@ -171,7 +171,7 @@ async fn same_row(bench: &Bench) -> Lines {
 
 async fn aside(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    let aside = saga_store::SetAside {
+    let aside = saga_store::QuarantineRequest {
         run,
         fence: None,
         reason: saga_model::journal::Reason::CrashLoop,

@@ -4,8 +4,8 @@ use super::bench::{Bench, append, post};
 use saga_model::journal::Reason;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
-    Append, AsideDecision, InboxKind, InboxPost, Notice, Page, ReviewChange, ReviewRow, SetAside, StoreError, Write,
-    rules,
+    Append, InboxKind, InboxPost, Notice, Page, QuarantineDecision, QuarantineRequest, ReviewChange, ReviewRow,
+    StoreError, Write, rules,
 };
 
 type Lines = Result<Vec<String>, StoreError>;
@@ -112,12 +112,12 @@ async fn escalated(bench: &Bench) -> Lines {
 }
 
 async fn set_aside(bench: &Bench, run: RunId) -> Result<(), StoreError> {
-    let aside = SetAside { run, fence: None, reason: Reason::CrashLoop, cause: "it crashed".to_owned() };
+    let aside = QuarantineRequest { run, fence: None, reason: Reason::CrashLoop, cause: "it crashed".to_owned() };
     bench.store.quarantine(aside, bench.ticks(0)).await?.ok();
     Ok(())
 }
 
-async fn decide(bench: &Bench, run: RunId, decision: AsideDecision) -> Result<(), StoreError> {
+async fn decide(bench: &Bench, run: RunId, decision: QuarantineDecision) -> Result<(), StoreError> {
     bench.write(Write::Post(InboxPost { note: "seen".to_owned(), ..post(run, InboxKind::Aside(decision)) })).await?;
     Ok(())
 }
@@ -129,10 +129,10 @@ async fn aside(bench: &Bench) -> Lines {
     done(bench, &first).await?;
     set_aside(bench, run).await?;
     let mut lines = vec![words(&first), next(bench).await?];
-    decide(bench, run, AsideDecision::Escalate { owner: "boss".to_owned() }).await?;
+    decide(bench, run, QuarantineDecision::Escalate { owner: "boss".to_owned() }).await?;
     let second = due(bench, 9).await?;
     lines.push(words(&second));
-    decide(bench, run, AsideDecision::Retry).await?;
+    decide(bench, run, QuarantineDecision::Retry).await?;
     bench.pass(3).await;
     lines.push(next(bench).await?);
     set_aside(bench, run).await?;
@@ -144,7 +144,7 @@ async fn later(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
     set_aside(bench, run).await?;
     let first = due(bench, 9).await?;
-    decide(bench, run, AsideDecision::Retry).await?;
+    decide(bench, run, QuarantineDecision::Retry).await?;
     bench.pass(1).await;
     set_aside(bench, run).await?;
     let second = next(bench).await?;

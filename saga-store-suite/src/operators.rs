@@ -8,8 +8,9 @@ use saga_model::journal::{Action, Reason};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{Actor, ActorKind, AuditEntry, AuditFilter, AuditRecord};
 use saga_store::{
-    Append, AsideDecision, BatchRow, Change, Changed, ClaimFigures, DefinitionRow, InboxKind, InboxPost, NewBatch,
-    NewRun, Page, Proposal, QuestionFilter, QuestionRow, ReviewChange, RunFilter, SetAside, StoreError, Write,
+    Append, BatchRow, Change, Changed, ClaimFigures, DefinitionRow, InboxKind, InboxPost, ListedReview, NewBatch,
+    NewRun, Page, Proposal, QuarantineDecision, QuarantineRequest, ReviewChange, ReviewFilter, RunFilter, StoreError,
+    Write,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -107,12 +108,12 @@ fn decision(run: RunId, review: u32) -> Change {
     Change::Post(post(run, InboxKind::Decision { review }))
 }
 
-async fn asked(bench: &Bench, row: &QuestionFilter) -> Result<String, StoreError> {
+async fn asked(bench: &Bench, row: &ReviewFilter) -> Result<String, StoreError> {
     let rows = bench.desk()?.questions(row.clone(), Page::first(100)).await?;
     Ok(rows.iter().map(arranged).collect::<Vec<_>>().join("; "))
 }
 
-fn arranged(row: &QuestionRow) -> String {
+fn arranged(row: &ListedReview) -> String {
     let with = row.assignee.as_ref().map_or_else(String::new, |assignee| format!(" with {assignee}"));
     let proposed = |proposal: &Proposal| format!(", {} proposed by {}", proposal.action, proposal.by);
     let proposed = row.proposal.as_ref().map_or_else(String::new, proposed);
@@ -232,7 +233,7 @@ async fn assign(bench: &Bench) -> Lines {
     let mut lines = Vec::new();
     for to in [Some("bert"), Some("carl"), None] {
         lines.push(act(bench, assigned(run, 1, to), deed("assign", Some(run))).await?);
-        lines.push(asked(bench, &QuestionFilter::default()).await?);
+        lines.push(asked(bench, &ReviewFilter::default()).await?);
     }
     lines.push(act(bench, assigned(run, 2, None), deed("assign", Some(run))).await?);
     lines.push(act(bench, assigned(RunId::fresh(), 1, None), deed("assign", None)).await?);
@@ -244,7 +245,7 @@ async fn assign_decided(bench: &Bench) -> Lines {
     Ok(vec![
         act(bench, decision(run, 1), deed("retry", Some(run))).await?,
         act(bench, assigned(run, 1, Some("bert")), deed("assign", Some(run))).await?,
-        asked(bench, &QuestionFilter::default()).await?,
+        asked(bench, &ReviewFilter::default()).await?,
     ])
 }
 
@@ -259,7 +260,7 @@ async fn propose(bench: &Bench) -> Lines {
     let run = with_questions(bench, "a", &[1]).await?;
     let withdrawn = Change::Withdraw { run, review: 1 };
     let by = deed("propose", Some(run));
-    let all = QuestionFilter::default();
+    let all = ReviewFilter::default();
     Ok(vec![
         act(bench, proposed(run), by.clone()).await?,
         asked(bench, &all).await?,
@@ -276,23 +277,23 @@ async fn decided(bench: &Bench) -> Lines {
     Ok(vec![
         act(bench, proposed(run), deed("propose", Some(run))).await?,
         act(bench, decision(run, 1), deed("abandon", Some(run))).await?,
-        asked(bench, &QuestionFilter::default()).await?,
+        asked(bench, &ReviewFilter::default()).await?,
         act(bench, proposed(run), deed("propose", Some(run))).await?,
     ])
 }
 
 async fn anew(bench: &Bench) -> Lines {
     let run = bench.leased("a", "w1").await?;
-    let aside = SetAside { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
+    let aside = QuarantineRequest { run, fence: None, reason: Reason::JournalBroken, cause: "a gap".to_owned() };
     let _ = bench.store.quarantine(aside.clone(), bench.ticks(1)).await?;
     let mut lines = vec![act(bench, assigned(run, 0, Some("bert")), deed("assign", Some(run))).await?];
-    lines.push(asked(bench, &QuestionFilter::default()).await?);
+    lines.push(asked(bench, &ReviewFilter::default()).await?);
     bench.pass(2).await;
     let claimed = bench.claim("w2", 1).await?;
     let fence = claimed.first().map_or(0, |claimed| claimed.row.fence);
     bench.write(Write::Append(Append { fence, ..append(run, 1) })).await?;
     let _ = bench.store.quarantine(aside, bench.ticks(1)).await?;
-    lines.push(asked(bench, &QuestionFilter::default()).await?);
+    lines.push(asked(bench, &ReviewFilter::default()).await?);
     Ok(lines)
 }
 
@@ -324,20 +325,21 @@ async fn questions(bench: &Bench) -> Lines {
         }))
         .await?;
     let other = bench.leased("b", "w1").await?;
-    let aside = SetAside { run: other, fence: None, reason: Reason::CrashLoop, cause: "it crashed".to_owned() };
+    let aside =
+        QuarantineRequest { run: other, fence: None, reason: Reason::CrashLoop, cause: "it crashed".to_owned() };
     let _ = bench.store.quarantine(aside, bench.ticks(1)).await?;
-    bench.write(Write::Post(post(other, InboxKind::Aside(AsideDecision::Retry)))).await?;
+    bench.write(Write::Post(post(other, InboxKind::Aside(QuarantineDecision::Retry)))).await?;
     act(bench, assigned(run, 1, Some("bert")), deed("assign", Some(run))).await?;
-    let all = QuestionFilter::default;
+    let all = ReviewFilter::default;
     let named = |name: &str| Some(name.to_owned());
     let asked = [
         ("open", all()),
-        ("with settled", QuestionFilter { settled: true, ..all() }),
-        ("of the run", QuestionFilter { run: Some(run), ..all() }),
-        ("none of refund", QuestionFilter { saga: named("refund"), ..all() }),
-        ("for boss", QuestionFilter { owner: named("boss"), ..all() }),
-        ("as undo_failed", QuestionFilter { reason: Some(Reason::UndoFailed), ..all() }),
-        ("with bert", QuestionFilter { assignee: named("bert"), ..all() }),
+        ("with settled", ReviewFilter { settled: true, ..all() }),
+        ("of the run", ReviewFilter { run: Some(run), ..all() }),
+        ("none of refund", ReviewFilter { saga: named("refund"), ..all() }),
+        ("for boss", ReviewFilter { owner: named("boss"), ..all() }),
+        ("as undo_failed", ReviewFilter { reason: Some(Reason::UndoFailed), ..all() }),
+        ("with bert", ReviewFilter { assignee: named("bert"), ..all() }),
     ];
     let mut lines = Vec::new();
     for (name, filter) in asked {
@@ -441,7 +443,7 @@ async fn machines(bench: &Bench) -> Lines {
     bench.store.describe(vec![(second, "other".to_owned()), (definition(), "one".to_owned())]).await?;
     bench.store.describe(vec![(definition(), "two".to_owned())]).await?;
     let rows = bench.desk()?.machines().await?;
-    let line = |row: &saga_store::MachineRow| {
+    let line = |row: &saga_store::DescriptionRow| {
         format!("{} v{}: {}, {} open", row.definition.saga, row.definition.version, row.machine, row.open)
     };
     let mut lines: Vec<String> = rows.iter().map(line).collect();
@@ -558,8 +560,8 @@ async fn exact(bench: &Bench) -> Lines {
     let change = Change::Propose { run, review: 1, proposal: proposal.clone() };
     act(bench, change, AuditRecord { detail: odd.to_owned(), ..deed("propose", Some(run)) }).await?;
     act(bench, assigned(run, 1, Some(odd)), deed("assign", Some(run))).await?;
-    let rows = bench.desk()?.questions(QuestionFilter::default(), Page::first(9)).await?;
-    let kept = |row: &QuestionRow| {
+    let rows = bench.desk()?.questions(ReviewFilter::default(), Page::first(9)).await?;
+    let kept = |row: &ListedReview| {
         row.assignee.as_deref() == Some(odd)
             && row.proposal.as_ref().is_some_and(|kept| Proposal { at: Timestamp(0), ..kept.clone() } == proposal)
     };

@@ -6,8 +6,8 @@ use saga_model::decide::State;
 use saga_model::journal::Reason;
 use saga_model::run::RunId;
 use saga_store::{
-    Append, AsideDecision, Due, InboxKind, InboxPost, LeaseAction, NewRun, Relative, SetAside, StoreError, Write,
-    Written,
+    Append, Due, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, RelatedWrite,
+    StoreError, Write, Written,
 };
 
 type Lines = Result<Vec<String>, StoreError>;
@@ -39,11 +39,11 @@ super::cases! {
         ["the input: 1048577 bytes over 1048576", "running length 1 fence 1 leased due later claims 1"];
 }
 
-fn tell(run: RunId, kind: InboxKind) -> Relative {
-    Relative::Tell(Box::new(post(run, kind)))
+fn tell(run: RunId, kind: InboxKind) -> RelatedWrite {
+    RelatedWrite::Tell(Box::new(post(run, kind)))
 }
 
-fn with(run: RunId, relatives: Vec<Relative>) -> Append {
+fn with(run: RunId, relatives: Vec<RelatedWrite>) -> Append {
     Append { relatives, ..append(run, 1) }
 }
 
@@ -62,7 +62,7 @@ async fn heard(bench: &Bench, append: Append) -> Result<String, StoreError> {
 async fn begins(bench: &Bench) -> Lines {
     let (parent, child) = (bench.leased("a", "w1").await?, new_run("b"));
     let run = child.run;
-    let appended = bench.write(Write::Append(with(parent, vec![Relative::Begin(Box::new(child))]))).await?;
+    let appended = bench.write(Write::Append(with(parent, vec![RelatedWrite::Begin(Box::new(child))]))).await?;
     Ok(vec![appended, bench.head(run).await?, bench.head(parent).await?])
 }
 
@@ -71,21 +71,21 @@ async fn key_taken(bench: &Bench) -> Lines {
     bench.resting("b").await?;
     let child = new_run("b");
     let run = child.run;
-    let appended = bench.write(Write::Append(with(parent, vec![Relative::Begin(Box::new(child))]))).await?;
+    let appended = bench.write(Write::Append(with(parent, vec![RelatedWrite::Begin(Box::new(child))]))).await?;
     Ok(vec![appended, bench.head(run).await?, bench.head(parent).await?])
 }
 
 async fn identity_taken(bench: &Bench) -> Lines {
     let parent = bench.leased("a", "w1").await?;
     let child = NewRun { run: bench.resting("b").await?, ..new_run("c") };
-    let appended = bench.write(Write::Append(with(parent, vec![Relative::Begin(Box::new(child))]))).await?;
+    let appended = bench.write(Write::Append(with(parent, vec![RelatedWrite::Begin(Box::new(child))]))).await?;
     Ok(vec![appended, bench.head(parent).await?])
 }
 
 async fn refused(bench: &Bench) -> Lines {
     let (parent, other, child) = (bench.leased("a", "w1").await?, bench.resting("b").await?, new_run("c"));
     let run = child.run;
-    let relatives = vec![Relative::Begin(Box::new(child)), tell(other, InboxKind::Parent)];
+    let relatives = vec![RelatedWrite::Begin(Box::new(child)), tell(other, InboxKind::Parent)];
     let appended = bench.write(Write::Append(Append { length: 7, ..with(parent, relatives) })).await?;
     Ok(vec![appended, bench.head(run).await?, bench.head(other).await?])
 }
@@ -139,8 +139,8 @@ async fn given_up(bench: &Bench) -> Lines {
     let (run, other) = (bench.leased("a", "w1").await?, bench.resting("b").await?);
     let (reason, cause) = (Reason::JournalBroken, "broken".to_owned());
     // A refusal would show in what follows.
-    let _ = bench.store.quarantine(SetAside { run, fence: Some(1), reason, cause }, bench.ticks(9)).await?;
-    let abandon = AsideDecision::Abandon {
+    let _ = bench.store.quarantine(QuarantineRequest { run, fence: Some(1), reason, cause }, bench.ticks(9)).await?;
+    let abandon = QuarantineDecision::Abandon {
         length: 1,
         inbox_last: 0,
         entries: vec![entry("{}")],
@@ -154,6 +154,6 @@ async fn given_up(bench: &Bench) -> Lines {
 async fn too_large(bench: &Bench) -> Lines {
     let parent = bench.leased("a", "w1").await?;
     let child = NewRun { input_size: saga_model::payload::LARGEST_PAYLOAD + 1, ..new_run("b") };
-    let appended = bench.write(Write::Append(with(parent, vec![Relative::Begin(Box::new(child))]))).await?;
+    let appended = bench.write(Write::Append(with(parent, vec![RelatedWrite::Begin(Box::new(child))]))).await?;
     Ok(vec![appended, bench.head(parent).await?])
 }

@@ -2,7 +2,8 @@
 
 use super::bench::{Bench, append, definition, new_run, worker_id};
 use saga_store::{
-    Append, Claim, DefinitionRow, Due, LeaseAction, NewRun, Page, Relative, RunFilter, StoreError, TenantLimits, Write,
+    Append, Claim, DefinitionRow, Due, LeaseAction, NewRun, Page, RelatedWrite, RunFilter, StoreError, TenantLimits,
+    Write,
 };
 use std::collections::BTreeMap;
 
@@ -113,7 +114,7 @@ async fn child(bench: &Bench) -> Lines {
     bench.write(Write::Create(of("", "c"))).await?;
     let mut lines = Vec::new();
     for (length, tenant) in [(1, "a"), (2, "")] {
-        let relatives = vec![Relative::Begin(Box::new(of(tenant, "c")))];
+        let relatives = vec![RelatedWrite::Begin(Box::new(of(tenant, "c")))];
         let answer = bench.write(Write::Append(Append { relatives, ..append(parent, length) })).await?;
         lines.push(answer.split(':').next().unwrap_or_default().to_owned());
     }

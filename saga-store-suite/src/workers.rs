@@ -5,7 +5,7 @@ use super::words;
 use saga_model::decide::State;
 use saga_model::definition::Fingerprint;
 use saga_model::journal::Reason;
-use saga_store::{Append, DefinitionRow, NewRun, Page, SetAside, StoreError, Write};
+use saga_store::{Append, DefinitionRow, NewRun, Page, QuarantineRequest, StoreError, Write};
 
 type Lines = Result<Vec<String>, StoreError>;
 
@@ -182,7 +182,8 @@ async fn not_stuck(bench: &Bench) -> Lines {
     bench.resting("resting").await?;
     bench.ended("ended").await?;
     let aside = bench.leased("aside", "w1").await?;
-    let broken = SetAside { run: aside, fence: None, reason: Reason::JournalBroken, cause: "broken".to_owned() };
+    let broken =
+        QuarantineRequest { run: aside, fence: None, reason: Reason::JournalBroken, cause: "broken".to_owned() };
     bench.store.quarantine(broken, bench.ticks(0)).await?.ok();
     bench.leased_for("held", "w1", 8).await?;
     bench.pass(7).await;

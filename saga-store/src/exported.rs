@@ -142,7 +142,7 @@ impl ExportedRun {
     }
 
     /// Whether the journal names data of this run in a blob store, which an export does not have. A `Blob` within an encoded payload is not seen:
-    /// [`Export::has_blobs`](saga_operator::Export::has_blobs) sees it.
+    /// `Export::has_blobs` sees it.
     pub fn has_blobs(&self) -> bool {
         let mut bodies = self.journal.iter().map(|entry| &entry.body).chain(self.unread.iter().map(|item| &item.body));
         bodies.any(|body| self.is_blob_in(body))

@@ -1,7 +1,7 @@
 //! The kinds of inbox items, and the names under which stores keep them.
 
 use super::writes::InboxKind;
-use saga_model::journal::SET_ASIDE;
+use saga_model::journal::QUARANTINE_REVIEW;
 
 /// The kinds of inbox items, by the names under which stores keep them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,7 +27,7 @@ impl ItemKind {
             InboxKind::Child => ItemKind::Child,
             InboxKind::Parent => ItemKind::Parent,
             InboxKind::Decision { review } => ItemKind::Decision(*review),
-            InboxKind::Aside(_) => ItemKind::Decision(SET_ASIDE),
+            InboxKind::Aside(_) => ItemKind::Decision(QUARANTINE_REVIEW),
         }
     }
 

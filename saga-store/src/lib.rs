@@ -39,9 +39,9 @@ pub use exported::ExportedRun;
 pub use fairness::{TenantLimits, in_turn};
 pub use labels::{BadLabelFilter, LabelFilter};
 pub use memory::MemoryStore;
-pub use news::{Heard, Listener, News};
+pub use news::{Heard, Listener, RunUpdates};
 pub use operators::{
-    BatchRow, Change, MachineRow, MessageAction, NewBatch, OperatorStore, PausedRow, QuestionFilter, QuestionRow,
+    BatchRow, Change, DescriptionRow, ListedReview, MessageAction, NewBatch, OperatorStore, PausedRow, ReviewFilter,
     UndeliveredRow,
 };
 pub use pace::Pace;
@@ -54,8 +54,8 @@ pub use saga_model::key::RunIdPattern;
 pub use schedules::{ScheduleRow, ScheduleStore, ScheduleWrite};
 pub use walk::RunWalk;
 pub use writes::{
-    Append, AsideDecision, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, Relative, ReviewChange,
-    SetAside, Write, Written,
+    Append, Claim, Due, InboxKind, InboxPost, LeaseAction, NewEntry, NewRun, QuarantineDecision, QuarantineRequest,
+    RelatedWrite, ReviewChange, Write, Written,
 };
 
 use saga_model::run::{RunId, Timestamp};
@@ -149,9 +149,9 @@ pub trait Store: Any + Send + Sync {
         Box::pin(std::future::pending())
     }
 
-    /// The channel on which this store tells of the writes that [`News::among`] picks, and of each turn that ends, whichever process made them. Without one,
+    /// The channel on which this store tells of the writes that [`RunUpdates::among`] picks, and of each turn that ends, whichever process made them. Without one,
     /// those who wait for a run ask the store four times a second.
-    fn news(&self) -> Option<News> {
+    fn news(&self) -> Option<RunUpdates> {
         None
     }
 
@@ -261,7 +261,7 @@ pub trait Store: Any + Send + Sync {
     /// with that reason and the number 0 is opened once, for the owner that the run was created with, and it becomes due again
     /// after `retry_in`, in case it is repaired: the next append that gets it further settles the review, see
     /// [`rules::is_progress`]. To be quarantined again changes neither the age nor the owner of a review that is open. Refused like an append if the run has ended or the fence is stale.
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>>;
 
     /// Sets aside, as `DefinitionMissing`, at most `limit` runs that have been due for `grace` while no worker with their
     /// definition lived, oldest due first, and answers which. They stay due, so that a worker with the definition takes them at

@@ -2,7 +2,7 @@
 
 use super::audit::AuditRecord;
 use super::error::Refused;
-use super::writes::{AsideDecision, InboxKind, InboxPost, NewEntry, NewRun, Relative, Write};
+use super::writes::{InboxKind, InboxPost, NewEntry, NewRun, QuarantineDecision, RelatedWrite, Write};
 
 pub use saga_model::payload::LARGEST_PAYLOAD;
 
@@ -78,8 +78,8 @@ pub fn post(post: &InboxPost) -> Result<(), Refused> {
     size("the note", post.note.len(), LONGEST_NOTE)?;
     post.once.as_deref().map_or(Ok(()), |once| name("the mark of what is sent once", once))?;
     match &post.kind {
-        InboxKind::Aside(AsideDecision::Escalate { owner }) => name("an owner", owner)?,
-        InboxKind::Aside(AsideDecision::Abandon { entries: ending, relatives: told, .. }) => {
+        InboxKind::Aside(QuarantineDecision::Escalate { owner }) => name("an owner", owner)?,
+        InboxKind::Aside(QuarantineDecision::Abandon { entries: ending, relatives: told, .. }) => {
             entries(ending)?;
             relatives(told)?;
         }
@@ -102,9 +102,9 @@ pub fn deed(deed: &AuditRecord) -> Result<(), Refused> {
     size("what belongs to a deed", deed.detail.len(), LONGEST_NOTE)
 }
 
-fn relatives(relatives: &[Relative]) -> Result<(), Refused> {
+fn relatives(relatives: &[RelatedWrite]) -> Result<(), Refused> {
     relatives.iter().try_for_each(|relative| match relative {
-        Relative::Begin(run) => new(run),
-        Relative::Tell(item) => post(item),
+        RelatedWrite::Begin(run) => new(run),
+        RelatedWrite::Tell(item) => post(item),
     })
 }

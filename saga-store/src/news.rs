@@ -10,7 +10,7 @@ const KEPT: usize = 64;
 
 /// The channel through which a store says that runs have ended, answered a request or opened a review. Clones are the same channel.
 #[derive(Debug, Clone)]
-pub struct News(broadcast::Sender<Heard>);
+pub struct RunUpdates(broadcast::Sender<Heard>);
 
 /// One hint.
 #[derive(Debug, Clone)]
@@ -20,13 +20,13 @@ pub struct Heard(Option<Arc<[RunId]>>);
 #[derive(Debug)]
 pub struct Listener(broadcast::Receiver<Heard>);
 
-impl Default for News {
-    fn default() -> News {
-        News(broadcast::Sender::new(KEPT))
+impl Default for RunUpdates {
+    fn default() -> RunUpdates {
+        RunUpdates(broadcast::Sender::new(KEPT))
     }
 }
 
-impl News {
+impl RunUpdates {
     /// Says that there is news of these runs. Call it after their commit.
     pub fn tell(&self, runs: &[RunId]) {
         if !runs.is_empty() && self.0.receiver_count() > 0 {

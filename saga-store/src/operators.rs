@@ -30,10 +30,10 @@ pub trait OperatorStore: Store {
     fn count(&self, filter: RunFilter) -> StoreFuture<'_, Vec<(State, u64)>>;
 
     /// Reviews, with what is arranged about them, oldest first, a page at a time.
-    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>>;
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>>;
 
     /// The definitions that workers described, by name and version.
-    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>>;
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>>;
 
     /// Batches, newest first.
     fn batches(&self, page: Page) -> StoreFuture<'_, Vec<BatchRow>>;
@@ -218,7 +218,7 @@ pub enum Change {
 
 /// Which reviews to list.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct QuestionFilter {
+pub struct ReviewFilter {
     /// Settled ones too.
     pub settled: bool,
     /// Only of this run.
@@ -235,7 +235,7 @@ pub struct QuestionFilter {
 
 /// A review, and what is arranged about it.
 #[derive(Debug, Clone, PartialEq)]
-pub struct QuestionRow {
+pub struct ListedReview {
     /// The review.
     pub review: ReviewRow,
     /// The tenant of its run.
@@ -254,10 +254,10 @@ pub struct QuestionRow {
 
 /// A definition that a worker described.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MachineRow {
+pub struct DescriptionRow {
     /// Which.
     pub definition: DefinitionRow,
-    /// Its machine as JSON text: see [`Blueprint`](saga_model::definition::Blueprint).
+    /// Its machine as JSON text: see [`StoredDefinition`](saga_model::definition::StoredDefinition).
     pub machine: String,
     /// How many of its runs have not ended.
     pub open: u64,

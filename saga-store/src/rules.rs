@@ -7,7 +7,7 @@ use super::audit::{AuditFilter, AuditRecord};
 use super::error::Refused;
 use super::limits::LONGEST_BATCH;
 use super::rows::{DefinitionRow, Proposal, ReviewRow};
-use super::writes::{Append, AsideDecision, Due, InboxKind, InboxPost, LeaseAction, Written};
+use super::writes::{Append, Due, InboxKind, InboxPost, LeaseAction, QuarantineDecision, Written};
 use saga_model::contract::{Class, Retry};
 use saga_model::decide::{State, actions_aside};
 use saga_model::exchange::{FailureReport, cut};
@@ -16,7 +16,7 @@ use saga_model::run::{RunId, Timestamp};
 use std::time::Duration;
 
 /// The number of the review that stands for a quarantined run. Reviews of the journal begin at 1.
-pub use saga_model::journal::SET_ASIDE;
+pub use saga_model::journal::QUARANTINE_REVIEW;
 
 /// Who is asked about a quarantined run where its record does not tell its saga's owner.
 pub const OPERATORS: &str = "operators";
@@ -120,7 +120,7 @@ impl Standing {
     /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
     pub fn decision(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
         self.open()?;
-        self.arrange(review, question.filter(|_| review != SET_ASIDE))
+        self.arrange(review, question.filter(|_| review != QUARANTINE_REVIEW))
     }
 
     /// Whether the run is still as somebody saw it who decides a review of it.
@@ -156,20 +156,25 @@ impl Standing {
     ///
     /// # Errors
     /// The first that applies of `AlreadyEnded`, `ReviewNotOpen`, `NotOffered`, `NoEvidence`, `WrongLength`, `InboxMoved`.
-    pub fn decide_aside(&self, question: Option<Reason>, decision: &AsideDecision, note: &str) -> Result<(), Refused> {
+    pub fn decide_aside(
+        &self,
+        question: Option<Reason>,
+        decision: &QuarantineDecision,
+        note: &str,
+    ) -> Result<(), Refused> {
         self.open()?;
-        let (run, review) = (self.run, SET_ASIDE);
+        let (run, review) = (self.run, QUARANTINE_REVIEW);
         let reason = question.ok_or(Refused::ReviewNotOpen { run, review })?;
         let action = decision.action();
         if !actions_aside(reason).contains(&action) {
             return Err(Refused::NotOffered { run, review, action });
         }
         match decision {
-            AsideDecision::Abandon { .. } if note.trim().is_empty() => Err(Refused::NoEvidence { run, review }),
-            AsideDecision::Abandon { length, .. } if self.length != *length => {
+            QuarantineDecision::Abandon { .. } if note.trim().is_empty() => Err(Refused::NoEvidence { run, review }),
+            QuarantineDecision::Abandon { length, .. } if self.length != *length => {
                 Err(Refused::WrongLength { run, expected: *length, found: self.length })
             }
-            AsideDecision::Abandon { inbox_last, .. } if self.inbox_last > *inbox_last => {
+            QuarantineDecision::Abandon { inbox_last, .. } if self.inbox_last > *inbox_last => {
                 Err(Refused::InboxMoved { run, last: self.inbox_last })
             }
             _ => Ok(()),
@@ -192,7 +197,7 @@ pub fn propose(run: RunId, review: u32, waiting: Option<&Proposal>) -> Result<()
 pub fn decides(post: &InboxPost) -> Option<(RunId, u32)> {
     match &post.kind {
         InboxKind::Decision { review } => Some((post.run, *review)),
-        InboxKind::Aside(_) => Some((post.run, SET_ASIDE)),
+        InboxKind::Aside(_) => Some((post.run, QUARANTINE_REVIEW)),
         _ => None,
     }
 }
@@ -272,8 +277,8 @@ pub fn identity_taken(run: RunId) -> Refused {
 /// # Errors
 /// `Rejected` if the number is kept for quarantined runs, or if there is one that stops its run. Another one that is there stays as it is.
 pub fn open_review(run: RunId, review: u32, there: bool) -> Result<(), Refused> {
-    if review == SET_ASIDE {
-        return Err(Refused::Rejected(format!("review {SET_ASIDE} is kept for runs that are set aside")));
+    if review == QUARANTINE_REVIEW {
+        return Err(Refused::Rejected(format!("review {QUARANTINE_REVIEW} is kept for runs that are set aside")));
     }
     if there && !side::is_side(review) {
         return Err(Refused::Rejected(format!("run {run} has a review {review} already")));
@@ -344,7 +349,7 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, wor
     ReviewRow {
         run,
         saga: saga.to_owned(),
-        review: SET_ASIDE,
+        review: QUARANTINE_REVIEW,
         call: None,
         step: None,
         reason,

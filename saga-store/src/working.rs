@@ -8,7 +8,8 @@ pub use super::kinds::ItemKind;
 use super::memory::state::{Held, Item, Runs};
 use super::rows::{InboxItem, ReviewRow, RunRow, StoredEntry};
 use super::writes::{
-    Append, AsideDecision, InboxKind, InboxPost, LeaseAction, NewRun, Relative, ReviewChange, SetAside, Write, Written,
+    Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, QuarantineRequest, RelatedWrite,
+    ReviewChange, Write, Written,
 };
 use super::{Refused, limits, rules};
 use saga_model::journal::Reason;
@@ -77,7 +78,7 @@ impl Touched {
             InboxKind::Decision { .. } => drop(self.reviews.insert(post.run)),
             InboxKind::Aside(decision) => {
                 self.reviews.insert(post.run);
-                if let AsideDecision::Abandon { relatives, .. } = decision {
+                if let QuarantineDecision::Abandon { relatives, .. } = decision {
                     self.relatives(relatives);
                 }
             }
@@ -85,11 +86,11 @@ impl Touched {
         }
     }
 
-    fn relatives(&mut self, relatives: &[Relative]) {
+    fn relatives(&mut self, relatives: &[RelatedWrite]) {
         for relative in relatives {
             match relative {
-                Relative::Begin(child) => self.new_run(child),
-                Relative::Tell(post) => self.post(post),
+                RelatedWrite::Begin(child) => self.new_run(child),
+                RelatedWrite::Tell(post) => self.post(post),
             }
         }
     }
@@ -260,7 +261,7 @@ impl WorkingSet {
     ///
     /// # Errors
     /// If it is refused; then it left no trace.
-    pub fn quarantine(&mut self, aside: &SetAside, retry_in: Duration, now: Timestamp) -> Result<(), Refused> {
+    pub fn quarantine(&mut self, aside: &QuarantineRequest, retry_in: Duration, now: Timestamp) -> Result<(), Refused> {
         self.runs.quarantine(aside, retry_in, now)
     }
 

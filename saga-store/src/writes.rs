@@ -78,14 +78,14 @@ pub struct Append {
     /// What these entries do to reviews.
     pub reviews: Vec<ReviewChange>,
     /// What is written to other runs in the same commit: all of it with these entries, or none.
-    pub relatives: Vec<Relative>,
+    pub relatives: Vec<RelatedWrite>,
     /// What happens to the lease.
     pub then: LeaseAction,
 }
 
 /// A write to another run that belongs to an append: to a child or the parent.
 #[derive(Debug, Clone)]
-pub enum Relative {
+pub enum RelatedWrite {
     /// A child begins. If its key or its identity is taken, whatever the run there is, the append is refused with
     /// [`super::Refused::Rejected`].
     Begin(Box<NewRun>),
@@ -121,7 +121,7 @@ pub enum Due {
 #[derive(Debug, Clone, PartialEq)]
 pub enum ReviewChange {
     /// A review is opened. The store fills in `run`, `saga`, `opened` and leaves the rest as given. The append is rejected if
-    /// there is one with that number, or if it is [`super::rules::SET_ASIDE`].
+    /// there is one with that number, or if it is [`super::rules::QUARANTINE_REVIEW`].
     Open(Box<ReviewRow>),
     /// A review is settled.
     Settle {
@@ -196,12 +196,12 @@ pub enum InboxKind {
     },
     /// A decision about the review of a quarantined run. Accepted while that review is open and offers it. The store
     /// carries it out with this write, since there may be no worker that could; the item counts as taken up.
-    Aside(AsideDecision),
+    Aside(QuarantineDecision),
 }
 
 /// What is decided about a quarantined run.
 #[derive(Debug, Clone)]
-pub enum AsideDecision {
+pub enum QuarantineDecision {
     /// It is tried again: due now unless somebody has it, its claims forgotten, the review settled.
     Retry,
     /// The review goes to somebody else, and nothing else changes.
@@ -220,24 +220,24 @@ pub enum AsideDecision {
         /// The head after them.
         head: RunSummary,
         /// What is written to other runs in the same commit.
-        relatives: Vec<Relative>,
+        relatives: Vec<RelatedWrite>,
     },
 }
 
-impl AsideDecision {
+impl QuarantineDecision {
     /// The kind of the decision.
     pub fn action(&self) -> Action {
         match self {
-            AsideDecision::Retry => Action::Retry,
-            AsideDecision::Escalate { .. } => Action::Escalate,
-            AsideDecision::Abandon { .. } => Action::Abandon,
+            QuarantineDecision::Retry => Action::Retry,
+            QuarantineDecision::Escalate { .. } => Action::Escalate,
+            QuarantineDecision::Abandon { .. } => Action::Abandon,
         }
     }
 }
 
 /// A run to quarantine.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SetAside {
+pub struct QuarantineRequest {
     /// The run.
     pub run: RunId,
     /// The fence it was claimed under, if it was.

@@ -4,9 +4,9 @@ use crate::stores::{self, Backend, TENANT, TestStore};
 use axum::Router;
 use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
-use saga_core::operator::{Operator, OperatorClient, Principal, Question, Report, Reported, Role};
+use saga_core::operator::{Operator, OperatorClient, Principal, Report, Reported, ReviewView, Role};
 use saga_core::store::audit::{ActorKind, AuditFilter};
-use saga_core::store::{Page, QuestionFilter};
+use saga_core::store::{Page, ReviewFilter};
 use saga_core::{
     CancelAnswer, Engine, Failure, Handle, Made, RunOutcome, Saga, Settings, StepCx, StepError, Timestamp, UndoCx,
     saga, step,
@@ -136,13 +136,13 @@ impl Shop {
         self.client.operator(person(name, Role::Approver))
     }
 
-    async fn reviews(&self) -> Vec<Question> {
-        self.approver("anna").questions(QuestionFilter::default(), Page::first(10)).await.unwrap()
+    async fn reviews(&self) -> Vec<ReviewView> {
+        self.approver("anna").questions(ReviewFilter::default(), Page::first(10)).await.unwrap()
     }
 
     /// Two people decide the only open review.
     async fn decide(&self, decision: Decision) {
-        let Question { run, review, .. } = self.reviews().await.remove(0);
+        let ReviewView { run, review, .. } = self.reviews().await.remove(0);
         assert!(self.approver("anna").decide(run, review, decision, "I looked", None).await.unwrap().is_accepted());
         let proposed = self.reviews().await.remove(0).proposed.unwrap().at;
         assert!(self.approver("carl").approve(run, review, proposed, "", None).await.unwrap().is_accepted());
@@ -225,7 +225,7 @@ async fn money_after_its_undo_opens_one_review() {
     let (event, contradicts) = (event("succeeded", &run), "200 contradicts the journal: a review has it");
     assert_eq!(shop.deliver(&event).await, contradicts);
     let reviews = shop.reviews().await;
-    let [Question { reason: Reason::Discrepancy, owner, last, .. }] = &reviews[..] else { panic!("{reviews:?}") };
+    let [ReviewView { reason: Reason::Discrepancy, owner, last, .. }] = &reviews[..] else { panic!("{reviews:?}") };
     assert_eq!((owner.as_str(), last.code.as_deref()), ("payments", Some("only_there")));
     let written = shop.written(&run).await;
     assert_eq!(shop.deliver(&event).await, contradicts);

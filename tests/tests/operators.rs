@@ -4,11 +4,11 @@ use crate::fixtures::{Act, FakeRemote, RemoteError, patient, reserve, settings};
 use saga_core::decide::{Plan, RunSummary, State};
 use saga_core::journal::{Action, Decision, Reason};
 use saga_core::operator::{
-    Answer, BatchAction, CarriedOut, Operator, OperatorClient, Question, Right, Role, open_states,
+    Answer, BatchAction, CarriedOut, Operator, OperatorClient, ReviewView, Right, Role, open_states,
 };
 use saga_core::store::audit::AuditFilter;
 use saga_core::store::{
-    Due, LeaseAction, MemoryStore, NewRun, OperatorStore, Page, QuestionFilter, RunFilter, Store, Write,
+    Due, LeaseAction, MemoryStore, NewRun, OperatorStore, Page, ReviewFilter, RunFilter, Store, Write,
 };
 use saga_core::{Engine, RunId, RunOutcome, Saga, StepCx, StepError, Timestamp, UndoCx, saga, step};
 use saga_faults::{person, wait_for, wait_until};
@@ -53,13 +53,13 @@ impl TestShop {
     }
 
     /// Starts an order and waits for its question.
-    async fn asked(&self, key: &str) -> Question {
+    async fn asked(&self, key: &str) -> ReviewView {
         let run = self.engine.start(order("4111".to_owned(), u64::MAX)).key(key).await.unwrap().run();
         self.question(run).await
     }
 
-    async fn question(&self, run: RunId) -> Question {
-        let filter = QuestionFilter { run: Some(run), ..QuestionFilter::default() };
+    async fn question(&self, run: RunId) -> ReviewView {
+        let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let anna = self.as_role("anna", Role::Operator);
         let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
         wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 5)
@@ -69,7 +69,7 @@ impl TestShop {
         self.engine.run::<order>(run).await.unwrap().outcome().await.unwrap()
     }
 
-    async fn carried_out(&self, question: &Question) -> CarriedOut {
+    async fn carried_out(&self, question: &ReviewView) -> CarriedOut {
         let anna = self.as_role("anna", Role::Operator);
         let answer = async || anna.carried_out(question.run, question.review, question.length).await.unwrap();
         wait_for!(Some(answer().await).filter(|answer| !matches!(answer, CarriedOut::NotYet)), seconds = 5)
@@ -114,7 +114,7 @@ async fn a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down() {
     assert!(page.steps.iter().flat_map(|step| &step.view.inputs).all(|(_, text)| text.starts_with('[')));
     assert_eq!(page.deeds.len(), 7, "what was tried on this run");
     assert!(question.offers.iter().any(|offer| offer.action == Action::Retry && offer.refused.is_none()));
-    let seen = eve.questions(QuestionFilter::default(), Page::first(9)).await.unwrap().remove(0);
+    let seen = eve.questions(ReviewFilter::default(), Page::first(9)).await.unwrap().remove(0);
     assert!(seen.offers.iter().all(|offer| offer.refused.is_some()));
 }
 

@@ -11,7 +11,7 @@ use typed_sagas::{
     journal::Reason,
     operator::{Answer, NewStart, Role},
     saga, signal, step,
-    store::{MemoryStore, Page, QuestionFilter},
+    store::{MemoryStore, Page, ReviewFilter},
     time::days,
 };
 
@@ -63,7 +63,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     until(&run, State::Waiting).await?;
 
     // ANCHOR: answer
-    let asked = anna.questions(QuestionFilter::default(), Page::first(10)).await?.pop().ok_or("a review is open")?;
+    let asked = anna.questions(ReviewFilter::default(), Page::first(10)).await?.pop().ok_or("a review is open")?;
     assert_eq!((asked.reason, asked.owner.as_str()), (Reason::AnswerWanted, "editors"));
 
     let form = anna.answer_form(asked.run, asked.review).await?.ok_or("it has a form")?;
@@ -83,7 +83,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert!(anna.send(id, "Verdict", r#""Approve""#, "agreed by telephone").await?.is_accepted());
     // ANCHOR_END: send
     assert_eq!(engine.run::<article>(id).await?.outcome().await?, RunOutcome::Completed(1));
-    assert!(anna.questions(QuestionFilter::default(), Page::first(10)).await?.is_empty());
+    assert!(anna.questions(ReviewFilter::default(), Page::first(10)).await?.is_empty());
     Ok(())
 }
 

@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use typed_sagas::journal::Reason;
-use typed_sagas::store::{OperatorStore, Page, QuestionFilter, RunFilter};
+use typed_sagas::store::{OperatorStore, Page, ReviewFilter, RunFilter};
 use typed_sagas::{Amount, Engine, RunOutcome, Settings, SqliteStore, decide::State};
 
 /// What is done in the morning: what people say (`#`), what they type (`$`), with which number it ends if not 0 (`=`), and what happens
@@ -125,7 +125,7 @@ async fn settled(store: &dyn OperatorStore) -> ShowResult<()> {
     let moving =
         || RunFilter { states: vec![State::Running, State::Unwinding, State::Waiting], ..RunFilter::default() };
     loop {
-        let asking = QuestionFilter { reason: Some(Reason::AnswerWanted), ..QuestionFilter::default() };
+        let asking = ReviewFilter { reason: Some(Reason::AnswerWanted), ..ReviewFilter::default() };
         let runs = store.list(moving(), Page::first(100)).await?;
         let asking = store.questions(asking, Page::first(100)).await?;
         if runs.iter().all(|row| asking.iter().any(|asked| asked.review.run == row.run)) {

@@ -7,7 +7,7 @@ use crate::words::{self, why};
 use saga_core::RunId;
 use saga_core::decide::{Plan, Planned, State};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Answer, CarriedOut, Consequences, Operator, Question, is_sensitive};
+use saga_core::operator::{Answer, CarriedOut, Consequences, Operator, ReviewView, is_sensitive};
 use serde::Serialize;
 use std::time::Duration;
 
@@ -75,7 +75,7 @@ pub(super) fn text_of_undos(plan: &[Planned]) -> String {
 /// What a decision does to the effects of the run, also in words: the same for who proposes it and for who agrees.
 pub(super) async fn consequences(
     operator: &Operator,
-    question: &Question,
+    question: &ReviewView,
     action: Action,
 ) -> Result<(Option<Preview>, String), Exit> {
     let Preview { unknown, plan } = preview(operator, question.run).await?;
@@ -100,7 +100,7 @@ pub(super) async fn cancelled(operator: &Operator, run: RunId) -> Result<Option<
 
 /// What a decision does, for people: it depends on what the review is about.
 /// Of a cancelled run nothing goes on: what is there is undone.
-pub(super) fn in_words(question: &Question, action: Action, is_cancelled: bool) -> String {
+pub(super) fn in_words(question: &ReviewView, action: Action, is_cancelled: bool) -> String {
     let about_undo = matches!(question.reason, Reason::UndoFailed | Reason::UndoRefused);
     let Some(step) = &question.step else {
         return match action {
@@ -158,7 +158,7 @@ struct Would {
 
 pub(super) async fn decide(
     operator: &Operator,
-    question: &Question,
+    question: &ReviewView,
     decision: Decision,
     why: &str,
     screen: Screen,
@@ -205,7 +205,7 @@ pub(super) async fn decide(
 /// Waits for a worker to carry it out, and prints what became of it.
 pub(super) async fn ended(
     operator: &Operator,
-    question: &Question,
+    question: &ReviewView,
     answer: &Answer,
     screen: Screen,
 ) -> Result<(), Exit> {

@@ -8,7 +8,7 @@ use crate::screen::Screen;
 use saga_core::contract::{Idempotency, Needs, Reversibility};
 use saga_core::definition::Promise;
 use saga_core::operator::Right;
-use saga_core::store::MachineRow;
+use saga_core::store::DescriptionRow;
 use serde::Serialize;
 
 pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, screen: Screen) -> Result<(), Exit> {
@@ -58,7 +58,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &DefinitionCommand, 
                 format!("have no worker take up runs of {saga} v{version}"),
             );
             let known = operator.definitions().await?;
-            let is_this = |row: &MachineRow| (&row.definition.saga, row.definition.version) == (saga, *version);
+            let is_this = |row: &DescriptionRow| (&row.definition.saga, row.definition.version) == (saga, *version);
             let unknown = || {
                 (!known.iter().any(|(row, _)| is_this(row))).then(|| format!("no worker ever had {saga} v{version}"))
             };

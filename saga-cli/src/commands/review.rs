@@ -8,10 +8,10 @@ use crate::exit::Exit;
 use crate::screen::{Form, Screen};
 use crate::words::{self, ago, key, line, quoted};
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Expected, Offer, Operator, Question, Right};
+use saga_core::operator::{Expected, Offer, Operator, ReviewView, Right};
 use saga_core::store::audit::{AuditFilter, AuditRecord, Recorded};
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, QuestionFilter};
+use saga_core::store::{Page, ReviewFilter};
 use saga_core::{Payload, Timestamp};
 use serde::Serialize;
 
@@ -26,7 +26,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
     let now = operator.desk().store().now().await?;
     match command {
         ReviewCommand::List { all, to_approve, owner, assignee, saga, question, limit, after, skip } => {
-            let filter = QuestionFilter {
+            let filter = ReviewFilter {
                 settled: *all,
                 run: None,
                 saga: saga.clone(),
@@ -76,7 +76,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             screen.one(&page, || page.text(now))
         }
         ReviewCommand::Assign { question: asked, to } => {
-            let Question { run, review, .. } = question(&operator, asked).await?;
+            let ReviewView { run, review, .. } = question(&operator, asked).await?;
             if screen.dry_run {
                 let to = to.as_deref().unwrap_or("nobody");
                 return dry_run(
@@ -97,7 +97,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             decide(&operator, &question, Decision::Escalate { owner: to.clone() }, &reason.why, screen).await
         }
         ReviewCommand::Note { question: asked, text } => {
-            let Question { run, review, .. } = question(&operator, asked).await?;
+            let ReviewView { run, review, .. } = question(&operator, asked).await?;
             if screen.dry_run {
                 return dry_run(
                     screen,
@@ -115,7 +115,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
         ReviewCommand::Resolve { question: asked, decision, result, reason } => {
             let result = result.as_deref().map(crate::files::typed).transpose()?;
             let (corrects, decision) = (*decision == Resolution::Corrected, decision_of(*decision, result.as_deref())?);
-            let is_discrepancy = |question: &Question| question.reason == Reason::Discrepancy;
+            let is_discrepancy = |question: &ReviewView| question.reason == Reason::Discrepancy;
             let question = if corrects {
                 question_where(&operator, asked, is_discrepancy).await?
             } else {
@@ -134,7 +134,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             let with = if question.reason == Reason::AnswerWanted { "with" } else { "with the result" };
             let output = proposed.output.as_ref().map_or_else(String::new, |output| format!(" {with} {output}"));
             let (action, why) = (words::decision(question.reason, proposed.action), quoted(&proposed.why));
-            let Question { run, review, .. } = &question;
+            let ReviewView { run, review, .. } = &question;
             let by = &proposed.by;
             let what = Intent::new(
                 format!("decide review {review} of run {run}: {action}{output}. {by} proposed this: {why}"),
@@ -160,7 +160,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
             ended(&operator, &question, &answer, screen).await
         }
         ReviewCommand::Withdraw { question: asked, reason } => {
-            let Question { run, review, .. } =
+            let ReviewView { run, review, .. } =
                 question_where(&operator, asked, |question| question.proposed.is_some()).await?;
             if screen.dry_run {
                 return dry_run(
@@ -183,7 +183,7 @@ pub(super) async fn perform(arguments: &Arguments, command: &ReviewCommand, scre
 #[derive(Serialize)]
 struct ReviewPage<'a> {
     #[serde(flatten)]
-    question: &'a Question,
+    question: &'a ReviewView,
     /// What follows if the run is being cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     cancelled: Option<&'static str>,
@@ -222,7 +222,7 @@ fn note_text(note: &Recorded) -> String {
     quoted(&format!("{} {} notes: {}", note.at, note.deed.actor.name, note.deed.why))
 }
 
-async fn notes(operator: &Operator, question: &Question) -> Result<Vec<Recorded>, Exit> {
+async fn notes(operator: &Operator, question: &ReviewView) -> Result<Vec<Recorded>, Exit> {
     let filter = AuditFilter { run: Some(question.run), action: Some("note".to_owned()), ..AuditFilter::default() };
     let noted = operator.audit(filter, 0, LONGEST_BATCH).await?;
     let noted = noted.map_err(|answer| Exit::Refused(answer.to_string()))?;
@@ -256,7 +256,7 @@ fn decision_of(resolution: Resolution, result: Option<&str>) -> Result<Decision,
     })
 }
 
-fn listed(row: &Question, now: Timestamp) -> Vec<String> {
+fn listed(row: &ReviewView, now: Timestamp) -> Vec<String> {
     let waits = row.proposed.as_ref().map_or_else(String::new, |proposed| {
         format!("[{} proposes {}] ", proposed.by, named(row.reason, proposed.action))
     });
@@ -273,7 +273,7 @@ fn listed(row: &Question, now: Timestamp) -> Vec<String> {
     ]
 }
 
-fn in_full(row: &Question) -> Vec<String> {
+fn in_full(row: &ReviewView) -> Vec<String> {
     vec![
         row.run.to_string(),
         row.review.to_string(),
@@ -296,7 +296,7 @@ fn named(reason: Reason, action: Action) -> String {
     words::decision(reason, action).replace(' ', "_")
 }
 
-pub(super) fn shown(question: &Question, is_cancelled: bool, now: Timestamp) -> String {
+pub(super) fn shown(question: &ReviewView, is_cancelled: bool, now: Timestamp) -> String {
     let about = question.step.as_ref().map_or_else(|| "the run".to_owned(), |step| format!("`{step}`"));
     let mut text = format!(
         "review {} of {about}: {}; owner {}, opened {} ago\n",

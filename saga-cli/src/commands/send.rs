@@ -9,7 +9,7 @@ use crate::form;
 use crate::screen::{Screen, prompt, tell};
 use crate::words::quoted;
 use saga_core::journal::{Action, Decision, Reason};
-use saga_core::operator::{Form, NewStart, Operator, Question, Right};
+use saga_core::operator::{Form, NewStart, Operator, ReviewView, Right};
 use saga_core::{Payload, RunId};
 use serde::Serialize;
 
@@ -53,13 +53,13 @@ struct Would<'a> {
 }
 
 /// The review that asks for an answer. Where none is open, the last one: a person who is late learns who was first.
-async fn asking(operator: &Operator, asked: &Asked) -> Result<Question, Exit> {
+async fn asking(operator: &Operator, asked: &Asked) -> Result<ReviewView, Exit> {
     let run = run(operator, &asked.run).await?;
     let mut questions = operator.run(run, false).await?.questions;
     questions.retain(|question| {
         question.reason == Reason::AnswerWanted && asked.number.is_none_or(|number| number == question.review)
     });
-    let (mut open, mut decided): (Vec<Question>, Vec<Question>) =
+    let (mut open, mut decided): (Vec<ReviewView>, Vec<ReviewView>) =
         questions.into_iter().partition(|question| question.decided.is_none());
     if open.len() > 1 {
         let each = open.iter().map(|question| format!("\n  {}  {}", question.review, quoted(&question.last.message)));
@@ -76,7 +76,7 @@ async fn asking(operator: &Operator, asked: &Asked) -> Result<Question, Exit> {
 
 async fn answer(operator: &Operator, asked: &Asked, given: &Given, why: &str, screen: Screen) -> Result<(), Exit> {
     let question = asking(operator, asked).await?;
-    let Question { run, review, key, .. } = &question;
+    let ReviewView { run, review, key, .. } = &question;
     let form = match (&question.decided, operator.answer_form(*run, *review).await?) {
         (Some(_), _) => None,
         (None, Some(form)) => Some(form),

@@ -8,7 +8,7 @@ use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::quoted;
 use saga_core::decide::Planned;
-use saga_core::operator::{Answer, Operator, ProposedWayBack, Right};
+use saga_core::operator::{Answer, Operator, RewindProposal, Right};
 use saga_core::{CallNumber, RunId};
 use serde::Serialize;
 
@@ -79,7 +79,7 @@ struct Would<'a> {
     step: &'a str,
     plan: &'a [Planned],
     two_people: bool,
-    proposed: Option<&'a ProposedWayBack>,
+    proposed: Option<&'a RewindProposal>,
 }
 
 async fn back(operator: &Operator, run: RunId, to: &str, why: &str, screen: Screen) -> Result<(), Exit> {
@@ -97,7 +97,7 @@ async fn back(operator: &Operator, run: RunId, to: &str, why: &str, screen: Scre
     text.push_str(&format!("\nThen the run goes on with `{}`, under new keys.", way.step));
     let mut refused = way.refused.clone();
     match &way.proposed {
-        Some(ProposedWayBack { by, at, why, .. }) => {
+        Some(RewindProposal { by, at, why, .. }) => {
             text.push_str(&format!("\n{}", quoted(&format!("{by} proposed this at {at}: {why}"))));
             let is_own = by.trim().eq_ignore_ascii_case(operator.who().actor.id.trim());
             let own = is_own.then(|| "you proposed it: a second person has to agree".to_owned());

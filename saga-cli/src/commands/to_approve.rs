@@ -3,24 +3,24 @@
 use crate::exit::Exit;
 use crate::screen::Screen;
 use crate::words::{decision, key};
-use saga_core::operator::{Operator, Question, WayBack};
-use saga_core::store::QuestionFilter;
+use saga_core::operator::{Operator, ReviewView, RewindPreview};
+use saga_core::store::ReviewFilter;
 use serde::Serialize;
 
 #[derive(Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 enum Waiting {
-    Review(Box<Question>),
-    WayBack {
+    Review(Box<ReviewView>),
+    Rewind {
         tenant: String,
         key: String,
         saga: String,
         #[serde(flatten)]
-        way: Box<WayBack>,
+        way: Box<RewindPreview>,
     },
 }
 
-pub(super) async fn list(operator: &Operator, filter: QuestionFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
+pub(super) async fn list(operator: &Operator, filter: ReviewFilter, limit: u32, screen: Screen) -> Result<(), Exit> {
     let reviews = operator.awaiting_agreement(filter.clone(), limit.saturating_add(1)).await?;
     let mut rows: Vec<Waiting> = reviews.into_iter().map(|review| Waiting::Review(Box::new(review))).collect();
     // A way back is no review: it has neither a reason for one, nor an assignee.
@@ -29,7 +29,7 @@ pub(super) async fn list(operator: &Operator, filter: QuestionFilter, limit: u32
             let Some(run) = operator.desk().store().run(way.run).await? else { continue };
             let fits = |wanted: &Option<String>, text: &str| wanted.as_ref().is_none_or(|wanted| wanted == text);
             if fits(&filter.saga, &run.definition.saga) && fits(&filter.owner, &run.owner) {
-                rows.push(Waiting::WayBack {
+                rows.push(Waiting::Rewind {
                     tenant: run.tenant,
                     key: run.key,
                     saga: run.definition.saga,
@@ -53,7 +53,7 @@ pub(super) async fn list(operator: &Operator, filter: QuestionFilter, limit: u32
                     format!("saga review approve {} {}", review.run, review.review),
                 )
             }
-            Waiting::WayBack { tenant, key: name, way, .. } => (
+            Waiting::Rewind { tenant, key: name, way, .. } => (
                 key(tenant, name),
                 format!("back to {}", way.step),
                 way.proposed.as_ref().map(|proposed| (&proposed.by, proposed.at, &proposed.why)),

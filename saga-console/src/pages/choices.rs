@@ -8,12 +8,12 @@ use crate::{components, value_form};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{Consequences, Expected, Form, Offer, Proposed, Question, Right, StepPage};
+use saga_core::operator::{Consequences, Expected, Form, Offer, Proposed, ReviewView, Right, StepPage};
 
 /// A review, and what stands around it.
 pub(crate) struct Case<'a> {
     pub(crate) context: &'a RequestContext,
-    pub(crate) question: &'a Question,
+    pub(crate) question: &'a ReviewView,
     pub(crate) step: Option<&'a StepPage>,
     /// What an undo of the whole run would do.
     pub(crate) plan: &'a [Planned],

@@ -11,7 +11,7 @@ use crate::value_form;
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{Answer, Question, Right, is_sensitive};
+use saga_core::operator::{Answer, ReviewView, Right, is_sensitive};
 use saga_core::{Payload, RunId, Timestamp};
 
 pub(crate) async fn decide(
@@ -121,7 +121,7 @@ pub(crate) async fn note(
 }
 
 /// The review as it is now.
-async fn review_now(context: &RequestContext, run: RunId, review: u32) -> Result<Option<Question>, PageError> {
+async fn review_now(context: &RequestContext, run: RunId, review: u32) -> Result<Option<ReviewView>, PageError> {
     Ok(context.operator.run(run, false).await?.questions.into_iter().find(|question| question.review == review))
 }
 

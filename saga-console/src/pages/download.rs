@@ -11,8 +11,8 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::{StreamExt, stream};
 use saga_core::journal::Amount;
-use saga_core::operator::{Amounts, Answer, Operator, Question};
-use saga_core::store::{Page, QuestionFilter, RunFilter};
+use saga_core::operator::{Amounts, Answer, Operator, ReviewView};
+use saga_core::store::{Page, ReviewFilter, RunFilter};
 use saga_core::{ClientError, RunId, Status, Timestamp};
 
 /// So many lines are read at a time.
@@ -74,7 +74,7 @@ fn of_run(run: &Status, worth: Option<&Amounts>) -> String {
     ])
 }
 
-async fn of_reviews(operator: Operator, wanted: QuestionFilter, last: Option<(RunId, u32)>) -> Lines<(RunId, u32)> {
+async fn of_reviews(operator: Operator, wanted: ReviewFilter, last: Option<(RunId, u32)>) -> Lines<(RunId, u32)> {
     let reviews = match last {
         Some((run, review)) => operator.questions_after(wanted, run, review, AT_ONCE).await?,
         None => operator.questions(wanted, Page::first(AT_ONCE)).await?,
@@ -84,7 +84,7 @@ async fn of_reviews(operator: Operator, wanted: QuestionFilter, last: Option<(Ru
     Ok((text, reviews.get(AT_ONCE as usize - 1).map(|review| (review.run, review.review))))
 }
 
-fn of_review(review: &Question, amount: Option<&Amount>) -> String {
+fn of_review(review: &ReviewView, amount: Option<&Amount>) -> String {
     let (decision, by, at) = match &review.decided {
         Some(Answer::Already { by, at, what }) => (what.as_str(), by.as_str(), at.to_string()),
         _ => Default::default(),

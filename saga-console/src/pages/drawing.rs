@@ -5,16 +5,16 @@ use super::steps::colour;
 use maud::{Markup, html};
 use saga_core::contract::Reversibility;
 use saga_core::decide::State;
-use saga_core::definition::{Blueprint, BlueprintEdge, BlueprintNode, Shape};
+use saga_core::definition::{Shape, StoredDefinition, StoredEdge, StoredNode};
 use saga_core::operator::RunPage;
 
 /// The most letters of a word on a line.
 const LONGEST_LABEL: usize = 24;
 
 /// Draws a definition; with a run, its steps have the colours of their effects.
-pub(crate) fn draw(blueprint: &Blueprint, run: Option<&RunPage>) -> Markup {
+pub(crate) fn draw(blueprint: &StoredDefinition, run: Option<&RunPage>) -> Markup {
     let widths: Vec<i32> = blueprint.nodes.iter().map(|node| width(&node.text, under(blueprint, node))).collect();
-    let edge = |edge: &BlueprintEdge| Edge {
+    let edge = |edge: &StoredEdge| Edge {
         from: edge.from.into(),
         to: edge.to.into(),
         words: if edge.label.is_empty() { 0 } else { letters(&cut(&edge.label), 6) },
@@ -58,7 +58,7 @@ pub(crate) fn draw(blueprint: &Blueprint, run: Option<&RunPage>) -> Markup {
 }
 
 /// Whether a line leads to where everything is undone.
-fn ends_undone(blueprint: &Blueprint, edge: &BlueprintEdge) -> bool {
+fn ends_undone(blueprint: &StoredDefinition, edge: &StoredEdge) -> bool {
     blueprint.nodes.get(usize::from(edge.to)).is_some_and(|node| node.shape == Shape::Refused)
 }
 
@@ -87,7 +87,7 @@ fn cut(text: &str) -> String {
 }
 
 /// What a step promises, in two words below its name.
-fn under(blueprint: &Blueprint, node: &BlueprintNode) -> &'static str {
+fn under(blueprint: &StoredDefinition, node: &StoredNode) -> &'static str {
     if !matches!(node.shape, Shape::Step | Shape::Child) {
         return "";
     }
@@ -115,7 +115,7 @@ fn radius(shape: Shape) -> i32 {
 }
 
 /// What a run made of a state, as the name of a colour; nothing if it was not there.
-fn of_run(node: &BlueprintNode, run: Option<&RunPage>) -> &'static str {
+fn of_run(node: &StoredNode, run: Option<&RunPage>) -> &'static str {
     let Some(run) = run else { return "" };
     match (node.shape, run.status.state) {
         (Shape::Start, _) | (Shape::Completed, State::Completed) => "completed",

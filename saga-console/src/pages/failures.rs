@@ -17,7 +17,7 @@ use saga_core::Timestamp;
 use saga_core::decide::State;
 use saga_core::journal::Reason;
 use saga_core::store::limits::LONGEST_BATCH;
-use saga_core::store::{Page, QuestionFilter, RunFilter};
+use saga_core::store::{Page, ReviewFilter, RunFilter};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -164,7 +164,7 @@ fn chart(bars: &[Bar], daily: bool, summary: &str, when: impl Fn(&Bar) -> String
 
 /// The open reviews, by step and reason: many with one cause can be settled in one batch.
 async fn causes(context: &RequestContext, saga: Option<String>) -> Result<Markup, PageError> {
-    let open = QuestionFilter { saga, ..QuestionFilter::default() };
+    let open = ReviewFilter { saga, ..ReviewFilter::default() };
     let rows = context.operator.desk().store().questions(open, Page::first(LONGEST_BATCH)).await?;
     let mut causes = BTreeMap::new();
     for review in rows.iter().map(|row| &row.review).filter(|review| review.reason != Reason::AnswerWanted) {

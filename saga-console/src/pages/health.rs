@@ -10,7 +10,7 @@ use crate::{layout, words};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use saga_core::journal::SET_ASIDE;
+use saga_core::journal::QUARANTINE_REVIEW;
 use saga_core::operator::Right;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -99,7 +99,7 @@ async fn page(context: &RequestContext, form_error: Option<FormError>) -> Result
                         td.age data-label="Since" { @if let Some(since) = run.since { (words::age(since, now)) } }
                         td.what {
                             @if run.since.is_some() {
-                                a href=(context.to(format_args!("/runs/{}/questions/{SET_ASIDE}", run.run))) { code { (run.run) } }
+                                a href=(context.to(format_args!("/runs/{}/questions/{QUARANTINE_REVIEW}", run.run))) { code { (run.run) } }
                             }
                             @else { code { (run.run) } }
                         }

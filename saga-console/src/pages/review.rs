@@ -15,7 +15,7 @@ use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::decide::Planned;
 use saga_core::journal::{Action, Reason};
-use saga_core::operator::{Amounts, CarriedOut, Question, RunPage, StepFacts, StepPage};
+use saga_core::operator::{Amounts, CarriedOut, ReviewView, RunPage, StepFacts, StepPage};
 use saga_core::store::audit::Recorded;
 use saga_core::{RunId, Timestamp};
 
@@ -94,7 +94,7 @@ pub(crate) async fn page(
 }
 
 /// What somebody has to know before they decide: that the run is being cancelled, and what became of a decision before.
-fn news(context: &RequestContext, all: &RunPage, question: &Question, plan: &[Planned], now: Timestamp) -> Markup {
+fn news(context: &RequestContext, all: &RunPage, question: &ReviewView, plan: &[Planned], now: Timestamp) -> Markup {
     let about = |recorded: &&Recorded| recorded.refused.is_none() && recorded.deed.review == Some(question.review);
     let me = &context.operator.who().actor.id;
     let cancel = all.deeds.iter().rfind(|recorded| recorded.deed.action == "cancel" && recorded.refused.is_none());
@@ -128,7 +128,7 @@ fn news(context: &RequestContext, all: &RunPage, question: &Question, plan: &[Pl
 }
 
 /// What a worker did with the decision that this page sent.
-fn became(context: &RequestContext, question: &Question, carried_out: &CarriedOut) -> Markup {
+fn became(context: &RequestContext, question: &ReviewView, carried_out: &CarriedOut) -> Markup {
     let run = question.run;
     html! {
         @match carried_out {
@@ -163,7 +163,7 @@ fn outcome(step: Option<&StepPage>, carried_out: Option<&CarriedOut>) -> Markup 
 
 fn evidence(
     all: &RunPage,
-    question: &Question,
+    question: &ReviewView,
     step: Option<&StepPage>,
     facts: &StepFacts,
     worth: Option<&Amounts>,

@@ -12,8 +12,8 @@ use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use saga_core::journal::{Amount, Reason};
-use saga_core::operator::{Question, Right};
-use saga_core::store::QuestionFilter;
+use saga_core::operator::{ReviewView, Right};
+use saga_core::store::ReviewFilter;
 use saga_core::{RunId, Timestamp};
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ pub(crate) async fn list(Extension(context): Extension<RequestContext>) -> Resul
 }
 
 /// What others have proposed: decisions, answers, and ways back.
-async fn agreements(context: &RequestContext, wanted: QuestionFilter, form: &Markup) -> Result<Response, PageError> {
+async fn agreements(context: &RequestContext, wanted: ReviewFilter, form: &Markup) -> Result<Response, PageError> {
     let operator = &context.operator;
     let mut ways = Vec::new();
     // A way back has no owner, no reason and no assignee.
@@ -115,7 +115,7 @@ fn form(context: &RequestContext) -> Markup {
 /// Reviews as a table, one line each.
 pub(crate) fn table(
     context: &RequestContext,
-    questions: &[Question],
+    questions: &[ReviewView],
     worth: &BTreeMap<(RunId, u32), Amount>,
     now: Timestamp,
 ) -> Markup {
@@ -130,7 +130,7 @@ pub(crate) fn table(
     }
 }
 
-fn cells(context: &RequestContext, question: &Question, now: Timestamp) -> Markup {
+fn cells(context: &RequestContext, question: &ReviewView, now: Timestamp) -> Markup {
     let last = &question.last;
     html! {
         td.age data-label="Open for" { (words::age(question.opened, now)) }
@@ -152,12 +152,12 @@ fn cells(context: &RequestContext, question: &Question, now: Timestamp) -> Marku
 }
 
 /// What a review is about, and why it was opened.
-pub(crate) fn title(question: &Question) -> String {
+pub(crate) fn title(question: &ReviewView) -> String {
     format!("{}: {}", question.step.as_deref().unwrap_or("the run"), words::reason(question.reason))
 }
 
 /// The state of a review, by colour and by word.
-pub(crate) fn stands(question: &Question) -> Markup {
+pub(crate) fn stands(question: &ReviewView) -> Markup {
     use saga_core::operator::Answer;
     html! {
         @match (&question.decided, &question.proposed) {
@@ -174,14 +174,14 @@ pub(crate) fn stands(question: &Question) -> Markup {
     }
 }
 
-pub(crate) fn link(context: &RequestContext, question: &Question) -> String {
+pub(crate) fn link(context: &RequestContext, question: &ReviewView) -> String {
     context.to(format_args!("/runs/{}/questions/{}", question.run, question.review))
 }
 
 /// The reviews that a link asks for.
-pub(crate) fn filter(query: &mut Query<'_>) -> QuestionFilter {
+pub(crate) fn filter(query: &mut Query<'_>) -> ReviewFilter {
     let reasons = Vec::from_iter(Reason::every().map(Reason::name)).join(", ");
-    QuestionFilter {
+    ReviewFilter {
         settled: query.value("settled", "yes or no", yes_or_no).unwrap_or_default(),
         run: None,
         saga: query.text("saga"),

@@ -10,7 +10,7 @@ use crate::{layout, words};
 use axum::Extension;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use saga_core::definition::Blueprint;
+use saga_core::definition::StoredDefinition;
 use saga_core::operator::Right;
 use saga_core::store::PausedRow;
 
@@ -146,7 +146,7 @@ fn pausing(
     }
 }
 
-fn promises(blueprint: &Blueprint) -> Markup {
+fn promises(blueprint: &StoredDefinition) -> Markup {
     html! {
         table.lines {
             thead { tr { th { "Step" } th { "Declares" } th { "Owner" } th { "Secret values" } } }

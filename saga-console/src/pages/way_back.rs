@@ -13,7 +13,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use saga_core::journal::Amount;
-use saga_core::operator::{Answer, Right, WayBack};
+use saga_core::operator::{Answer, RewindPreview, Right};
 use saga_core::{CallNumber, RunId, Timestamp};
 
 pub(crate) const TITLE: &str = "Go back to a step";
@@ -29,7 +29,7 @@ pub(crate) fn link(context: &RequestContext, run: RunId, to: CallNumber) -> Stri
 }
 
 /// Somebody's request that waits for a second person, as other pages name it.
-pub(crate) fn notice(context: &RequestContext, way: &WayBack, run: &str) -> Markup {
+pub(crate) fn notice(context: &RequestContext, way: &RewindPreview, run: &str) -> Markup {
     html! {
         @if let Some(first) = &way.proposed {
             p.notice.warn {
@@ -82,7 +82,7 @@ async fn page(
 
 fn preview(
     context: &RequestContext,
-    way: &WayBack,
+    way: &RewindPreview,
     amount: impl Fn(CallNumber) -> Option<Amount>,
     typed: Option<&str>,
     now: Timestamp,

@@ -5,9 +5,9 @@
 use super::events::{self, Verdict, haggle, party};
 use super::shop::{self, Act, FakeRemote, Guests, dinner, payout, reminder};
 use saga_core::journal::{Decision, Discrepancy, Reason};
-use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
+use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{Actor, ActorKind};
-use saga_core::store::{Clock, Page, QuestionFilter, SystemClock};
+use saga_core::store::{Clock, Page, ReviewFilter, SystemClock};
 use saga_core::{CallNumber, Engine, RunId, Timestamp};
 use saga_faults::{wait_for, wait_until};
 use saga_sqlite::{SqliteOptions, SqliteStore};
@@ -32,13 +32,13 @@ pub struct Scene {
 /// Reviews about the events of the restaurant.
 pub struct Parties {
     /// The kitchen is asked.
-    pub asking: Question,
+    pub asking: ReviewView,
     /// The same, and somebody has proposed to go back to the deposit.
-    pub going_back: Question,
+    pub going_back: ReviewView,
     /// Somebody has proposed a discount.
-    pub discount: Question,
+    pub discount: ReviewView,
     /// A deposit is not on the bank's statement.
-    pub differing: Question,
+    pub differing: ReviewView,
 }
 
 /// The clock of the machine, so many minutes ago.
@@ -72,8 +72,8 @@ impl Play {
         operator(&self.desk, name, role)
     }
 
-    async fn question(&self, run: RunId, reason: Reason) -> Question {
-        let filter = QuestionFilter { run: Some(run), reason: Some(reason), ..QuestionFilter::default() };
+    async fn question(&self, run: RunId, reason: Reason) -> ReviewView {
+        let filter = ReviewFilter { run: Some(run), reason: Some(reason), ..ReviewFilter::default() };
         let viewer = self.operator("eve", Role::Viewer);
         wait_for!(viewer.questions(filter.clone(), Page::first(1)).await.unwrap().pop(), seconds = 10)
     }

@@ -6,9 +6,9 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::{HeaderMap, Request, StatusCode, header};
 use saga_console::Console;
-use saga_core::operator::{Operator, OperatorClient, Principal, Question, Role};
+use saga_core::operator::{Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{Actor, ActorKind, AuditFilter, Recorded};
-use saga_core::store::{OperatorStore, Page, QuestionFilter};
+use saga_core::store::{OperatorStore, Page, ReviewFilter};
 use saga_core::time::days;
 use saga_core::{
     Done, Engine, Failure, Found, RunId, Saga, Settings, Signal, StepCx, StepError, UndoCx, saga, signal, sleep, step,
@@ -218,14 +218,14 @@ impl TestShop {
     }
 
     /// Starts a dinner whose charge is not answered, and waits for its question.
-    pub async fn asked(&self, key: &str) -> Question {
+    pub async fn asked(&self, key: &str) -> ReviewView {
         self.remote.script("charge_card", &[Act::LoseReply]);
         let run = self.engine.start(dinner(4, "4111".to_owned(), 18_000)).key(key).await.unwrap().run();
         self.question(run).await
     }
 
-    pub async fn question(&self, run: RunId) -> Question {
-        let filter = QuestionFilter { run: Some(run), ..QuestionFilter::default() };
+    pub async fn question(&self, run: RunId) -> ReviewView {
+        let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         let anna = self.operator("anna", Role::Operator);
         let open = async || anna.questions(filter.clone(), Page::first(9)).await.unwrap();
         wait_for!(open().await.into_iter().find(|question| question.decided.is_none()), seconds = 10)
@@ -239,6 +239,6 @@ impl TestShop {
 }
 
 /// The path of a question, or of what is below it.
-pub fn path(question: &Question, below: &str) -> String {
+pub fn path(question: &ReviewView, below: &str) -> String {
     format!("/runs/{}/questions/{}{below}", question.run, question.review)
 }

@@ -62,29 +62,29 @@ macro_rules! waits {
 }
 
 waits! {
-    /// The type behind [`crate::sleep()`].
+    /// The type behind [`crate::authoring::sleep()`].
     sleep "w--SL" => NodeKind::Sleep;
-    /// The type behind [`crate::sleep_until()`].
+    /// The type behind [`crate::authoring::sleep_until()`].
     sleep_until "w--SU" => NodeKind::Sleep;
-    /// The type behind [`crate::now()`].
+    /// The type behind [`crate::authoring::now()`].
     now "w--NO" => NodeKind::Value("now");
-    /// The type behind [`crate::new_uuid()`].
+    /// The type behind [`crate::authoring::new_uuid()`].
     new_uuid "w--UU" => NodeKind::Value("new_uuid");
-    /// The type behind [`crate::undo()`]. The order rules look at it as at a step that requires others.
+    /// The type behind [`crate::authoring::undo()`]. The order rules look at it as at a step that requires others.
     undo "w-!UD" => NodeKind::Value("undo");
-    /// The type behind [`crate::since()`].
+    /// The type behind [`crate::authoring::since()`].
     since "w--SV" => NodeKind::Value(saga_model::definition::SINCE);
-    /// The type behind [`crate::show_state()`].
+    /// The type behind [`crate::authoring::show_state()`].
     show_state "w--SS" => NodeKind::Value(saga_model::definition::SHOWS);
-    /// The type behind [`crate::answer_request()`].
+    /// The type behind [`crate::authoring::answer_request()`].
     answer_request "w--AR" => NodeKind::Value(saga_model::definition::ANSWERS);
-    /// The type behind [`crate::again()`]. `#[saga]` asks for it only where it is misused.
+    /// The type behind [`crate::authoring::again()`]. `#[saga]` asks for it only where it is misused.
     again "" => NodeKind::NotJournaled("again");
     /// What stands where a body awaits something that is neither a step nor a wait.
     NotAStep "" => NodeKind::NotJournaled("");
 }
 
-/// The type behind [`crate::signal()`].
+/// The type behind [`crate::authoring::signal()`].
 #[allow(non_camel_case_types)]
 #[derive(Debug)]
 pub struct signal<M>(PhantomData<fn() -> M>);
@@ -97,7 +97,7 @@ impl<M: Signal> signal<M> {
         SignalShape { name: M::NAME, shape: M::shape, reads: Reads(super::waits::reads::<M>), form: M::FORM };
 }
 
-/// The type behind [`crate::request()`].
+/// The type behind [`crate::authoring::request()`].
 #[allow(non_camel_case_types)]
 pub type request<M> = signal<M>;
 
@@ -112,7 +112,7 @@ pub trait NotASignal {
 
 impl<M> NotASignal for signal<M> {}
 
-/// The type behind [`crate::child()`].
+/// The type behind [`crate::authoring::child()`].
 #[allow(non_camel_case_types)]
 #[derive(Debug)]
 pub struct child<S>(PhantomData<fn() -> S>);
@@ -131,7 +131,7 @@ pub trait NotAChild {
 
 impl<S> NotAChild for child<S> {}
 
-/// The type behind [`crate::start_detached()`].
+/// The type behind [`crate::authoring::start_detached()`].
 #[allow(non_camel_case_types)]
 #[derive(Debug)]
 pub struct start_detached<S>(PhantomData<fn() -> S>);

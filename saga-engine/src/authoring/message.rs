@@ -48,7 +48,7 @@ impl SignalForm {
     pub const NONE: SignalForm = SignalForm { ask: None, remind: None, two_people: false, matching: None, docs: &[] };
 }
 
-/// A signal of which a wait can choose by one of its fields, see [`SignalWait::matching`](crate::SignalWait::matching). Derive it with the signal:
+/// A signal of which a wait can choose by one of its fields, see [`SignalWait::matching`](crate::authoring::SignalWait::matching). Derive it with the signal:
 /// `#[signal(matching = approver)]`.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say by which field a wait can choose",

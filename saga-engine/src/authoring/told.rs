@@ -31,14 +31,14 @@ pub trait AskedOf<S>: Request {}
 
 impl<S: Answers<M>, M: Request> AskedOf<S> for M {}
 
-/// A saga that shows a state. Implemented by `#[saga]` where the body calls [`show_state`](crate::show_state()).
+/// A saga that shows a state. Implemented by `#[saga]` where the body calls [`show_state`](crate::authoring::show_state()).
 #[diagnostic::on_unimplemented(
     message = "the saga `{Self}` never shows a state",
     label = "its body has no `show_state::<YourState>(cx, ..)`"
 )]
 pub trait Shows<State>: SagaType {}
 
-/// The right, and the duty, to answer one request: pass it to [`answer_request`](crate::answer_request()).
+/// The right, and the duty, to answer one request: pass it to [`answer_request`](crate::authoring::answer_request()).
 #[must_use = "somebody waits for the answer: pass this to `answer_request`"]
 #[derive(Debug)]
 pub struct Reply<M> {
@@ -57,7 +57,7 @@ pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, (
     }
 }
 
-/// Waits for a request, as [`signal`](crate::signal()) does for a signal, and gives it together with its [`Reply`].
+/// Waits for a request, as [`signal`](crate::authoring::signal()) does for a signal, and gives it together with its [`Reply`].
 ///
 /// The compiler refuses a path on which the body goes on or ends without an answer.
 pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {

@@ -7,7 +7,7 @@ use crate::seal::Seal;
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
-use saga_store::{Append, LeaseAction, NewEntry, Relative, ReviewChange};
+use saga_store::{Append, LeaseAction, NewEntry, RelatedWrite, ReviewChange};
 
 /// So many entries are written even where nothing asks for it: well below what one append may hold.
 const FULL: usize = 256;
@@ -18,7 +18,7 @@ pub(super) struct JournalBuffer {
     entries: Vec<Entry>,
     encoded: Vec<NewEntry>,
     /// What the entries write to other runs.
-    relatives: Vec<Relative>,
+    relatives: Vec<RelatedWrite>,
     /// What the entries do to side reviews.
     pub(super) side_reviews: Vec<ReviewChange>,
     /// Why the run does not move, where the journal cannot tell: it waits for its turn.
@@ -40,7 +40,7 @@ impl JournalBuffer {
         JournalBuffer { entries: vec![first], encoded, ..JournalBuffer::default() }
     }
 
-    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, relatives: impl IntoIterator<Item = Relative>) {
+    pub(super) fn add(&mut self, entry: Entry, encoded: NewEntry, relatives: impl IntoIterator<Item = RelatedWrite>) {
         // Most commits have an outcome and the next intent.
         let missing = 2_usize.saturating_sub(self.entries.len());
         self.entries.reserve_exact(missing);

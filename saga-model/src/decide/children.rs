@@ -4,7 +4,7 @@
 //! says so, so that neither side can know of something that is not durable.
 
 use super::{ChildEffect, Command, Next, Situation};
-use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, Run, StepState, StepStatus, Urge};
+use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
@@ -14,7 +14,7 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
         return next;
     }
     match step.forward.last.as_deref() {
-        Some((report, _)) if step.doubt.is_some() || step.forward.urge == Urge::Asked => {
+        Some((report, _)) if step.doubt.is_some() || step.forward.urge == RetryCause::Asked => {
             at.review(Some(call), Reason::UnknownOutcome, report.clone())
         }
         _ => Next::Rest { until: at.run.deadline.filter(|_| !at.run.past_pivot()) },

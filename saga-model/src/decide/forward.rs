@@ -12,7 +12,7 @@ use super::{
 };
 use crate::contract::{Class, OnUnknown, StepContract};
 use crate::exchange::FailureReport;
-use crate::journal::{Cause, Entry, Phase, Reason, StepState, Urge};
+use crate::journal::{Cause, Entry, Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 pub(super) fn next(at: &Situation<'_>) -> Next {
@@ -170,7 +170,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     if step.is_queued() {
         return start(at, call, Phase::Forward, step);
     }
-    if step.check.urge == Urge::Asked {
+    if step.check.urge == RetryCause::Asked {
         return resolve_doubt(at, call, step, contract);
     }
     let forward = &step.forward;
@@ -182,18 +182,18 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     let again = || start(at, call, Phase::Forward, step);
     match forward.urge {
         // A person had asked for it while the key was remembered.
-        Urge::Asked if is_gone => {
+        RetryCause::Asked if is_gone => {
             return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last(step)));
         }
-        Urge::Asked => return again(),
-        Urge::Repeat if forward.lost >= CRASH_LIMIT => {
+        RetryCause::Asked => return again(),
+        RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
             return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Forward));
         }
-        Urge::Repeat if may_be_sent_again => return again(),
-        Urge::Repeat => return resolve_doubt(at, call, step, contract),
-        Urge::Resend if budget_left(at, step, contract) => return again(),
-        Urge::Resend => return exhausted(at, call, step, contract),
-        Urge::None => {}
+        RetryCause::Repeat if may_be_sent_again => return again(),
+        RetryCause::Repeat => return resolve_doubt(at, call, step, contract),
+        RetryCause::Resend if budget_left(at, step, contract) => return again(),
+        RetryCause::Resend => return exhausted(at, call, step, contract),
+        RetryCause::None => {}
     }
     let tries_again = match last(step).class {
         // Nothing is known of an earlier attempt because a later one was turned away.

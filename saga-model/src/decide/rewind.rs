@@ -5,7 +5,7 @@
 //! because the body will repeat them under new keys.
 
 use crate::contract::Reversibility;
-use crate::definition::{Blueprint, Definition, Lasting, Values};
+use crate::definition::{Definition, Lasting, StoredDefinition, Values};
 use crate::journal::Run;
 use crate::run::CallNumber;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,7 +27,7 @@ impl UndoRules {
     }
 
     /// The same from what a worker has stored about the definition.
-    pub fn described(blueprint: &Blueprint, values: &Values) -> UndoRules {
+    pub fn described(blueprint: &StoredDefinition, values: &Values) -> UndoRules {
         let compensable =
             blueprint.steps.iter().filter(|step| matches!(step.reversibility, Reversibility::Compensable { .. }));
         UndoRules { compensable: compensable.map(|step| step.step.clone()).collect(), lasting: values.lasting.clone() }

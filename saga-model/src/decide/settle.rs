@@ -4,12 +4,12 @@ use super::reports::{crash_loop, forgotten, last, told};
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
 use crate::contract::{Class, KeyMemory, OnUnknown, StepContract};
-use crate::journal::{Entry, Look, Phase, Reason, Run, RunPhase, StepState, Urge};
+use crate::journal::{Entry, Look, Phase, Reason, RetryCause, Run, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 /// An effect is possible. Looked up if it can be; else neutralised if that is safe when there is nothing; else a person.
 pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
-    let asked_to_look = step.check.urge == Urge::Asked || step.check.started > 0 && step.check.failed > 0;
+    let asked_to_look = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
     if contract.unknown == OnUnknown::Review && !asked_to_look {
         return at.review(Some(call), Reason::UnknownOutcome, last(step));
     }
@@ -19,11 +19,11 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
     let check = &step.check;
     let look = || start(at, call, Phase::Check, step);
     match check.urge {
-        Urge::Repeat if check.lost >= CRASH_LIMIT => {
+        RetryCause::Repeat if check.lost >= CRASH_LIMIT => {
             return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Check));
         }
-        Urge::Asked | Urge::Repeat | Urge::Resend => return look(),
-        Urge::None => {}
+        RetryCause::Asked | RetryCause::Repeat | RetryCause::Resend => return look(),
+        RetryCause::None => {}
     }
     match (&check.look, check.last.as_deref()) {
         (_, Some((report, _))) => {

@@ -3,7 +3,7 @@
 use super::reports::{crash_loop, last, too_late};
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, Needs, Reversibility, StepContract};
-use crate::journal::{Phase, Reason, StepState, Urge};
+use crate::journal::{Phase, Reason, RetryCause, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 /// Undoes one effect, certain or possible.
@@ -18,24 +18,24 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         let report = answer.unwrap_or_else(|| last(step));
         return at.review(Some(call), Reason::UnknownOutcome, report);
     }
-    if step.undo.urge != Urge::Asked
+    if step.undo.urge != RetryCause::Asked
         && let Some(over) = over(step, contract).filter(|over| *over <= at.now)
     {
         return at.review(Some(call), Reason::UndoFailed, too_late(step, over));
     }
     let again = || start(at, call, Phase::Undo, step);
     match (step.undo.urge, answer) {
-        (Urge::Repeat, Some(_)) if step.undo.lost >= CRASH_LIMIT => {
+        (RetryCause::Repeat, Some(_)) if step.undo.lost >= CRASH_LIMIT => {
             at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Undo))
         }
-        (Urge::Asked | Urge::Repeat | Urge::Resend, _) | (Urge::None, None) => again(),
-        (Urge::None, Some(report)) if report.class == Class::Refused => {
+        (RetryCause::Asked | RetryCause::Repeat | RetryCause::Resend, _) | (RetryCause::None, None) => again(),
+        (RetryCause::None, Some(report)) if report.class == Class::Refused => {
             at.review(Some(call), Reason::UndoRefused, report)
         }
-        (Urge::None, Some(_)) if contract.undo_retry.allows_another(step.undo.failed) => {
+        (RetryCause::None, Some(_)) if contract.undo_retry.allows_another(step.undo.failed) => {
             at.not_before(step.undo.again, again)
         }
-        (Urge::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),
+        (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),
     }
 }
 

@@ -4,7 +4,6 @@
 //! `#[saga]` reads the control flow of the body and writes this as a constant; the compile-time rules, the console's
 //! picture and the guard of running instances all read the same value.
 
-mod blueprint;
 mod check;
 mod continues;
 mod draw;
@@ -18,10 +17,10 @@ pub mod notes;
 pub mod outline;
 mod parts;
 mod states;
+mod stored;
 mod text;
 mod values;
 
-pub use blueprint::{Blueprint, BlueprintEdge, BlueprintNode, Promise, Shape};
 #[doc(hidden)]
 pub use check::PartSummary;
 pub use check::{Checked, can_be_required, required};
@@ -37,6 +36,7 @@ pub use parts::Spliced;
 pub use parts::SplicedNotes;
 pub use parts::part_node;
 pub use states::LONGEST_BODY;
+pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
 pub use values::SignalNotes;
 pub use values::StepNotes;
 pub use values::Values;
@@ -267,7 +267,7 @@ impl Definition {
         node < count
     }
 
-    /// Whether its body can call [`again`](crate::again()).
+    /// Whether its body can call `again`.
     pub const fn is_endless(&self) -> bool {
         self.has_mark(marks::AGAIN)
     }

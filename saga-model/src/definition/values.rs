@@ -1,9 +1,9 @@
-//! The shapes of what a saga reads from outside, beside its [`Blueprint`] and in the same JSON: its input, signals, and what people may type as the result
+//! The shapes of what a saga reads from outside, beside its [`StoredDefinition`] and in the same JSON: its input, signals, and what people may type as the result
 //! of a step.
 //!
 //! Unlike a blueprint they may change while the fingerprint stays, so they are read again before anything is refused.
 
-use super::{Blueprint, Lasting};
+use super::{Lasting, StoredDefinition};
 use crate::contract::KeyMemory;
 use crate::shape::JsonShape;
 use serde::{Deserialize, Serialize};
@@ -80,13 +80,13 @@ pub struct StepNotes {
 #[derive(Serialize)]
 struct Described<'a> {
     #[serde(flatten)]
-    blueprint: &'a Blueprint,
+    blueprint: &'a StoredDefinition,
     values: &'a Values,
 }
 
 impl Values {
     /// The text for the store; none if it cannot be written.
-    pub fn beside(&self, blueprint: &Blueprint) -> Option<String> {
+    pub fn beside(&self, blueprint: &StoredDefinition) -> Option<String> {
         serde_json::to_string(&Described { blueprint, values: self }).ok()
     }
 

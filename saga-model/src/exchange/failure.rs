@@ -125,7 +125,7 @@ fn with_sources(error: &dyn std::error::Error) -> String {
 
 const CUT: &str = " [cut]";
 
-/// At most [`LONGEST_TEXT`] bytes of `text`, on a character boundary, with a mark if anything was dropped.
+/// At most `LONGEST_TEXT` bytes of `text`, on a character boundary, with a mark if anything was dropped.
 pub fn cut(text: &str) -> String {
     if text.len() <= LONGEST_TEXT {
         return text.to_owned();

@@ -1,13 +1,13 @@
 //! Folds the decisions of reviews, and checks that a review offers only decisions that the fold could follow.
 
-use super::review::{Action, Decision, SET_ASIDE};
-use super::state::{Attempts, Run, StepStatus, Urge};
+use super::review::{Action, Decision, QUARANTINE_REVIEW};
+use super::state::{Attempts, RetryCause, Run, StepStatus};
 use super::terms::Phase;
 use crate::run::CallNumber;
 
 impl Run {
     pub(super) fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
-        if number == SET_ASIDE || super::side::is_side(number) {
+        if number == QUARANTINE_REVIEW || super::side::is_side(number) {
             // That review is the store's; here stands only who decided what, and on what evidence.
             self.inbox_taken.push(request);
             return Ok(());
@@ -34,21 +34,21 @@ impl Run {
                 *attempts = Attempts {
                     started: attempts.started,
                     last: attempts.last.take(),
-                    urge: Urge::Asked,
+                    urge: RetryCause::Asked,
                     ..Attempts::default()
                 };
             }
             Decision::Verify => {
-                (step.forward.urge, step.forward.lost) = (Urge::None, 0);
-                step.check = Attempts { started: step.check.started, urge: Urge::Asked, ..Attempts::default() };
+                (step.forward.urge, step.forward.lost) = (RetryCause::None, 0);
+                step.check = Attempts { started: step.check.started, urge: RetryCause::Asked, ..Attempts::default() };
             }
             Decision::Compensate => {
                 step.neutralise = true;
-                step.undo = Attempts { started: step.undo.started, urge: Urge::Asked, ..Attempts::default() };
+                step.undo = Attempts { started: step.undo.started, urge: RetryCause::Asked, ..Attempts::default() };
             }
             Decision::MarkNotApplied => {
                 step.doubt = None;
-                step.forward.urge = Urge::Asked;
+                step.forward.urge = RetryCause::Asked;
                 step.forward.failed = 0;
             }
             _ => {}

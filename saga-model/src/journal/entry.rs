@@ -371,7 +371,7 @@ pub enum Entry {
         /// The runs that wrote them.
         owners: Vec<RunId>,
     },
-    /// The run has a label. Stores index these entries by their [`step`](saga_store::NewEntry::step). Since journal format 2.
+    /// The run has a label. Stores index these entries by their `step`. Since journal format 2.
     Labelled {
         /// The label's name.
         name: String,

@@ -5,7 +5,7 @@ use super::broken::Broken;
 use super::entry::Entry;
 use super::review::{Action, Review};
 use super::state::{
-    Attempts, CallState, ChildState, Index, RULES, Run, RunPhase, StepState, StepStatus, Urge, ValueState,
+    Attempts, CallState, ChildState, Index, RULES, RetryCause, Run, RunPhase, StepState, StepStatus, ValueState,
 };
 use super::terms::{By, End, Look, PauseCause, Phase};
 use super::undos::undone_by;
@@ -207,7 +207,7 @@ impl Run {
                 attempts.lost += 1;
                 let report = lost();
                 attempts.last = Some(Box::new((report.clone(), None)));
-                attempts.urge = Urge::Repeat;
+                attempts.urge = RetryCause::Repeat;
                 if *phase == Phase::Forward {
                     step.doubt_since(at, report);
                 }
@@ -217,7 +217,7 @@ impl Run {
                 let step = self.running_mut(*call, *phase)?;
                 let attempts = step.attempts_mut(*phase);
                 attempts.running = false;
-                attempts.urge = Urge::Repeat;
+                attempts.urge = RetryCause::Repeat;
                 let report = FailureReport::seen(
                     Class::Unknown,
                     "interrupted",
@@ -239,7 +239,7 @@ impl Run {
                 step.check.again = again_in.map(|span| at.plus(span));
                 if *found == Look::NotApplied {
                     step.doubt = None;
-                    step.forward.urge = Urge::Resend;
+                    step.forward.urge = RetryCause::Resend;
                 }
                 Ok(())
             }
@@ -439,7 +439,7 @@ impl Run {
         attempts.started = attempt;
         attempts.running = true;
         attempts.again = None;
-        attempts.urge = Urge::None;
+        attempts.urge = RetryCause::None;
         if phase == Phase::Undo && step.status == StepStatus::Open {
             step.neutralise = true;
         }

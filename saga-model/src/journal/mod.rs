@@ -35,11 +35,13 @@ pub use broken::Broken;
 pub use entry::Entry;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
-pub use review::{Action, Decision, Reason, Review, SET_ASIDE};
+pub use review::{Action, Decision, QUARANTINE_REVIEW, Reason, Review};
 pub use side::Discrepancy;
 pub use starts::start_of;
 pub use state::RULES;
-pub use state::{Attempts, CallState, ChildState, Run, RunPhase, StepState, StepStatus, Urge, ValueState, WaitState};
+pub use state::{
+    Attempts, CallState, ChildState, RetryCause, Run, RunPhase, StepState, StepStatus, ValueState, WaitState,
+};
 pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
 pub(crate) use told::{SHOWN, answer_to};
 pub use trace::TraceContext;

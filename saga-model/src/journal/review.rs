@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The number of the review about a quarantined run. Reviews in the journal begin at 1.
-pub const SET_ASIDE: u32 = 0;
+pub const QUARANTINE_REVIEW: u32 = 0;
 
 /// Why a review was opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -225,7 +225,7 @@ pub struct StepState {
     pub transactional: bool,
     /// Where it is a saga and no step: its run, and what is known of that.
     pub child: Option<ChildState>,
-    /// The key under which its effect was sent, where that is not ours: see [`saga_operator::Adoption`].
+    /// The key under which its effect was sent, where that is not ours: see `Adoption`.
     pub key: Option<String>,
     /// When it was first intended.
     pub intended: Timestamp,
@@ -301,12 +301,12 @@ pub struct Attempts {
     /// The last answer of a check.
     pub look: Option<super::terms::Look>,
     /// Why another attempt is due whatever the policy says.
-    pub urge: Urge,
+    pub urge: RetryCause,
 }
 
 /// Why an attempt is due whatever the policy says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Urge {
+pub enum RetryCause {
     /// It is not.
     #[default]
     None,

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-/// A cron text in a time zone. Write it with [`cron!`](crate::cron), or read it from a configuration with [`Cron::new`].
+/// A cron text in a time zone. Write it with `cron!`, or read it from a configuration with [`Cron::new`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cron {
     text: Cow<'static, str>,
@@ -60,7 +60,7 @@ impl Cron {
         Ok(cron)
     }
 
-    /// Applies the rules for new schedules. Stored ones use [`Cron::calendar`]: earlier releases accepted more.
+    /// Applies the rules for new schedules. Stored ones use `Cron::calendar`: earlier releases accepted more.
     #[doc(hidden)]
     pub fn validated_calendar(&self) -> Result<Calendar, CronError> {
         let (Cron { text, zone, .. }, calendar) = (self, self.calendar()?);

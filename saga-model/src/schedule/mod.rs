@@ -1,4 +1,4 @@
-//! Schedules start runs by the calendar. Make one with [`Client::schedule`](crate::Client::schedule) and [`cron!`](crate::cron).
+//! Schedules start runs by the calendar. Make one with `Client::schedule` and `cron!`.
 //!
 //! This module decides which times get a run. It knows no store, and the present time is an argument.
 

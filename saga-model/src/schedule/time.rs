@@ -21,7 +21,7 @@ pub struct ScheduledTime {
 const PLACEHOLDER: &str = "$scheduled_time";
 
 impl ScheduledTime {
-    /// Stands for the time of each run in the input that you give to [`Client::schedule`](crate::Client::schedule).
+    /// Stands for the time of each run in the input that you give to `Client::schedule`.
     pub const EACH: ScheduledTime = ScheduledTime { instant: jiff::Timestamp::MIN, offset: Offset::UTC };
 
     /// The instant.

@@ -9,7 +9,7 @@ use crate::statements::Statements;
 use crate::words::kept;
 use saga_core::decide::State;
 use saga_core::store::{
-    BatchRow, DefinitionRow, MachineRow, NewBatch, Page, PausedRow, QuestionFilter, QuestionRow, RunFilter,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, ReviewFilter, RunFilter,
 };
 use sqlx::PgConnection;
 use sqlx::postgres::PgRow;
@@ -52,9 +52,9 @@ static QUESTIONS: LazyLock<String> = LazyLock::new(|| {
 pub(crate) async fn questions(
     connection: &mut PgConnection,
     statements: &Statements,
-    filter: &QuestionFilter,
+    filter: &ReviewFilter,
     page: Page,
-) -> Result<Vec<QuestionRow>, Fault> {
+) -> Result<Vec<ListedReview>, Fault> {
     let query = sqlx::query(statements.get(&QUESTIONS))
         .bind(filter.settled)
         .bind(filter.run.map(|run| run.0))
@@ -67,7 +67,7 @@ pub(crate) async fn questions(
     Ok(listed(&query.fetch_all(connection).await?, |row| {
         let (review, ..) = rows::review(row)?;
         let from = &mut Columns::from(row, REVIEW_COLUMNS);
-        Ok(QuestionRow {
+        Ok(ListedReview {
             review,
             tenant: from.text()?,
             key: from.text()?,
@@ -118,10 +118,13 @@ const MACHINES: &str = "
             WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND NOT r.ended)
     FROM {schema}.saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
 
-pub(crate) async fn machines(connection: &mut PgConnection, statements: &Statements) -> Result<Vec<MachineRow>, Fault> {
+pub(crate) async fn machines(
+    connection: &mut PgConnection,
+    statements: &Statements,
+) -> Result<Vec<DescriptionRow>, Fault> {
     Ok(listed(&sqlx::query(statements.get(MACHINES)).fetch_all(connection).await?, |row| {
         let from = &mut Columns::of(row);
-        Ok(MachineRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
+        Ok(DescriptionRow { definition: from.definition()?, machine: from.text()?, open: from.number()? })
     }))
 }
 

@@ -9,7 +9,7 @@ use crate::record::Topic;
 use crate::runs::{Runs, Stored};
 use crate::stage::Stage;
 use saga_engine::ClientError;
-use saga_model::journal::{Action, Decision, Discrepancy, Reason, SET_ASIDE};
+use saga_model::journal::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason};
 use saga_model::run::{CallNumber, RunId};
 use saga_operator::Answer;
 use saga_store::ReviewRow;
@@ -20,7 +20,7 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
         let is_ready = |review: &&ReviewRow| {
             // Nobody can know the truth about a request that has not arrived.
             let is_under_way = review.call.is_some_and(|call| stage.world.is_under_way(&stage.world_key(run, call)));
-            (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != SET_ASIDE)
+            (review.run == run.id && review.reason != Reason::AnswerWanted && review.review != QUARANTINE_REVIEW)
                 && (review.requested.is_none() && !is_under_way)
                 && !stage.record().handled.contains(&(run.id, Topic::Review(review.review)))
         };

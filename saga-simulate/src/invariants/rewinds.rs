@@ -6,7 +6,7 @@ use crate::runs::{Runs, Stored, detached_by};
 use crate::stage::Stage;
 use saga_model::journal::Entry;
 use saga_model::run::CallNumber;
-use saga_operator::WayBack;
+use saga_operator::RewindPreview;
 
 /// The saga of a detached run that one of these calls has started, itself or through a child.
 fn detached<'a>(runs: &'a Runs, run: &Stored, is_chosen: &dyn Fn(CallNumber) -> bool) -> Option<&'a str> {
@@ -26,7 +26,7 @@ pub(super) fn check_races(runs: &Runs) -> Option<String> {
 }
 
 /// Whether the preview names the step among the effects that it is about.
-fn announces(preview: &WayBack, step: &str) -> bool {
+fn announces(preview: &RewindPreview, step: &str) -> bool {
     preview.plan.iter().any(|planned| planned.step == step)
 }
 

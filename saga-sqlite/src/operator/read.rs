@@ -9,7 +9,7 @@ use crate::rows::{self, REVIEW, REVIEW_COLUMNS};
 use rusqlite::{Connection, Row, params, params_from_iter};
 use saga_core::decide::State;
 use saga_core::store::{
-    BatchRow, DefinitionRow, MachineRow, NewBatch, Page, PausedRow, QuestionFilter, QuestionRow, RunFilter,
+    BatchRow, DefinitionRow, DescriptionRow, ListedReview, NewBatch, Page, PausedRow, ReviewFilter, RunFilter,
 };
 use uuid::Uuid;
 
@@ -41,9 +41,9 @@ pub(crate) fn count(connection: &Connection, filter: &RunFilter) -> Result<Vec<(
 
 pub(crate) fn questions(
     connection: &Connection,
-    filter: &QuestionFilter,
+    filter: &ReviewFilter,
     part: Page,
-) -> Result<Vec<QuestionRow>, Fault> {
+) -> Result<Vec<ListedReview>, Fault> {
     let columns = REVIEW.split(", ").map(|column| format!("v.{}", column.trim())).collect::<Vec<_>>().join(", ");
     let open = if filter.settled { "1" } else { "v.settled_at IS NULL" };
     let sql = format!(
@@ -60,7 +60,7 @@ pub(crate) fn questions(
     page(connection, &sql, params![run, filter.saga, filter.owner, reason, filter.assignee], part, |row| {
         let review = rows::review(row)?;
         let from = &mut Columns::from(row, REVIEW_COLUMNS);
-        Ok(QuestionRow {
+        Ok(ListedReview {
             review,
             tenant: from.text()?,
             key: from.text()?,
@@ -93,14 +93,14 @@ pub(crate) fn described(connection: &Connection, definition: &DefinitionRow) -> 
     Ok(machines.into_iter().next())
 }
 
-pub(crate) fn machines(connection: &Connection) -> Result<Vec<MachineRow>, Fault> {
+pub(crate) fn machines(connection: &Connection) -> Result<Vec<DescriptionRow>, Fault> {
     let sql = "SELECT d.saga, d.version, d.fingerprint, d.machine,
                       (SELECT count(*) FROM saga_runs r INDEXED BY saga_runs_open
                        WHERE r.saga = d.saga AND r.version = d.version AND r.fingerprint = d.fingerprint AND r.ended = 0)
                FROM saga_definitions d ORDER BY d.saga, d.version, d.fingerprint";
     page(connection, sql, [], Page::first(u32::MAX), |row| {
         let from = &mut Columns::of(row);
-        Ok(MachineRow { definition: definition(from)?, machine: from.text()?, open: from.number()? })
+        Ok(DescriptionRow { definition: definition(from)?, machine: from.text()?, open: from.number()? })
     })
 }
 

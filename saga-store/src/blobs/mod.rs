@@ -49,8 +49,8 @@ pub trait BlobStore: Send + Sync + 'static {
     fn remove(&self, run: RunId, written_before: Timestamp) -> StoreFuture<'_, ()>;
 }
 
-/// A blob store, and the size from which payloads go there. Pass it to [`EngineBuilder::blobs`](crate::EngineBuilder::blobs) and
-/// [`Client::with_blobs`](crate::Client::with_blobs). Cheap to clone.
+/// A blob store, and the size from which payloads go there. Pass it to `EngineBuilder::blobs` and
+/// `Client::with_blobs`. Cheap to clone.
 #[derive(Clone)]
 pub struct Blobs {
     store: Arc<dyn BlobStore>,
@@ -96,7 +96,7 @@ impl Blobs {
 
     /// Removes the pieces of **all** runs that are not in `runs`, whichever store wrote them, unless they are younger
     /// than `grace`. Call it after a restore, when no other store uses the blob store. If shards share it, pass the
-    /// [view](saga_operator::shards::Shards::view) of all of them.
+    /// view of all of them.
     ///
     /// # Errors
     /// When one of the two stores does not answer.

@@ -16,14 +16,14 @@ mod write;
 
 use super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
 use super::clock::{Clock, SystemClock};
-use super::operators::{BatchRow, Change, MachineRow, OperatorStore, PausedRow, QuestionFilter, QuestionRow};
+use super::operators::{BatchRow, Change, DescriptionRow, ListedReview, OperatorStore, PausedRow, ReviewFilter};
 use super::rows::WorkerId;
 use super::rows::{
     ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Quarantined, ReviewRow, RunFilter,
     RunRow, StoredEntry, WorkerRow,
 };
-use super::writes::{Append, Claim, NewRun, SetAside, Write, Written};
-use super::{News, Pace, Refused, ScheduleStore, Store, StoreError, StoreFuture};
+use super::writes::{Append, Claim, NewRun, QuarantineRequest, Write, Written};
+use super::{Pace, Refused, RunUpdates, ScheduleStore, Store, StoreError, StoreFuture};
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use state::Runs;
@@ -37,7 +37,7 @@ pub struct MemoryStore {
     runs: Arc<Mutex<Runs>>,
     clock: Arc<dyn Clock>,
     pace: Arc<Pace>,
-    news: News,
+    news: RunUpdates,
 }
 
 impl Default for MemoryStore {
@@ -54,7 +54,7 @@ impl MemoryStore {
 
     /// An empty store with another clock.
     pub fn with_clock(clock: impl Clock) -> MemoryStore {
-        MemoryStore { runs: Arc::default(), clock: Arc::new(clock), pace: Arc::default(), news: News::default() }
+        MemoryStore { runs: Arc::default(), clock: Arc::new(clock), pace: Arc::default(), news: RunUpdates::default() }
     }
 
     /// A store that holds the same, shares nothing with this one, and has another clock: for whoever looks at every way in which
@@ -65,7 +65,7 @@ impl MemoryStore {
             runs: Arc::new(Mutex::new(runs)),
             clock: Arc::new(clock),
             pace: Arc::default(),
-            news: News::default(),
+            news: RunUpdates::default(),
         }
     }
 
@@ -83,13 +83,13 @@ impl Store for MemoryStore {
     }
 
     fn commit(&self, writes: Vec<Write>) -> StoreFuture<'_, Vec<Result<Written, Refused>>> {
-        let news = News::among(&writes);
+        let news = RunUpdates::among(&writes);
         let written = self.with(|runs, now| writes.into_iter().map(|write| runs.write(write, now)).collect());
         self.news.tell(&news);
         written
     }
 
-    fn news(&self) -> Option<News> {
+    fn news(&self) -> Option<RunUpdates> {
         Some(self.news.clone())
     }
 
@@ -169,7 +169,7 @@ impl Store for MemoryStore {
         Some(self)
     }
 
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         self.with(|runs, now| runs.quarantine(&aside, retry_in, now))
     }
 
@@ -251,11 +251,11 @@ impl OperatorStore for MemoryStore {
         self.with(|runs, _| runs.count(&filter))
     }
 
-    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         self.with(|runs, _| runs.questions(&filter, page))
     }
 
-    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
         self.with(|runs, _| runs.machines())
     }
 

@@ -1,7 +1,7 @@
 //! What operators do and arrange, in the memory store.
 
 use super::super::audit::{AuditEntry, AuditFilter, AuditRecord, Changed};
-use super::super::operators::{BatchRow, Change, MachineRow, PausedRow, QuestionFilter, QuestionRow};
+use super::super::operators::{BatchRow, Change, DescriptionRow, ListedReview, PausedRow, ReviewFilter};
 use super::super::rows::{DefinitionRow, Page, Proposal, ReviewRow, RunFilter};
 use super::super::writes::{ReviewChange, Write};
 use super::super::{Refused, StoreError, limits, rules};
@@ -199,7 +199,7 @@ impl Runs {
                 .is_none_or(|reference| asked(&|row| row.last.reference.as_ref() == Some(reference)))
     }
 
-    pub(super) fn questions(&self, filter: &QuestionFilter, page: Page) -> Vec<QuestionRow> {
+    pub(super) fn questions(&self, filter: &ReviewFilter, page: Page) -> Vec<ListedReview> {
         let arranged = |row: &ReviewRow| {
             self.desk.arranged.get(&(row.run, row.review)).filter(|arranged| arranged.opened == row.opened)
         };
@@ -219,7 +219,7 @@ impl Runs {
             let held = self.runs.get(&row.run)?;
             let arranged = arranged(row).cloned();
             let (assignee, proposal) = arranged.map(|arranged| (arranged.assignee, arranged.proposal)).unzip();
-            Some(QuestionRow {
+            Some(ListedReview {
                 review: row.clone(),
                 tenant: held.row.tenant.clone(),
                 key: held.row.key.clone(),
@@ -244,12 +244,12 @@ impl Runs {
         self.desk.machines.get(&(saga.to_owned(), version, fingerprint)).map(|(_, machine)| machine.clone())
     }
 
-    pub(super) fn machines(&self) -> Vec<MachineRow> {
+    pub(super) fn machines(&self) -> Vec<DescriptionRow> {
         let open = |definition: &DefinitionRow| {
             let is_open = |held: &&Held| !held.row.state.is_terminal() && held.row.definition == *definition;
             self.runs.values().filter(is_open).count() as u64
         };
-        let row = |(definition, machine): &(DefinitionRow, String)| MachineRow {
+        let row = |(definition, machine): &(DefinitionRow, String)| DescriptionRow {
             open: open(definition),
             definition: definition.clone(),
             machine: machine.clone(),

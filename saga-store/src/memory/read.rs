@@ -51,7 +51,7 @@ impl Runs {
 
     fn set_aside(&self, held: &Held) -> Option<Quarantined> {
         let reason = held.aside?;
-        let question = self.reviews.get(&(held.row.run, rules::SET_ASIDE))?;
+        let question = self.reviews.get(&(held.row.run, rules::QUARANTINE_REVIEW))?;
         Some(Quarantined {
             run: held.row.run.to_string(),
             fence: (held.row.fence > 0).then_some(held.row.fence),

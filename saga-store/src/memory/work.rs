@@ -2,7 +2,7 @@
 
 use super::super::rows::WorkerId;
 use super::super::rows::{ClaimFigures, Claimed, DefinitionRow, Lease, RunRow, WorkerRow};
-use super::super::writes::{Claim, SetAside};
+use super::super::writes::{Claim, QuarantineRequest};
 use super::super::{Refused, ReviewRow};
 use super::super::{in_turn, rules};
 use super::state::{Held, Runs, Worker};
@@ -69,7 +69,12 @@ impl Runs {
         held.iter().filter_map(lease).collect()
     }
 
-    pub(crate) fn quarantine(&mut self, aside: &SetAside, retry_in: Duration, now: Timestamp) -> Result<(), Refused> {
+    pub(crate) fn quarantine(
+        &mut self,
+        aside: &QuarantineRequest,
+        retry_in: Duration,
+        now: Timestamp,
+    ) -> Result<(), Refused> {
         let held = self.runs.get(&aside.run).ok_or(Refused::NoSuchRun(aside.run))?;
         held.standing().set_aside(aside.fence)?;
         self.ask_aside(aside.run, aside.reason, &aside.cause, now);
@@ -87,14 +92,14 @@ impl Runs {
         held.aside = Some(reason);
         let at = rules::stamp(now, held.row.updated);
         let question = rules::set_aside_review(run, &held.row.definition.saga, &held.row.owner, reason, cause, at);
-        match self.open_review(run, rules::SET_ASIDE) {
+        match self.open_review(run, rules::QUARANTINE_REVIEW) {
             Some(open) => {
                 let owner = std::mem::take(&mut open.owner);
                 *open = ReviewRow { opened: open.opened, owner, level: open.level, ..question };
             }
             None => {
-                self.reviews.insert((run, rules::SET_ASIDE), question);
-                self.tell(run, rules::SET_ASIDE, at);
+                self.reviews.insert((run, rules::QUARANTINE_REVIEW), question);
+                self.tell(run, rules::QUARANTINE_REVIEW, at);
             }
         }
     }

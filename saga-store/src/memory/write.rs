@@ -3,7 +3,7 @@
 use super::super::kinds::ItemKind;
 use super::super::rules::{self, Ownership};
 use super::super::writes::{
-    Append, AsideDecision, InboxKind, InboxPost, LeaseAction, NewRun, Relative, ReviewChange, Write, Written,
+    Append, InboxKind, InboxPost, LeaseAction, NewRun, QuarantineDecision, RelatedWrite, ReviewChange, Write, Written,
 };
 use super::super::{Due, InboxItem, Refused, ReviewRow, RunRow, limits};
 use super::state::{Held, Item, Runs};
@@ -96,7 +96,7 @@ impl Runs {
             }
         }
         for relative in &append.relatives {
-            if let Relative::Begin(child) = relative
+            if let RelatedWrite::Begin(child) = relative
                 && (self.keys.contains_key(&(child.tenant.clone(), child.key.clone()))
                     || self.runs.contains_key(&child.run))
             {
@@ -131,7 +131,7 @@ impl Runs {
         }
         if repaired {
             let (decision, by) = rules::REPAIRED;
-            self.settle(run, rules::SET_ASIDE, decision, by, at);
+            self.settle(run, rules::QUARANTINE_REVIEW, decision, by, at);
         }
         for change in append.reviews {
             self.change_review(run, &saga, change, at);
@@ -141,12 +141,12 @@ impl Runs {
     }
 
     /// What an append writes to others. Nothing in it can be refused any more but a word to who cannot hear it.
-    fn write_to(&mut self, relatives: Vec<Relative>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
+    fn write_to(&mut self, relatives: Vec<RelatedWrite>, now: Timestamp) -> Result<Vec<(RunId, u64)>, Refused> {
         let mut told = Vec::new();
         for relative in relatives {
             match relative {
-                Relative::Begin(child) => drop(self.create(*child, now)?),
-                Relative::Tell(post) => {
+                RelatedWrite::Begin(child) => drop(self.create(*child, now)?),
+                RelatedWrite::Tell(post) => {
                     let run = post.run;
                     if let Ok(Written::Posted { number, .. }) = self.post(*post, now) {
                         told.push((run, number));
@@ -244,7 +244,7 @@ impl Runs {
                 }
             }
             InboxKind::Aside(decision) => {
-                let question = self.open_review(run, rules::SET_ASIDE);
+                let question = self.open_review(run, rules::QUARANTINE_REVIEW);
                 standing.decide_aside(question.map(|row| row.reason), decision, &post.note)?;
             }
         }
@@ -268,22 +268,22 @@ impl Runs {
         Ok(Written::Posted { number, at })
     }
 
-    fn settle_quarantine(&mut self, run: RunId, decision: AsideDecision, by: &str, at: Timestamp, now: Timestamp) {
+    fn settle_quarantine(&mut self, run: RunId, decision: QuarantineDecision, by: &str, at: Timestamp, now: Timestamp) {
         let Some(held) = self.runs.get_mut(&run) else { return };
         let action = decision.action().name();
         match decision {
-            AsideDecision::Escalate { owner } => {
-                let escalated = ReviewChange::Escalate { review: rules::SET_ASIDE, owner };
+            QuarantineDecision::Escalate { owner } => {
+                let escalated = ReviewChange::Escalate { review: rules::QUARANTINE_REVIEW, owner };
                 self.change_review(run, "", escalated, at);
             }
-            AsideDecision::Retry => {
+            QuarantineDecision::Retry => {
                 (held.row.quarantined, held.aside, held.row.claims) = (None, None, 0);
                 if held.row.worker.is_none() {
                     self.hand(run, None, Some(now));
                 }
-                self.settle(run, rules::SET_ASIDE, action, by, at);
+                self.settle(run, rules::QUARANTINE_REVIEW, action, by, at);
             }
-            AsideDecision::Abandon { entries, head, relatives, .. } => {
+            QuarantineDecision::Abandon { entries, head, relatives, .. } => {
                 (held.row.quarantined, held.aside, held.row.updated) = (None, None, at);
                 held.row.length = held.row.length.max(held.reach);
                 held.push(entries, at);

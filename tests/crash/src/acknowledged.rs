@@ -1,7 +1,7 @@
 //! Writes down each entry that a store acknowledges, in a file outside of it, and looks for all of them afterwards.
 
 use saga_core::RunId;
-use saga_core::store::{NewEntry, Relative, Store, StoreError, Write, Written};
+use saga_core::store::{NewEntry, RelatedWrite, Store, StoreError, Write, Written};
 use saga_faults::intercept::{CommitFuture, InterceptedStore, Interceptor};
 use std::collections::HashMap;
 use std::fs::File;
@@ -57,8 +57,8 @@ fn entries(write: &Write) -> Vec<String> {
         Write::Create(new) => lines(new.run, 0, &new.entries),
         Write::Append(append) => {
             let children = append.relatives.iter().flat_map(|relative| match relative {
-                Relative::Begin(child) => lines(child.run, 0, &child.entries),
-                Relative::Tell(_) => Vec::new(),
+                RelatedWrite::Begin(child) => lines(child.run, 0, &child.entries),
+                RelatedWrite::Tell(_) => Vec::new(),
             });
             children.chain(lines(append.run, append.length, &append.entries)).collect()
         }

@@ -2,9 +2,9 @@
 //! nothing of its own: whatever is not overridden goes through.
 
 use saga_core::store::{
-    Claim, ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, Quarantined, Refused,
-    RegisterStore, ReviewRow, RunFilter, RunRow, SetAside, Store, StoreError, StoreFuture, StoredEntry, WorkerId,
-    WorkerRow, Write, Written,
+    Claim, ClaimFigures, Claimed, DefinitionRow, Health, InboxItem, Lease, Notice, Page, QuarantineRequest,
+    Quarantined, Refused, RegisterStore, ReviewRow, RunFilter, RunRow, Store, StoreError, StoreFuture, StoredEntry,
+    WorkerId, WorkerRow, Write, Written,
 };
 use saga_core::{RunId, Timestamp};
 use std::pin::Pin;
@@ -136,7 +136,7 @@ impl Store for InterceptedStore {
     fn reviews(&self, only_open: bool, page: Page) -> StoreFuture<'_, Vec<ReviewRow>> {
         self.through("reviews", move |store| store.reviews(only_open, page))
     }
-    fn quarantine(&self, aside: SetAside, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, aside: QuarantineRequest, retry_in: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         self.through("quarantine", move |store| store.quarantine(aside, retry_in))
     }
     fn notices(&self, wait: Duration, limit: u32) -> StoreFuture<'_, Vec<Notice>> {

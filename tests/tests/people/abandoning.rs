@@ -93,15 +93,15 @@ async fn a_pause_that_the_abandoned_parent_never_took_does_not_hold_its_child() 
         let child = client.inspect(parent).await.unwrap().steps().find_map(|(_, step)| step.child).unwrap().run;
         let ada = office.person("ada", Role::Admin);
         if is_quarantined {
-            use saga_core::store::{SetAside, Store};
+            use saga_core::store::{QuarantineRequest, Store};
             let reason = Reason::DefinitionMissing;
-            let quarantine = SetAside { run: parent, fence: None, reason, cause: "as told".to_owned() };
+            let quarantine = QuarantineRequest { run: parent, fence: None, reason, cause: "as told".to_owned() };
             office.store.quarantine(quarantine, seconds(3_600)).await.unwrap().unwrap();
             done(ada.pause_run(parent, "to look at it").await.unwrap());
             if is_resumed {
                 done(ada.resume_run(parent, "").await.unwrap());
             }
-            let review = saga_core::journal::SET_ASIDE;
+            let review = saga_core::journal::QUARANTINE_REVIEW;
             done(ada.decide(parent, review, Decision::Abandon, "checked", None).await.unwrap());
         } else {
             abandon(&office, parent).await;

@@ -3,7 +3,7 @@
 use super::{Failed, Go, Office, a_while, charge, done, outcome, refused, ship};
 use crate::fixtures::{Act, FakeRemote, reserve};
 use saga_core::journal::{Decision, Reason};
-use saga_core::operator::{Answer, Role, WayBack};
+use saga_core::operator::{Answer, RewindPreview, Role};
 use saga_core::time::seconds;
 use saga_core::{CallNumber, Engine, Handle, RunOutcome, Saga, saga, signal};
 use saga_faults::wait_until;
@@ -26,7 +26,7 @@ async fn waiting(office: &Office, cents: u64) -> (Engine<FakeRemote>, Handle<tri
     (engine, run)
 }
 
-async fn way_back(office: &Office, run: &Handle<trip>, to: u32) -> WayBack {
+async fn way_back(office: &Office, run: &Handle<trip>, to: u32) -> RewindPreview {
     office.anna().way_back(run.run(), CallNumber(to)).await.unwrap()
 }
 

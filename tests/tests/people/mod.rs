@@ -22,9 +22,9 @@ mod stale_callers;
 mod storm;
 
 use crate::fixtures::{FakeRemote, RemoteError, settings, virtual_store};
-use saga_core::operator::{Answer, Operator, OperatorClient, Principal, Question, Role};
+use saga_core::operator::{Answer, Operator, OperatorClient, Principal, ReviewView, Role};
 use saga_core::store::audit::{ActorKind, AuditFilter};
-use saga_core::store::{MemoryStore, OperatorStore, Page, QuestionFilter};
+use saga_core::store::{MemoryStore, OperatorStore, Page, ReviewFilter};
 use saga_core::{Engine, EngineBuilder, Made, RunId, Signal, StepCx, StepError, UndoCx, step};
 use saga_faults::{person, wait_for};
 use serde::{Deserialize, Serialize};
@@ -94,12 +94,12 @@ impl Office {
         OperatorClient::new(self.store.clone()).operator(who)
     }
 
-    async fn reviews(&self, run: RunId) -> Vec<Question> {
-        let filter = QuestionFilter { run: Some(run), ..QuestionFilter::default() };
+    async fn reviews(&self, run: RunId) -> Vec<ReviewView> {
+        let filter = ReviewFilter { run: Some(run), ..ReviewFilter::default() };
         self.anna().questions(filter, Page::first(99)).await.unwrap()
     }
 
-    async fn review(&self, run: RunId) -> Question {
+    async fn review(&self, run: RunId) -> ReviewView {
         wait_for!(self.reviews(run).await.into_iter().next())
     }
 

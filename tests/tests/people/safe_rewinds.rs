@@ -4,7 +4,7 @@ use super::{Failed, Go, Office, a_while, charge, done, plain, refused};
 use crate::fixtures::{Act, FakeRemote, RemoteError, reserve};
 use saga_core::decide::Plan;
 use saga_core::journal::{Action, Decision};
-use saga_core::operator::{Answer, Role, WayBack};
+use saga_core::operator::{Answer, RewindPreview, Role};
 use saga_core::time::{hours, seconds};
 use saga_core::{
     CallNumber, Done, Engine, Found, Made, PlainFailure, RunId, Saga, StepCx, UndoCx, child, first, saga, show_state,
@@ -159,7 +159,7 @@ async fn engine(office: &Office) -> Engine<FakeRemote> {
     worker.saga::<tour>().start().await.unwrap()
 }
 
-async fn preview(office: &Office, run: RunId, step: &str) -> WayBack {
+async fn preview(office: &Office, run: RunId, step: &str) -> RewindPreview {
     a_while().await;
     let steps = office.anna().steps_to_go_back_to(run).await.unwrap();
     let (call, _): (CallNumber, _) = steps.into_iter().find(|(_, name)| name == step).unwrap();

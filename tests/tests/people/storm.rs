@@ -7,7 +7,7 @@ use saga_core::decide::State;
 use saga_core::journal::{Decision, Reason};
 use saga_core::operator::{Operator, OperatorClient, Report, Role};
 use saga_core::store::audit::ActorKind;
-use saga_core::store::{Page, QuestionFilter, RunFilter, Store};
+use saga_core::store::{Page, ReviewFilter, RunFilter, Store};
 use saga_core::time::{millis, seconds};
 use saga_core::{
     Engine, Limit, Made, RunId, Saga, Signal, StepCx, UndoCx, child, first, join, saga, signal, sleep, step,
@@ -108,7 +108,7 @@ impl Storm {
     /// Answers what the run asks. No other kind of review may be open.
     async fn answer(&self) {
         let anna = self.operator(ActorKind::Person);
-        for review in anna.questions(QuestionFilter::default(), Page::first(99)).await.unwrap() {
+        for review in anna.questions(ReviewFilter::default(), Page::first(99)).await.unwrap() {
             let answer = match review.reason {
                 Reason::AnswerWanted => anna.answer(review.run, review.review, "true", "x").await,
                 Reason::CrashLoop => anna.decide(review.run, review.review, Decision::Retry, "x", None).await,
@@ -185,7 +185,7 @@ async fn a_run_ends_with_all_of_its_effects_or_with_none() {
         let remote = &storm.office.remote;
         assert_eq!((remote.standing("hold"), remote.standing("ship")), if is_completed { (7, 1) } else { (0, 0) });
         let anna = storm.operator(ActorKind::Person);
-        assert_eq!(anna.questions(QuestionFilter::default(), Page::first(9)).await.unwrap(), []);
+        assert_eq!(anna.questions(ReviewFilter::default(), Page::first(9)).await.unwrap(), []);
         (accepted, completed) = (storm.accepted, completed + u64::from(is_completed));
     }
     assert!(completed > 0 && accepted.len() == 5 && accepted.values().all(|times| *times > 0), "{accepted:?}");

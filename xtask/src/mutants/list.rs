@@ -121,8 +121,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "undone",
         breaks: "the attempt of a worker that was lost raises no doubt about its effect",
         file: "saga-model/src/journal/fold.rs",
-        right: "                attempts.urge = Urge::Repeat;\n                if *phase == Phase::Forward {",
-        wrong: "                attempts.urge = Urge::Repeat;\n                if *phase == Phase::Forward && !MUTANT {",
+        right: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward {",
+        wrong: "                attempts.urge = RetryCause::Repeat;\n                if *phase == Phase::Forward && !MUTANT {",
     },
     Mutant {
         name: "lost_attempt_forgotten",
@@ -169,8 +169,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         saga: "undone",
         breaks: "an undo that fails too often counts as done",
         file: "saga-model/src/decide/undo.rs",
-        right: "        (Urge::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),",
-        wrong: "        (Urge::None, Some(_)) if MUTANT => Next::Write(vec![crate::journal::Entry::Undone { call, by: crate::journal::By::Reply }]),\n        (Urge::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),",
+        right: "        (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),",
+        wrong: "        (RetryCause::None, Some(_)) if MUTANT => Next::Write(vec![crate::journal::Entry::Undone { call, by: crate::journal::By::Reply }]),\n        (RetryCause::None, Some(report)) => at.review(Some(call), Reason::UndoFailed, report),",
     },
     Mutant {
         name: "two_undos_at_a_time",

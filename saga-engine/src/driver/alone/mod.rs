@@ -18,7 +18,7 @@ use crate::{children, codec};
 use saga_model::decide::{State, child_effects};
 use saga_model::journal::{Entry, Reason};
 use saga_model::run::{RunId, Timestamp};
-use saga_store::{Due, InboxPost, LeaseAction, Relative, RunRow, StoreError};
+use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
 use std::time::Duration;
 
 /// A run that frees the key wakes the next one. In case its worker is lost before that, the next run checks by itself
@@ -123,7 +123,7 @@ impl RunDriver {
         let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
         for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
             let recall = children::relative(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
-            if let Ok(Relative::Tell(post)) = recall {
+            if let Ok(RelatedWrite::Tell(post)) = recall {
                 let once = Some(format!("typed_sagas::recall {branch}"));
                 RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;
             }

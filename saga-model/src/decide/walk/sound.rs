@@ -3,7 +3,7 @@
 use super::super::{Next, Situation, next};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
 use crate::decide::RunSummary;
-use crate::journal::{Action, CallState, End, Entry, Phase, Run, RunPhase, StepState, StepStatus, Urge};
+use crate::journal::{Action, CallState, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus};
 use crate::run::CallNumber;
 
 /// Asks what follows, and holds the answer against what every answer must keep.
@@ -100,7 +100,7 @@ fn sent(forward: bool, step: &StepState, contract: &StepContract) {
     assert_eq!(step.status, StepStatus::Open, "a settled step is sent again");
     assert!(step.undone.is_none() && !step.neutralise, "`{}` is sent again after its undo was called", step.step);
     let once = contract.idempotency == Idempotency::NotIdempotent && !contract.is_read_only();
-    let guess = once && step.doubt.is_some() && step.forward.urge != Urge::Asked;
+    let guess = once && step.doubt.is_some() && step.forward.urge != RetryCause::Asked;
     assert!(!guess, "`{}` may be sent once only, and is sent again on a guess: {step:?}", step.step);
 }
 

@@ -7,8 +7,8 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter, AuditRecord};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{
-    BatchRow, Change, Changed, MachineRow, MessageAction, OperatorStore, Page, QuestionFilter, QuestionRow, Refused,
-    ReviewChange, RunFilter, StoreError, StoreFuture, UndeliveredRow,
+    BatchRow, Change, Changed, DescriptionRow, ListedReview, MessageAction, OperatorStore, Page, Refused, ReviewChange,
+    ReviewFilter, RunFilter, StoreError, StoreFuture, UndeliveredRow,
 };
 use std::time::Duration;
 use uuid::Uuid;
@@ -126,17 +126,17 @@ impl OperatorStore for ShardedStore {
         Box::pin(async move { Ok(by_state(&self.joined(move |store| store.count(filter)).await?)) })
     }
 
-    fn questions(&self, filter: QuestionFilter, page: Page) -> StoreFuture<'_, Vec<QuestionRow>> {
+    fn questions(&self, filter: ReviewFilter, page: Page) -> StoreFuture<'_, Vec<ListedReview>> {
         Box::pin(async move {
             if let Some(run) = filter.run {
                 return self.read(self.place_of(run).await?, |store| store.questions(filter, page)).await;
             }
-            let oldest_first = |row: &QuestionRow| (row.review.opened, row.review.run, row.review.review);
+            let oldest_first = |row: &ListedReview| (row.review.opened, row.review.run, row.review.review);
             self.merged(page, move |store, page| store.questions(filter.clone(), page), oldest_first).await
         })
     }
 
-    fn machines(&self) -> StoreFuture<'_, Vec<MachineRow>> {
+    fn machines(&self) -> StoreFuture<'_, Vec<DescriptionRow>> {
         Box::pin(async move {
             let mut rows = self.joined(|store| store.machines()).await?;
             rows.sort_by_key(|row| (row.definition.saga.clone(), row.definition.version, row.definition.fingerprint.0));

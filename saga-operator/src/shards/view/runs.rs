@@ -4,9 +4,9 @@ use super::ShardedStore;
 use saga_model::decide::State;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{
-    Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow, Quarantined,
-    Refused, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleStore, SetAside, Store, StoreError, StoreFuture,
-    StoredEntry, WorkerId, WorkerRow, Write, Written,
+    Claim, Claimed, DeduplicationStore, DefinitionRow, Health, InboxItem, Lease, Notice, Page, PausedRow,
+    QuarantineRequest, Quarantined, Refused, ReviewRow, RunFilter, RunIdPattern, RunRow, ScheduleStore, Store,
+    StoreError, StoreFuture, StoredEntry, WorkerId, WorkerRow, Write, Written,
 };
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -189,7 +189,7 @@ impl Store for ShardedStore {
         no_workers()
     }
 
-    fn quarantine(&self, _: SetAside, _: Duration) -> StoreFuture<'_, Result<(), Refused>> {
+    fn quarantine(&self, _: QuarantineRequest, _: Duration) -> StoreFuture<'_, Result<(), Refused>> {
         no_workers()
     }
 

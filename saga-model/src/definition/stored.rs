@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// The definition of a saga as a value that can be stored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Blueprint {
+pub struct StoredDefinition {
     /// The saga's name.
     pub saga: String,
     /// Its version.
@@ -15,9 +15,9 @@ pub struct Blueprint {
     /// The owner of reviews about steps that declare no owner.
     pub owner: String,
     /// The states; the first is the start.
-    pub nodes: Vec<BlueprintNode>,
+    pub nodes: Vec<StoredNode>,
     /// The transitions.
-    pub edges: Vec<BlueprintEdge>,
+    pub edges: Vec<StoredEdge>,
     /// What each of its steps and children declares.
     pub steps: Vec<Promise>,
     /// Whether one of its steps, or of its children's steps, has secret values. Then the input of the saga is masked, too.
@@ -28,7 +28,7 @@ pub struct Blueprint {
 
 /// One state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BlueprintNode {
+pub struct StoredNode {
     /// What happens here.
     pub shape: Shape,
     /// The words on it; of a step, its name.
@@ -61,7 +61,7 @@ pub enum Shape {
 
 /// A transition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BlueprintEdge {
+pub struct StoredEdge {
     /// The state it leaves.
     pub from: u16,
     /// The state it leads to.
@@ -97,13 +97,13 @@ pub struct Promise {
     pub masked: bool,
 }
 
-impl Blueprint {
+impl StoredDefinition {
     /// Makes the value from a definition.
-    pub fn of(definition: &Definition) -> Blueprint {
+    pub fn of(definition: &Definition) -> StoredDefinition {
         let (mut nodes, mut edges) = (Vec::new(), Vec::new());
         for (from, node) in definition.nodes.iter().enumerate() {
             nodes.push(drawn(definition, node));
-            edges.extend(definition.next(from).iter().map(|edge| BlueprintEdge {
+            edges.extend(definition.next(from).iter().map(|edge| StoredEdge {
                 from: u16::try_from(from).unwrap_or(u16::MAX),
                 to: edge.to,
                 refused: edge.on == On::Refused,
@@ -111,7 +111,7 @@ impl Blueprint {
             }));
         }
         let promise = |step: &'static StepContract| Promise::of(step, definition.child(step.name));
-        Blueprint {
+        StoredDefinition {
             saga: definition.name.to_owned(),
             version: definition.version,
             owner: definition.owner.to_owned(),
@@ -151,7 +151,7 @@ impl Promise {
     }
 }
 
-fn drawn(definition: &Definition, node: &Node) -> BlueprintNode {
+fn drawn(definition: &Definition, node: &Node) -> StoredNode {
     let (shape, text) = match node.kind {
         NodeKind::Start => (Shape::Start, format!("{} v{}", definition.name, definition.version)),
         NodeKind::Step(contract) => (Shape::Step, contract.name.to_owned()),
@@ -171,5 +171,5 @@ fn drawn(definition: &Definition, node: &Node) -> BlueprintNode {
         NodeKind::Return(Returned::Err) => (Shape::Refused, "undone and refused".to_owned()),
         NodeKind::Return(Returned::Either) => (Shape::Ended, "completed, or undone and refused".to_owned()),
     };
-    BlueprintNode { shape, text }
+    StoredNode { shape, text }
 }
