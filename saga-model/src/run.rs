@@ -1,5 +1,7 @@
-//! The identities of a run and of what happens in it. Pure names: no behaviour.
+//! Run IDs, call numbers and timestamps.
 
+use jiff::SignedDuration;
+use jiff::civil::{DateTime, datetime};
 use serde::{Deserialize, Serialize, Serializer};
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -105,23 +107,27 @@ pub mod text {
     }
 }
 
+const EPOCH: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
+
+/// The Gregorian calendar repeats every 400 years, which have this many microseconds.
+const MICROS_PER_400_YEARS: i64 = 146_097 * 86_400_000_000;
+
 impl FromStr for Timestamp {
     type Err = ();
 
-    /// Reads what `Display` writes, and nothing else.
+    /// Parses exactly the format that `Display` writes.
     fn from_str(text: &str) -> Result<Self, ()> {
-        let number = |from: usize, to: usize| text.get(from..to).and_then(|part| part.parse::<i64>().ok()).ok_or(());
-        let (year, month, day) = (number(0, 4)?, number(5, 7)?, number(8, 10)?);
-        // Howard Hinnant's civil-to-days algorithm.
-        let shifted = if month <= 2 { year - 1 } else { year };
-        let (era, month_index) = (shifted.div_euclid(400), (month + 9) % 12);
-        let year_of_era = shifted.rem_euclid(400);
-        let day_of_year = (153 * month_index + 2) / 5 + day - 1;
-        let days = era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468;
-        let seconds = days * 86_400 + number(11, 13)? * 3_600 + number(14, 16)? * 60 + number(17, 19)?;
-        let at = Timestamp(seconds * 1_000_000 + number(20, 26)?);
-        // Whatever was no date, or written in another way, reads differently now.
-        if at.to_string() == text { Ok(at) } else { Err(()) }
+        fn field<T: FromStr>(text: &str, start: usize, end: usize) -> Result<T, ()> {
+            text.get(start..end).and_then(|digits| digits.parse().ok()).ok_or(())
+        }
+        let (year, month, day) = (field(text, 0, 4)?, field(text, 5, 7)?, field(text, 8, 10)?);
+        let (hour, minute, second) = (field(text, 11, 13)?, field(text, 14, 16)?, field(text, 17, 19)?);
+        let nanos = field::<i32>(text, 20, 26)? * 1_000;
+        // A civil time, because the range of `jiff::Timestamp` ends before `Timestamp::LATEST`.
+        let time = DateTime::new(year, month, day, hour, minute, second, nanos).map_err(drop)?;
+        let timestamp = Timestamp(time.duration_since(EPOCH).as_micros().try_into().map_err(drop)?);
+        // Rejects other separators, signs and trailing text.
+        if timestamp.to_string() == text { Ok(timestamp) } else { Err(()) }
     }
 }
 
@@ -141,26 +147,12 @@ pub fn maybe_as_text<S: Serializer>(at: &Option<Timestamp>, serializer: S) -> Re
 impl fmt::Display for Timestamp {
     /// RFC 3339 in UTC, with microseconds.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (days, micros) = (self.0.div_euclid(86_400_000_000), self.0.rem_euclid(86_400_000_000));
-        // Howard Hinnant's days-to-civil algorithm.
-        let shifted = days + 719_468;
-        let era = shifted.div_euclid(146_097);
-        let day_of_era = shifted.rem_euclid(146_097);
-        let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let month_index = (5 * day_of_year + 2) / 153;
-        let day = day_of_year - (153 * month_index + 2) / 5 + 1;
-        let month = if month_index < 10 { month_index + 3 } else { month_index - 9 };
-        let year = year_of_era + era * 400 + i64::from(month <= 2);
-        let seconds = micros / 1_000_000;
-        write!(
-            f,
-            "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.{:06}Z",
-            seconds / 3_600,
-            seconds / 60 % 60,
-            seconds % 60,
-            micros % 1_000_000
-        )
+        // jiff ends at the year 9999, and every `i64` must be printable.
+        let (cycles, micros) = (self.0.div_euclid(MICROS_PER_400_YEARS), self.0.rem_euclid(MICROS_PER_400_YEARS));
+        let time = EPOCH.saturating_add(SignedDuration::from_micros(micros));
+        let (year, month, day) = (i64::from(time.year()) + 400 * cycles, time.month(), time.day());
+        let (hour, minute, second, micros) = (time.hour(), time.minute(), time.second(), micros % 1_000_000);
+        write!(f, "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{micros:06}Z")
     }
 }
 
@@ -188,5 +180,15 @@ mod tests {
         }
         assert_eq!(Timestamp(5).plus(Duration::MAX), Timestamp::LATEST);
         assert_eq!(Timestamp(5).since(Timestamp(9)), Duration::ZERO);
+    }
+
+    #[test]
+    fn timestamps_outside_the_range_of_jiff_keep_their_text() {
+        assert_eq!(Timestamp(i64::MAX).to_string(), "294247-01-10T04:00:54.775807Z");
+        assert_eq!(Timestamp(i64::MIN).to_string(), "-290308-12-21T19:59:05.224192Z");
+        assert_eq!("-001-12-31T23:59:59.999999Z".parse(), Ok(Timestamp(-62_167_219_200_000_001)));
+        for wrong in ["2016-12-31T23:59:60.000000Z", "2026-03-12T24:00:00.000000Z", "2026-03-12T03:11:13.000000Z "] {
+            assert_eq!(wrong.parse::<Timestamp>(), Err(()), "{wrong}");
+        }
     }
 }
