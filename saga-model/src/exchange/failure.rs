@@ -154,9 +154,9 @@ pub enum Found<T> {
 /// variant for it:
 ///
 /// ```
-/// # use saga_core::{Failure, StepError};
-/// # #[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize, Failure)]
-/// # enum GatewayError { #[failure(refused)] #[error("refused")] Refused }
+/// # use saga_model::exchange::StepError;
+/// # #[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize)]
+/// # enum GatewayError { #[error("refused")] Refused }
 /// #[derive(Debug, thiserror::Error, serde::Serialize, serde::Deserialize)]
 /// enum Refusal {
 ///     #[error("rejected: {0}")]
