@@ -7,7 +7,7 @@ use crate::authoring::table::{AnyStep, AttemptFuture, Material};
 use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, Step};
 use crate::view::{self, StepView};
 use crate::{ClientError, ClientFuture, Engine, StartOptions, UntypedEngine, UntypedStart, codec};
-use saga_model::decide::{Outcome, RunSummary, State};
+use saga_model::decide::{Item, Outcome, RunSummary, State};
 use saga_model::definition::StoredDefinition;
 use saga_model::journal::{By, Entry, Phase, Run};
 use saga_model::payload::{Payload, PayloadError};
@@ -267,8 +267,9 @@ impl UntypedAdoption {
                 }
                 // The hand's own, behind a step of which nothing more is known.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
-                // No inbox of the run has it.
-                Entry::SignalReceived { signal, .. } => (*signal, received) = (u64::MAX - *signal, received + 1),
+                Entry::SignalReceived { signal, .. } => {
+                    (*signal, received) = (Item::adopted_number(*signal), received + 1)
+                }
                 _ => {}
             }
             match &mut adopted {

@@ -1,19 +1,15 @@
 //! Between entries and what a store keeps of them; and from a stored journal back to a run.
 
 use super::seal::Seal;
+use saga_model::decide::directive::Directive;
 use saga_model::decide::{Command, Item};
-use saga_model::definition::Definition;
 use saga_model::exchange::cut;
-use saga_model::journal::{Broken, Entry, RULES, Run, side};
+use saga_model::journal::{Broken, Entry, ReviewKind, RulesVersion, Run, Settlement};
 use saga_model::payload::{self, PayloadError, unwritable};
 use saga_model::run::RunId;
 use saga_store::{
-    DefinitionRow, InboxItem, NewEntry, ReviewChange, ReviewRow, RunRow, Store, StoreError, StoredEntry, limits,
+    InboxItem, InboxKind, InboxPost, NewEntry, ReviewChange, ReviewRow, RunRow, Store, StoreError, StoredEntry, limits,
 };
-use serde::Deserialize;
-use std::collections::BTreeMap;
-use std::fmt;
-use std::io::Write as _;
 
 /// Why a run could not be read from its store.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -36,71 +32,17 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Result<NewEn
     if let Some(payload) = entry.payload_mut() {
         seal.seal("a payload", payload).map_err(|error| error.to_string())?;
     }
-    // Room for most entries, and no more than a step that takes its time may keep.
-    let mut body = Vec::with_capacity(256);
-    let mut write = |entry: &Entry| serde_json::to_writer(&mut body, entry).map_err(|error| unwritable(&error));
-    match entry {
-        Entry::Started { .. } => {
-            write(entry)?;
-            beside(&mut body, format_args!("\"rules\":{RULES}"));
-        }
-        Entry::AttemptDeferred { call, phase, report, error, again_in } => {
-            let (report, error, again_in) = (report.clone(), error.clone(), Some(*again_in));
-            write(&Entry::AttemptFailed { call: *call, phase: *phase, report, error, again_in })?;
-            beside(&mut body, format_args!("\"deferred\":true"));
-        }
-        _ => write(entry)?,
-    }
+    let body = entry.to_stored().map_err(|error| unwritable(&error))?;
     Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
-}
-
-/// The fields that [`encode`] writes into the first entry of every run of this definition.
-pub(crate) fn started_fields(row: &DefinitionRow, definition: &Definition) -> serde_json::Value {
-    serde_json::json!({
-        "saga": definition.name,
-        "version": row.version,
-        "fingerprint": row.fingerprint,
-        "deadline": definition.deadline.and_then(|deadline| u64::try_from(deadline.as_micros()).ok()),
-        "rules": RULES,
-    })
-}
-
-/// Adds a field that only this module knows: earlier releases pass over it, and so does whoever writes out an entry.
-fn beside(body: &mut Vec<u8>, field: fmt::Arguments<'_>) {
-    body.truncate(body.len() - 2);
-    // Into memory nothing fails to be written.
-    let _ = write!(body, ",{field}}}}}");
-}
-
-/// What [`beside`] has added.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Beside {
-    rules: u32,
-    deferred: bool,
-}
-
-impl Beside {
-    fn of(body: &[u8]) -> Beside {
-        let fields = serde_json::from_slice::<BTreeMap<String, Beside>>(body).unwrap_or_default();
-        fields.into_values().next().unwrap_or_default()
-    }
 }
 
 pub fn decode(stored: &StoredEntry, seal: &Seal) -> Result<Entry, Broken> {
     let unreadable =
         |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
-    let mut entry: Entry =
-        serde_json::from_slice(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
+    let mut entry = Entry::from_stored(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
     let kind = entry.kind();
     if kind != stored.kind {
         return Err(unreadable(format!("its body is a `{kind}`")));
-    }
-    if let Entry::AttemptFailed { call, phase, report, error, again_in: Some(again_in) } = &mut entry
-        && Beside::of(&stored.body).deferred
-    {
-        let (report, error) = (report.clone(), error.take());
-        entry = Entry::AttemptDeferred { call: *call, phase: *phase, report, error, again_in: *again_in };
     }
     if let Some(payload) = entry.payload_mut() {
         seal.open(payload).map_err(|source| Broken::Undecodable { sequence: stored.sequence, kind, source })?;
@@ -120,7 +62,7 @@ pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], seal: &Seal) 
             Some(run) => run.apply(&entry, stored.at)?,
             None => {
                 let mut begun = Run::begin(id, &entry, stored.at)?;
-                begun.rules = Beside::of(&stored.body).rules;
+                begun.rules = RulesVersion::from_stored(&stored.body);
                 run = Some(begun);
             }
         }
@@ -196,6 +138,18 @@ pub fn post(command: &mut Command, seal: &Seal) -> Result<Vec<u8>, PayloadError>
     serde_json::to_vec(command).map_err(|error| PayloadError::Encode { what: "a command", why: unwritable(&error) })
 }
 
+/// Returns the inbox post that delivers a directive to `run`.
+pub(crate) fn directive_post(
+    run: RunId,
+    directive: &Directive,
+    by: &str,
+    seal: &Seal,
+) -> Result<InboxPost, PayloadError> {
+    let mut command = directive.to_command()?;
+    let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
+    Ok(InboxPost { run, kind, body: post(&mut command, seal)?, by: by.to_owned(), note: String::new(), once: None })
+}
+
 pub fn item(stored: &InboxItem, seal: &Seal) -> Result<Item, LoadError> {
     let mut command: Command = serde_json::from_slice(&stored.body)
         .map_err(|error| LoadError::Inbox(stored.number, payload::unreadable(&error)))?;
@@ -230,8 +184,9 @@ pub(crate) fn review_change(entry: &Entry, run: &Run) -> Option<ReviewChange> {
             Some(ReviewChange::Escalate { review: *review, owner: owner.clone() })
         }
         Entry::ReviewSettled { review, decision, by, .. } => {
-            let decision = if side::is_side(*review) { side::ANSWERED } else { decision.action().name() }.to_owned();
-            Some(ReviewChange::Settle { review: *review, decision, by: by.clone() })
+            let is_answer = ReviewKind::of(*review).is_non_blocking();
+            let decision = if is_answer { Settlement::Answered.name() } else { decision.action().name() };
+            Some(ReviewChange::Settle { review: *review, decision: decision.to_owned(), by: by.clone() })
         }
         Entry::DecisionRefused { review, .. } => Some(ReviewChange::Refuse { review: *review }),
         _ => None,
@@ -272,7 +227,9 @@ mod tests {
     fn a_run_says_under_which_rules_it_began() {
         let mut entry: Entry = serde_json::from_str(ENTRIES[0]).unwrap();
         let written = encode(&mut entry, None, &Seal::default()).unwrap().body;
-        for (body, rules) in [(written, RULES), (ENTRIES[0].as_bytes().to_vec(), 0)] {
+        for (body, rules) in
+            [(written, RulesVersion::CURRENT), (ENTRIES[0].as_bytes().to_vec(), RulesVersion::ORIGINAL)]
+        {
             let begun = fold(None, RunId::fresh(), &[stored("started", body)], &Seal::default()).unwrap().unwrap();
             assert_eq!(begun.rules, rules);
         }

@@ -2,15 +2,16 @@
 
 use super::{Client, ClientError, codec};
 use saga_model::decide::State;
-use saga_model::decide::directive::{DIRECTIVE, Directive};
+use saga_model::decide::directive::Directive;
 use saga_model::journal::{Entry, PauseCause};
 use saga_model::run::RunId;
-use saga_store::{InboxKind, InboxPost, RunRow, limits};
+use saga_store::{InboxPost, RunRow, limits};
 
 impl Client {
+    /// Returns the inbox post that delivers a directive to `run`.
     #[doc(hidden)]
     pub fn directive_item(&self, run: RunId, directive: &Directive, by: &str) -> Result<InboxPost, ClientError> {
-        self.item(run, InboxKind::Signal { name: DIRECTIVE.to_owned() }, directive.command()?, by, "")
+        Ok(codec::directive_post(run, directive, by, &self.seal)?)
     }
 
     /// The directives in a run's inbox, with their numbers.

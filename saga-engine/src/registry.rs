@@ -6,7 +6,7 @@ use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType,
 use saga_model::contract::{KeyMemory, Limit};
 use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
 use saga_model::exchange::DecodeError;
-use saga_model::journal::Run;
+use saga_model::journal::{Entry, Run};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_model::run::RunId;
@@ -324,7 +324,7 @@ impl Registry {
             input: JsonShape::parameters(input),
             outputs: saga.steps.shapes().chain(children).collect(),
             signals: Some(signals.collect()),
-            started: super::codec::started_fields(&saga.row, saga.definition),
+            started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
             keys: saga
                 .definition
                 .steps()

@@ -1,7 +1,7 @@
 //! Side reviews as a store takes them: a person is asked for a signal, or about a discrepancy. Decides what they offer.
 
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{Action, Reason, Run, side};
+use saga_model::journal::{Action, Reason, ReviewKind, Run};
 use saga_model::run::CallNumber;
 use saga_store::{ReviewChange, ReviewRow};
 
@@ -28,7 +28,7 @@ fn asked(run: &Run, call: CallNumber, owner: &str, last: FailureReport) -> Revie
     ReviewRow {
         run: run.id,
         saga: run.saga.clone(),
-        review: side::asking(call),
+        review: ReviewKind::number_for_signal(call),
         call: Some(call),
         step: None,
         reason: Reason::AnswerWanted,

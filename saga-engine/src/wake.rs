@@ -4,9 +4,9 @@ use super::codec;
 use super::seal::Seal;
 use super::shared::Shared;
 use super::writer::Writer;
-use saga_model::decide::directive::{DIRECTIVE, Directive};
+use saga_model::decide::directive::Directive;
 use saga_model::run::RunId;
-use saga_store::{InboxKind, InboxPost, StoreError, Write};
+use saga_store::{InboxPost, StoreError, Write};
 use std::sync::Arc;
 use tokio::sync::Notify;
 
@@ -25,10 +25,8 @@ impl RunWaker {
     }
 
     pub(crate) async fn wake(&self, run: RunId, directive: Directive) -> Result<(), StoreError> {
-        let body = directive.command().and_then(|mut command| codec::post(&mut command, &self.seal));
-        let body = body.map_err(|error| StoreError::Unavailable(error.to_string()))?;
-        let kind = InboxKind::Signal { name: DIRECTIVE.to_owned() };
-        self.post(InboxPost { run, kind, body, by: self.worker.clone(), note: String::new(), once: None }).await
+        let post = codec::directive_post(run, &directive, &self.worker, &self.seal);
+        self.post(post.map_err(|error| StoreError::Unavailable(error.to_string()))?).await
     }
 
     pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {

@@ -13,6 +13,7 @@ pub mod exchange;
 pub mod journal;
 pub mod journaled;
 pub mod key;
+mod legacy;
 pub mod participant;
 pub mod payload;
 pub mod run;

@@ -9,7 +9,8 @@ use saga_engine::authoring::{FailureReport, Found, StepErrorRecord};
 use saga_model::contract::StepContract;
 use saga_model::decide::Outcome;
 use saga_model::journal::{
-    Attempts, CallState, Cause, End, Entry, Phase, Run, RunPhase, StepState, StepStatus, WaitKind, side,
+    Attempts, CallState, Cause, End, Entry, Phase, ReviewKind, Run, RunPhase, StepState, StepStatus, ValueKind,
+    WaitKind,
 };
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -37,7 +38,8 @@ impl Stage {
             let ids: Vec<RunId> = rows.iter().map(|row| row.run).collect();
             alike.is(self.record().digest(&ids, self.definitions.values().any(|definition| definition.is_endless())));
             // Reviews that do not stop their run are in no journal.
-            let side = self.open_reviews().await.into_iter().filter(|review| side::is_side(review.review));
+            let side =
+                self.open_reviews().await.into_iter().filter(|review| ReviewKind::of(review.review).is_non_blocking());
             let mut side: Vec<_> =
                 side.map(|review| (ids.iter().position(|id| *id == review.run), review.review)).collect();
             side.sort_unstable();
@@ -195,8 +197,9 @@ impl Alike<'_> {
                 }
                 // Which value was drawn is chance; when it was, matters to whoever compares times.
                 CallState::Value(value) => {
-                    self.is(&value.kind);
-                    let drawn = if value.kind == "now" { value.value.read::<Timestamp>().ok() } else { None };
+                    self.is(value.kind());
+                    let drawn =
+                        if value.kind() == ValueKind::Now { value.value.read::<Timestamp>().ok() } else { None };
                     self.is(drawn.map(|drawn| drawn.since(run.started).as_secs().checked_ilog2()));
                 }
             }
@@ -232,7 +235,7 @@ impl Alike<'_> {
                 self.attempts(&step.forward);
                 self.attempts(&step.check);
                 self.is((step.doubt.is_some(), step.first_unknown.is_some()));
-                if contract.and_then(|contract| contract.verification).is_some_and(|known| !known.settle.is_zero()) {
+                if contract.and_then(|contract| contract.verification).is_some_and(|known| known.declares_settle()) {
                     self.since(step.doubt);
                 }
                 if contract.is_some_and(|contract| contract.within.is_some()) {

@@ -20,9 +20,9 @@ use super::verdict::{self, End};
 use super::walk::{Known, Visited};
 use super::world::World;
 use saga_engine::seal::Seal;
-use saga_model::decide::{State, is_for};
+use saga_model::decide::State;
 use saga_model::definition::Definition;
-use saga_model::journal::{Run, WaitKind};
+use saga_model::journal::{Run, WaitKind, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_operator::OperatorClient;
 use saga_store::blobs::{Blobs, MemoryBlobs};
@@ -368,7 +368,7 @@ impl<'a> Play<'a> {
         let undecided = self.stage.with_run(row.run, undecided).await.ok()?;
         if let Some((call, name)) = undecided {
             self.decided.insert((row.run, call));
-            let messages = self.stage.messages_for(|signal| is_for(&name, signal));
+            let messages = self.stage.messages_for(|signal| WaitName(&name).is_for(signal));
             let mut options: Vec<Choice> = messages.into_iter().map(Choice::Receive).collect();
             options.push(Choice::Nothing);
             let place = format!("the run waits for {name}");

@@ -203,7 +203,7 @@ impl FaultInjector {
         // A commit that follows a jump of the clock has the new time, but its request was sent long before.
         let since = since.filter(|since| Some(*since) > stage.record().jumped_to);
         let in_time = || since.is_some_and(|since| stage.now() < since.plus(verification.settle));
-        let unsaid = verification.settle.is_zero() && contract.idempotency == Idempotency::NotIdempotent;
+        let unsaid = !verification.declares_settle() && contract.idempotency == Idempotency::NotIdempotent;
         stage.world.has_effect(&stage.world.sent_as(&cx.effect_key)) && (unsaid || in_time())
     }
 
@@ -408,7 +408,7 @@ fn options(contract: &StepContract, phase: Phase) -> Vec<Choice> {
             options.extend((!contract.retriable).then_some(Choice::Refused));
             // Where the other side cannot refuse what comes after its undo, and no window says how late an effect may come,
             // nobody could be right.
-            let window = contract.verification.is_some_and(|verification| !verification.settle.is_zero());
+            let window = contract.verification.is_some_and(|verification| verification.declares_settle());
             let late = window || contract.undo_is_safe_when_absent();
             options.extend(late.then_some(Choice::Late));
         }

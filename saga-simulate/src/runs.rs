@@ -1,7 +1,7 @@
 //! A snapshot of all runs of a schedule, and how they are related.
 
 use saga_engine::key_of;
-use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, start_of};
+use saga_model::journal::{CallState, Phase, Run, RunPhase, StepState, ValueKind};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::RunRow;
 use std::ops::Deref;
@@ -114,7 +114,8 @@ pub(crate) fn effect_key(run: &Run, call: CallNumber) -> String {
 /// The saga and the run that a call has started detached.
 pub(crate) fn detached_by(run: &Run, call: CallNumber) -> Option<(&str, RunId)> {
     let CallState::Value(start) = run.calls.get(call.0 as usize)? else { return None };
-    Some((start.kind.strip_prefix(&start_of(""))?, start.value.read().ok()?))
+    let ValueKind::DetachedStart(saga) = start.kind() else { return None };
+    Some((saga, start.value.read().ok()?))
 }
 
 /// All instants at which the journal says that the run has something to do.

@@ -278,7 +278,7 @@ fn of_call(end: &End, contract: &StepContract, call: CallNumber, there: u32) -> 
         } else {
             "is declared idempotent"
         };
-        let lags = contract.verification.is_some_and(|known| known.settle.is_zero());
+        let lags = contract.verification.is_some_and(|known| !known.declares_settle());
         let hint = if lags && contract.idempotency == Idempotency::NotIdempotent {
             "; where its check may not see an effect yet, say for how long: `settle = \"..\"`"
         } else {

@@ -67,11 +67,11 @@ waits! {
     /// The type behind [`crate::authoring::sleep_until()`].
     sleep_until "w--SU" => NodeKind::Sleep;
     /// The type behind [`crate::authoring::now()`].
-    now "w--NO" => NodeKind::Value("now");
+    now "w--NO" => NodeKind::NOW;
     /// The type behind [`crate::authoring::new_uuid()`].
-    new_uuid "w--UU" => NodeKind::Value("new_uuid");
+    new_uuid "w--UU" => NodeKind::NEW_UUID;
     /// The type behind [`crate::authoring::undo()`]. The order rules look at it as at a step that requires others.
-    undo "w-!UD" => NodeKind::Value("undo");
+    undo "w-!UD" => NodeKind::UNDO;
     /// The type behind [`crate::authoring::since()`].
     since "w--SV" => NodeKind::Value(saga_model::definition::SINCE);
     /// The type behind [`crate::authoring::show_state()`].

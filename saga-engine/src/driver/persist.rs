@@ -5,7 +5,7 @@
 use super::journal_buffer::{asks, begins};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::shared::Shared;
-use saga_model::decide::{Command, Item, RunSummary};
+use saga_model::decide::RunSummary;
 use saga_model::journal::{Entry, Reason};
 use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};
 use std::time::Duration;
@@ -61,8 +61,7 @@ impl RunDriver {
             matches!(entry, Entry::WaitStarted { .. } | Entry::WaitStartedUntil { .. } | Entry::WaitElapsed { .. })
         };
         let waits = self.run.open_waits().next().is_some() || self.journal.entries().iter().any(waits);
-        let is_signal = |item: &Item| matches!(item.command, Command::Signal { .. }) && !item.is_directive();
-        Ok(!waits && self.inbox.items[known..].iter().all(is_signal))
+        Ok(!waits && self.inbox.items[known..].iter().all(|item| item.signal().is_some()))
     }
 
     /// What the answer to an append means for the memory.

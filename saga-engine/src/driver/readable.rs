@@ -6,7 +6,7 @@ use crate::authoring::table::Material;
 use crate::registry::Registered;
 use crate::shared::Shared;
 use saga_model::exchange::unpanicked;
-use saga_model::journal::{Amount, Decision, Entry, side};
+use saga_model::journal::{Amount, Decision, Entry, ReviewKind};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ impl RunDriver {
         else {
             return entries;
         };
-        if let Some(call) = side::asked_by(*review) {
+        if let ReviewKind::Signal(call) = ReviewKind::of(*review) {
             let Some(why) = self.misfit_of_answer(call, output) else { return entries };
             let why = saga_model::exchange::cut(&why);
             return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];

@@ -8,9 +8,11 @@ use super::RunDriver;
 use crate::authoring::SignalShape;
 use crate::side_reviews::{answer_wanted, discrepancy};
 use saga_model::contract::Class;
-use saga_model::decide::{is_for, name_of, reported};
+use saga_model::decide::reported;
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{CallState, Discrepancy, Entry, Reason, RunPhase, StepStatus, WaitKind, side};
+use saga_model::journal::{
+    CallState, Discrepancy, Entry, Reason, ReviewKind, RunPhase, Settlement, StepStatus, WaitKind, WaitName,
+};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 use saga_store::ReviewChange;
@@ -18,7 +20,7 @@ use saga_store::ReviewChange;
 impl RunDriver {
     /// The signal for which a wait asks a person.
     fn asked_signal(&self, wait: &str) -> Option<&SignalShape> {
-        self.registered.asked.iter().find(|signal| is_for(wait, signal.name))
+        self.registered.asked.iter().find(|signal| WaitName(wait).is_for(signal.name))
     }
 
     fn wait_name(&self, call: CallNumber) -> Option<&str> {
@@ -63,14 +65,14 @@ impl RunDriver {
 
     /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
     pub(super) fn side_reviews(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
-        let (decision, by) = match entry {
-            Entry::SignalReceived { .. } => (side::ANSWERED, "a signal"),
-            Entry::WaitElapsed { .. } => ("expired", "the clock"),
-            _ => ("withdrawn", "the run"),
+        let (settlement, by) = match entry {
+            Entry::SignalReceived { .. } => (Settlement::Answered, "a signal"),
+            Entry::WaitElapsed { .. } => (Settlement::Expired, "the clock"),
+            _ => (Settlement::Withdrawn, "the run"),
         };
         let settle = |call: &CallNumber| ReviewChange::Settle {
-            review: side::asking(*call),
-            decision: decision.to_owned(),
+            review: ReviewKind::number_for_signal(*call),
+            decision: settlement.name().to_owned(),
             by: by.to_owned(),
         };
         let now = self.asking();
@@ -112,11 +114,11 @@ impl RunDriver {
     pub(super) fn misfit_of_answer(&self, call: CallNumber, answer: &Payload) -> Option<String> {
         let wait = self.wait_name(call)?;
         // The review may be from a version in which the signal had `ask`.
-        let Some(signal) = self.registered.signals.iter().find(|signal| is_for(wait, signal.name)) else {
+        let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {
             return Some(format!("this worker's saga does not wait for {wait}"));
         };
         match signal.reads.0(answer) {
-            Ok(chosen) if wait == signal.name || name_of(signal.name, chosen.as_deref()) == wait => None,
+            Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
             Ok(_) => Some(format!("the run waits for {wait}, and the answer is for another one")),
             Err(error) => Some(error.to_string()),
         }

@@ -212,9 +212,8 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
         let settle = verifiable.micros("settle").copied().unwrap_or(0);
         let retry = retry(verifiable, || quote!(#contract::DEFAULT_CHECKS), contract)
             .unwrap_or_else(|| quote!(#contract::DEFAULT_CHECKS));
-        // "0s" says that there is no such time: other than to say nothing.
         let settle = match (settle, verifiable.get("settle")) {
-            (0, Some(_)) => quote!(::core::time::Duration::from_nanos(1)),
+            (0, Some(_)) => quote!(#contract::Verification::EXPLICIT_ZERO),
             _ => micros(settle).to_token_stream(),
         };
         fields.extend(quote! {
@@ -263,20 +262,33 @@ pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     if settings.get("approval").is_some() {
         fields.extend(quote!(two_people: true,));
     }
-    (!fields.is_empty()).then(|| {
-        quote! {
-            const CONTRACT: #contract::StepContract =
-                #contract::StepContract { #fields ..#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) };
-        }
-    })
+    let windows = windows(settings);
+    let set_windows = windows.iter().any(Option::is_some).then(|| {
+        let [remembered, until] = windows.map(|window| match window.map(micros) {
+            Some(duration) => quote!(::core::option::Option::Some(#duration)),
+            None => quote!(::core::option::Option::None),
+        });
+        quote!(.with_windows(#remembered, #until))
+    });
+    let defaults = quote!(#contract::StepContract::read(<Self as #krate::Step>::OUTLINE) #set_windows);
+    let value = match fields.is_empty() {
+        true => set_windows.and(Some(defaults))?,
+        false => quote!(#contract::StepContract { #fields ..#defaults }),
+    };
+    Some(quote!(const CONTRACT: #contract::StepContract = #value;))
+}
+
+/// Returns `remembered` and `until`, in microseconds.
+fn windows(settings: &Settings) -> [Option<u64>; 2] {
+    [("idempotent", "remembered"), ("compensable", "until")]
+        .map(|(group, property)| settings.inside(group)?.micros(property).copied())
 }
 
 /// What every step declares, in the short form that `saga_core::contract` reads.
 pub(super) fn outline(step: &StepModel) -> String {
     let settings = &step.settings;
     let classes = [reversibility(settings), idempotency(settings)];
-    let micros = |of, property| settings.inside(of).and_then(|inside| inside.micros(property));
-    let (remembered, until) = (micros("idempotent", "remembered"), micros("compensable", "until"));
+    let [_, until] = windows(settings);
     let requires = match until {
         _ if !step.requires().is_empty() => '!',
         Some(_) => 'u',
@@ -285,9 +297,7 @@ pub(super) fn outline(step: &StepModel) -> String {
     let name = inputs::journal_name(&step.item.signature.ident);
     let classes: String = classes.into_iter().chain([requires]).chain(letters(&name)).collect();
     let inputs: Vec<String> = step.inputs.iter().map(|input| inputs::journal_name(&input.name)).collect();
-    let line = |micros: Option<&u64>| micros.map(u64::to_string).unwrap_or_default();
-    let behind = format!("\n{}\n{}", line(remembered), line(until));
-    let inputs = inputs.join(" ") + behind.trim_end_matches('\n');
+    let inputs = inputs.join(" ");
     let outline = format!("{classes} {:03} {:04} {name} {inputs} ", name.len(), inputs.len());
     format!("const OUTLINE: &'static str = ::core::concat!({outline:?}, ::core::module_path!());")
 }

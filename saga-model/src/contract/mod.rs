@@ -141,12 +141,19 @@ impl StepContract {
     /// How long the other side is sure to remember the key of a request, if the step says so. After that, a request with the same key may be carried
     /// out once more.
     pub const fn remembered(&self) -> Option<Duration> {
-        self.inputs.behind(1)
+        self.inputs.0.remembered
     }
 
     /// For how long its effect can be undone, if the step says so, counted from when it begins.
     pub const fn undone_within(&self) -> Option<Duration> {
-        self.inputs.behind(2)
+        self.inputs.0.undone_within
+    }
+
+    /// Sets the durations that `remembered` and `undone_within` return. Used by generated code.
+    #[doc(hidden)]
+    pub const fn with_windows(mut self, remembered: Option<Duration>, undone_within: Option<Duration>) -> StepContract {
+        (self.inputs.0.remembered, self.inputs.0.undone_within) = (remembered, undone_within);
+        self
     }
 
     /// Whether its effect and its outcome are one transaction, so that it is never unknown whether it took place.

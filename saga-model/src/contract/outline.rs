@@ -40,56 +40,45 @@ impl StepContract {
             _ => Idempotency::Idempotent,
         };
         let plain = StepContract::plain(name, module, reversibility, idempotency);
-        StepContract { inputs: Names(inputs), ..plain }
+        StepContract { inputs: Names::of(inputs), ..plain }
     }
 }
 
-/// Several names, in order.
-///
-/// Behind a line break stands how long the key of the step is remembered, in microseconds, and behind another for how long its effect can be undone:
-/// fields of their own in [`StepContract`] would break programs that write out a whole contract.
+/// A list of names.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Names(&'static str);
+pub struct Names(pub(super) PrivateFields);
+
+/// The private part of a [`StepContract`]. Programs construct contracts with struct literals, so the struct cannot get
+/// new fields, and [`Names`] is its only opaque one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct PrivateFields {
+    /// Separated by spaces.
+    names: &'static str,
+    pub(super) remembered: Option<Duration>,
+    pub(super) undone_within: Option<Duration>,
+}
 
 impl Names {
-    /// No name.
-    pub const NONE: Names = Names("");
+    /// The empty list.
+    pub const NONE: Names = Names::of("");
 
-    /// Names with a space between them.
+    /// Creates a list from names that are separated by spaces.
     pub const fn of(names: &'static str) -> Names {
-        Names(names)
+        Names(PrivateFields { names, remembered: None, undone_within: None })
     }
 
-    /// The first name, and those behind it; `None` if there is none.
+    /// Returns the first name and the remaining ones, or `None` if the list is empty.
     pub const fn split_first(self) -> Option<(&'static str, Names)> {
-        let names = split(self.0, b'\n').0;
-        if names.is_empty() {
+        if self.0.names.is_empty() {
             return None;
         }
-        let (first, rest) = split(names, b' ');
-        Some((first, Names(rest)))
+        let (first, rest) = split(self.0.names, b' ');
+        Some((first, Names::of(rest)))
     }
 
-    /// What stands in the first or second line behind the names.
-    pub(super) const fn behind(self, line: usize) -> Option<Duration> {
-        let mut rest = split(self.0, b'\n').1;
-        let mut before = 1;
-        while before < line {
-            rest = split(rest, b'\n').1;
-            before += 1;
-        }
-        let digits = split(rest, b'\n').0.as_bytes();
-        let (mut micros, mut at) = (0, 0);
-        while at < digits.len() {
-            micros = micros * 10 + digit(digits[at], 1) as u64;
-            at += 1;
-        }
-        if digits.is_empty() { None } else { Some(Duration::from_micros(micros)) }
-    }
-
-    /// Each name, in order.
+    /// Returns the names in order.
     pub fn iter(self) -> impl Iterator<Item = &'static str> {
-        split(self.0, b'\n').0.split(' ').filter(|name| !name.is_empty())
+        self.0.names.split(' ').filter(|name| !name.is_empty())
     }
 }
 
@@ -139,10 +128,11 @@ mod tests {
 
     #[test]
     fn a_contract_says_how_long_its_key_is_remembered() {
-        let contract = StepContract::read("ik-ab 003 0013 pay card\n60000000 shop");
+        let contract =
+            StepContract::read("ik-ab 003 0004 pay card shop").with_windows(Some(Duration::from_secs(60)), None);
         assert_eq!((contract.module, contract.remembered()), ("shop", Some(Duration::from_secs(60))));
         assert_eq!(contract.inputs, ["card"]);
-        let both = StepContract::read("ci-ab 003 0013 pay card\n\n7000000 shop");
+        let both = StepContract::read("ci-ab 003 0004 pay card shop").with_windows(None, Some(Duration::from_secs(7)));
         assert_eq!((both.remembered(), both.undone_within()), (None, Some(Duration::from_secs(7))));
         let unsaid = StepContract::read("ik-ab 003 0004 pay card shop");
         assert_eq!(unsaid.remembered(), None);

@@ -1,13 +1,13 @@
 //! A person's answer to a wait that asks for one. An answer counts like a signal that arrived at the same time.
 
 use super::{Command, Item, Situation};
-use crate::journal::{Decision, Entry, RunPhase, side};
+use crate::journal::{Decision, Entry, ReviewKind, RunPhase};
 use crate::run::CallNumber;
 
 /// The wait that an inbox item answers, if it is an answer.
 pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
     match &item.command {
-        Command::Decide { review, decision: Decision::MarkApplied { .. }, .. } => side::asked_by(*review),
+        Command::Decide { review, decision: Decision::MarkApplied { .. }, .. } => ReviewKind::of(*review).wait(),
         _ => None,
     }
 }

@@ -1,8 +1,7 @@
 //! The messages that a run receives from outside, and those that it sends to its relatives.
 
-use super::directive::{DIRECTIVE, Directive};
 use crate::journal::{ChildReport, Decision, Parent};
-use crate::payload::{Payload, PayloadError};
+use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 use serde::{Deserialize, Serialize};
 
@@ -75,27 +74,6 @@ impl Command {
             Command::Decide { decision, .. } => decision.payload_mut(),
             Command::ChildReported { report, .. } => report.payload_mut(),
             Command::Cancel { .. } | Command::Release => None,
-        }
-    }
-}
-
-impl Directive {
-    pub fn command(&self) -> Result<Command, PayloadError> {
-        Ok(Command::Signal { name: DIRECTIVE.to_owned(), payload: Payload::written(self)? })
-    }
-}
-
-impl Item {
-    #[doc(hidden)]
-    pub fn is_directive(&self) -> bool {
-        matches!(&self.command, Command::Signal { name, .. } if name == DIRECTIVE)
-    }
-
-    #[doc(hidden)]
-    pub fn directive(&self) -> Option<Directive> {
-        match &self.command {
-            Command::Signal { payload, .. } if self.is_directive() => serde_json::from_slice(payload.bytes()).ok(),
-            _ => None,
         }
     }
 }

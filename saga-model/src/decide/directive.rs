@@ -1,16 +1,11 @@
 //! Requests to a run other than cancels and decisions: pauses, rewinds, and reports of effects.
-//!
-//! A directive travels as a signal with a reserved name, because a new variant of [`Command`](super::Command) would
-//! break programs that match all of them.
 
 use crate::journal::PauseCause;
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// The name of that signal.
-pub const DIRECTIVE: &str = "typed_sagas::directive";
-
+/// A request to a run from an operator, a related run or a worker. The serde names are stored.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {

@@ -2,23 +2,22 @@
 
 use super::directive::Directive;
 use super::rewind::{self, UndoRules};
-use super::{Command, Item, Next, Situation, answers, pauses, reported, waits};
+use super::{Command, Item, Next, Situation, answers, pauses, reported};
 use crate::exchange::StepErrorRecord;
-use crate::journal::{Action, By, Cause, Decision, End, Entry, PauseCause, Review, Run, WaitKind, WaitState, side};
-use crate::payload::Payload;
+use crate::journal::{
+    Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
+};
 use crate::run::CallNumber;
 
 /// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child says for its call.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
-        Command::Signal { payload, .. } if item.is_directive() => {
-            take_directive(at, item.number, payload).map(Next::Write)
-        }
+        _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
         Command::Signal { .. } | Command::ChildReported { .. } => None,
         Command::Release => Some(Next::Write(vec![Entry::Released { request: item.number }])),
         Command::Cancel { by, reason } => Some(Next::Write(pauses::cancel(at.run, item.number, by, reason))),
         Command::Decide { .. } if answers::is_left_to_its_wait(at, item) => None,
-        Command::Decide { review, .. } if let Some(call) = side::asked_by(*review) => {
+        Command::Decide { review, .. } if let ReviewKind::Signal(call) = ReviewKind::of(*review) => {
             Some(Next::Write(take_answer(at, call, item)))
         }
         Command::Decide { review, decision, by, note } => {
@@ -27,38 +26,38 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     })
 }
 
-/// The entries that take a directive; `None` while it has to wait.
-fn take_directive(at: &Situation<'_>, item: u64, payload: &Payload) -> Option<Vec<Entry>> {
+/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if it is unknown.
+fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
-    Some(vec![match serde_json::from_slice(payload.bytes()) {
-        Ok(Directive::Pause { by, why }) => {
+    Some(vec![match directive {
+        Some(Directive::Pause { by, why }) => {
             let cause = PauseCause::Operator { run: at.run.id, item };
             return Some(pauses::begin(at, item, cause, Entry::Paused { item, by, why }));
         }
-        Ok(Directive::Resume { by }) => Entry::Resumed { item, by },
-        Ok(Directive::PauseWithFamily { cause, by, why, from }) => {
+        Some(Directive::Resume { by }) => Entry::Resumed { item, by },
+        Some(Directive::PauseWithFamily { cause, by, why, from }) => {
             match pauses::join(at.run, item, cause, &by, &why, from) {
                 Some(paused) => return Some(pauses::begin(at, item, cause, paused)),
                 None => dismissed(format!("the pause by {by} changes nothing more in this run")),
             }
         }
-        Ok(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
+        Some(Directive::EndPauses { causes, by, from }) => match pauses::end(at.run, item, &causes, &by, from) {
             ends if ends.is_empty() => dismissed(format!("{by} ended a pause that was over in this run")),
             ends => return Some(ends),
         },
-        Ok(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
-        Ok(Directive::GoBack { to, calls, by, why }) => {
+        Some(Directive::CancelPaused { by, reason }) => return Some(pauses::cancel(at.run, item, &by, &reason)),
+        Some(Directive::GoBack { to, calls, by, why }) => {
             match rewind::refusal(at.run, to, &UndoRules::of(at.definition)).or_else(|| moved(calls)) {
                 Some(reason) => dismissed(format!("{by} asked to go back to call {to}, and the run cannot: {reason}")),
                 None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
             }
         }
-        Ok(Directive::Report(report)) => return reported::take(at, item, report),
-        Ok(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
-        Ok(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
-        Ok(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
-        Err(_) => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
+        Some(Directive::Report(report)) => return reported::take(at, item, report),
+        Some(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
+        Some(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
+        Some(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
+        None => dismissed("a newer version of the library wrote a request that this worker cannot read".to_owned()),
     }])
 }
 
@@ -80,7 +79,7 @@ fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) ->
     let arrived = at.arrival_of(item).unwrap_or(at.now);
     let has_signal = |wait: &str| {
         let mut earlier = at.inbox.iter().take_while(|earlier| earlier.number < item);
-        earlier.any(|earlier| matches!(&earlier.command, Command::Signal { name, .. } if waits::is_for(wait, name)))
+        earlier.any(|earlier| earlier.signal().is_some_and(|(name, _)| WaitName(wait).is_for(name)))
     };
     let has_ended = |wait: &WaitState| {
         wait.until.is_some_and(|until| until <= arrived)
@@ -91,7 +90,7 @@ fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) ->
 
 fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by: &str, note: &str) -> Vec<Entry> {
     let refused = |why: &str| vec![Entry::DecisionRefused { review, request, by: by.to_owned(), why: why.to_owned() }];
-    if side::is_discrepancy(review) {
+    if ReviewKind::of(review).is_discrepancy() {
         return refused("a discrepancy is settled with `Operator::decide`");
     }
     let Some(open) = at.run.open_review().filter(|open| open.number == review) else {
@@ -120,12 +119,11 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
 /// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause that
 /// its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
-    at.inbox.iter().find_map(|item| match (item.directive()?, &item.command) {
-        (Directive::Report(report), _) => reported::take_before_abandoning(at, item.number, report),
-        (
-            Directive::Pause { .. } | Directive::PauseWithFamily { .. } | Directive::EndPauses { .. },
-            Command::Signal { payload, .. },
-        ) => take_directive(at, item.number, payload),
+    at.inbox.iter().find_map(|item| match item.directive()? {
+        Directive::Report(report) => reported::take_before_abandoning(at, item.number, report),
+        pause @ (Directive::Pause { .. } | Directive::PauseWithFamily { .. } | Directive::EndPauses { .. }) => {
+            take_directive(at, item.number, Some(pause))
+        }
         _ => None,
     })
 }

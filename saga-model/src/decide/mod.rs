@@ -49,8 +49,6 @@ pub use requests::answered;
 pub use requests::fits_open;
 pub use settle::has_forgotten;
 pub use summary::{RunSummary, State};
-pub use waits::is_for;
-pub use waits::name_of;
 
 use crate::contract::StepContract;
 use crate::definition::Definition;

@@ -100,7 +100,7 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         _ => return Vec::new(),
     };
     let is_empty = matches!(&directive, Directive::EndPauses { causes, .. } if causes.is_empty());
-    let Some(command) = directive.command().ok().filter(|_| !is_empty) else { return Vec::new() };
+    let Some(command) = directive.to_command().ok().filter(|_| !is_empty) else { return Vec::new() };
     let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
     let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
     // In an unwind, the recall of a child ends its pause. One that was recalled before gets no second recall.

@@ -1,11 +1,9 @@
 //! What a body asks for: the journal's answer, or the entry with which a new call begins.
 
-use super::{JOURNAL_LIMIT, Next, Situation, waits};
+use super::{JOURNAL_LIMIT, Next, Situation};
 use crate::contract::Class;
 use crate::exchange::{Answer, FailureReport, Limit, Request, RequestKind};
-use crate::journal::{
-    By, CallState, Entry, LOST, NEVER_BEGAN, Reason, Run, SHOWN, StepStatus, WaitKind, answer_to, start_of, undo_of,
-};
+use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, WaitKind, WaitName};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
@@ -99,7 +97,7 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             Next::Write(entries)
         }
         RequestKind::Signal { name, matching, limit, .. } => {
-            let name = waits::name_of(name, matching.as_deref()).into_owned();
+            let name = WaitName::encode(name, matching.as_deref()).into_owned();
             Next::Write(vec![match *limit {
                 Some(Limit::At(until)) => Entry::WaitStartedUntil { call, signal: Some(name), until },
                 Some(Limit::After(span)) => {
@@ -121,19 +119,19 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
         RequestKind::Reply { to, answer } => {
             Next::Write(vec![Entry::RequestAnswered { call, request: *to, answer: answer.clone() }])
         }
-        RequestKind::Withdrawn => drawn(call, NEVER_BEGAN, &()),
-        RequestKind::Undo { undone } => drawn(call, &undo_of(*undone), &()),
+        RequestKind::Withdrawn => drawn(call, ValueKind::NeverBegan, &()),
+        RequestKind::Undo { undone } => drawn(call, ValueKind::Undo(*undone), &()),
         RequestKind::Again { inputs } => {
             Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
         }
-        RequestKind::Now => drawn(call, "now", &at.now),
-        RequestKind::Uuid => drawn(call, "new_uuid", &at.fresh),
+        RequestKind::Now => drawn(call, ValueKind::Now, &at.now),
+        RequestKind::Uuid => drawn(call, ValueKind::Uuid, &at.fresh),
     }
 }
 
-fn drawn<T: crate::journaled::Journaled>(call: CallNumber, kind: &str, value: &T) -> Next {
+fn drawn<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKind<'_>, value: &T) -> Next {
     match Payload::of(value) {
-        Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_owned(), value }]),
+        Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_string(), value }]),
         Err(error) => Next::Diverged(error.to_string()),
     }
 }
@@ -160,7 +158,7 @@ fn answer(request: &Request, known: &CallState) -> Next {
         (_, CallState::Step(step)) => diverged(format!("`{}`", step.step)),
         (asked, CallState::Wait(wait)) => match (asked, &wait.kind, &wait.ended) {
             (RequestKind::Signal { name, matching, .. }, WaitKind::Signal { name: has, .. }, Some(ended))
-                if *has == waits::name_of(name, matching.as_deref()) =>
+                if *has == WaitName::encode(name, matching.as_deref()) =>
             {
                 Next::Answer(request.call, Answer::Signal(ended.clone()))
             }
@@ -168,24 +166,19 @@ fn answer(request: &Request, known: &CallState) -> Next {
             (_, WaitKind::Signal { name, .. }, _) => diverged(format!("a wait for `{name}`")),
             (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
         },
-        (RequestKind::Undo { undone }, CallState::Value(drawn)) if drawn.undoes() == Some(*undone) => {
-            Next::Answer(request.call, Answer::Nothing)
+        (asked, CallState::Value(drawn)) => {
+            let (value, nothing) = (|| Answer::Value(drawn.value.clone()), Answer::Nothing);
+            let answer = match (asked, drawn.kind()) {
+                (RequestKind::Now, ValueKind::Now) | (RequestKind::Uuid, ValueKind::Uuid) => value(),
+                (RequestKind::Detach { saga, .. }, ValueKind::DetachedStart(started)) if *saga == started => value(),
+                (RequestKind::Undo { undone }, ValueKind::Undo(step)) if *undone == step => nothing,
+                (RequestKind::Reply { to, .. }, ValueKind::Answer(wait)) if *to == wait => nothing,
+                (RequestKind::Withdraw { .. }, ValueKind::Withdrawal) => nothing,
+                (RequestKind::Show { .. }, ValueKind::ShowState) => nothing,
+                (_, kind) => return diverged(format!("`{kind}`")),
+            };
+            Next::Answer(request.call, answer)
         }
-        (asked, CallState::Value(drawn)) => match (asked, drawn.kind.as_str()) {
-            (RequestKind::Now, "now") | (RequestKind::Uuid, "new_uuid") => {
-                Next::Answer(request.call, Answer::Value(drawn.value.clone()))
-            }
-            (RequestKind::Detach { saga, .. }, kind) if kind == start_of(saga) => {
-                Next::Answer(request.call, Answer::Value(drawn.value.clone()))
-            }
-            (RequestKind::Withdraw { .. }, LOST) | (RequestKind::Show { .. }, SHOWN) => {
-                Next::Answer(request.call, Answer::Nothing)
-            }
-            (RequestKind::Reply { to, .. }, kind) if kind == answer_to(*to) => {
-                Next::Answer(request.call, Answer::Nothing)
-            }
-            (_, kind) => diverged(format!("`{kind}`")),
-        },
     }
 }
 
@@ -193,7 +186,7 @@ fn name(request: &Request) -> String {
     match &request.kind {
         RequestKind::Step { name, .. } => format!("`{name}`"),
         RequestKind::Signal { name, matching, .. } => {
-            format!("a wait for `{}`", waits::name_of(name, matching.as_deref()))
+            format!("a wait for `{}`", WaitName::encode(name, matching.as_deref()))
         }
         RequestKind::Sleep { .. } => "a sleep".to_owned(),
         RequestKind::Undo { undone } => format!("the undo of call {undone}"),

@@ -4,7 +4,7 @@ use super::reports::{crash_loop, forgotten, last, told};
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
 use crate::contract::{Class, KeyMemory, OnUnknown, StepContract};
-use crate::journal::{Entry, Look, Phase, Reason, RetryCause, Run, RunPhase, StepState};
+use crate::journal::{Entry, Look, Phase, Reason, RetryCause, RulesVersion, Run, RunPhase, StepState};
 use crate::run::{CallNumber, Timestamp};
 
 /// An effect is possible. Looked up if it can be; else neutralised if that is safe when there is nothing; else a person.
@@ -47,7 +47,7 @@ pub(super) fn is_forgotten(at: &Situation<'_>, step: &StepState, contract: &Step
 
 /// The same for whoever has no contract. It is counted from when the step began, before the first request.
 pub fn has_forgotten(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
-    let lasts = memory.lasts(run.rules == 0);
+    let lasts = memory.lasts(run.rules < RulesVersion::EXPIRING_KEYS);
     step.doubt.is_some() && lasts.is_some_and(|lasts| now > step.intended.plus(lasts))
 }
 

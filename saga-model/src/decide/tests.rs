@@ -4,7 +4,7 @@ use super::walk::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, Walk, refold, world
 use super::*;
 use crate::contract::{Class, Idempotency, Needs, Reversibility};
 use crate::definition::{Fingerprint, Node, NodeKind};
-use crate::journal::{Action, WaitKind};
+use crate::journal::{Action, RulesVersion, WaitKind};
 use crate::run::RunId;
 use proptest::prelude::*;
 use std::time::Duration;
@@ -273,12 +273,13 @@ fn a_key_that_may_be_forgotten_is_not_sent_again() {
 /// Runs that an earlier release began go on as it promised.
 #[test]
 fn a_key_of_which_nothing_is_said_counts_as_forgotten_after_a_day_in_new_runs() {
-    for (rules, hours, is_sent) in [(0, 900, true), (1, 23, true), (1, 24, false)] {
+    let (old, new) = (RulesVersion::ORIGINAL, RulesVersion::EXPIRING_KEYS);
+    for (rules, hours, is_sent) in [(old, 900, true), (new, 23, true), (new, 24, false)] {
         let mut run = run_of(&[STARTED, PAY_INTENDED, LOST]);
         run.rules = rules;
         let entry = follows(&run, &PAYING, Timestamp(0).plus(Duration::from_secs(hours * 3_600)));
         let sent = matches!(entry, Entry::AttemptStarted { phase: Phase::Forward, .. });
-        assert_eq!(sent, is_sent, "under rules {rules} after {hours} hours: {entry:?}");
+        assert_eq!(sent, is_sent, "under {rules:?} after {hours} hours: {entry:?}");
     }
 }
 

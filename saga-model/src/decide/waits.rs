@@ -3,22 +3,11 @@
 //! Decides by time stamps, and not by who looks first: a signal that arrived when the time of a wait was over is not for that wait, however late a
 //! worker looks at both.
 
-use super::{BodyState, Command, Item, Next, Situation, answers};
-use crate::exchange::{RequestKind, cut};
-use crate::journal::{Entry, WaitKind, WaitState};
+use super::{BodyState, Item, Next, Situation, answers};
+use crate::exchange::RequestKind;
+use crate::journal::{Entry, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
-use std::borrow::Cow;
-
-/// A wait as the journal names it: its signal, and the value by which it chooses.
-pub fn name_of<'a>(signal: &'a str, matching: Option<&str>) -> Cow<'a, str> {
-    matching.map_or(Cow::Borrowed(signal), |value| Cow::Owned(format!("{signal}[{}]", cut(value))))
-}
-
-/// Whether the wait with this name is for that signal.
-pub fn is_for(wait: &str, signal: &str) -> bool {
-    wait.strip_prefix(signal).is_some_and(|rest| rest.is_empty() || rest.starts_with('['))
-}
 
 /// A wait that has not ended.
 pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Next {
@@ -44,11 +33,10 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
         (Some(arrived), Some(until)) => *arrived < until,
         _ => true,
     };
-    let meant = |signal: &str| is_for(name, signal);
     let signals = at.inbox.iter().enumerate().take(items).filter(|(index, _)| in_time(*index));
-    let mut signals = signals.filter_map(|(_, item)| match &item.command {
-        Command::Signal { name, payload } if meant(name) => Some((item.number, payload)),
-        _ => None,
+    let mut signals = signals.filter_map(|(_, item)| {
+        let (signal, payload) = item.signal()?;
+        WaitName(name).is_for(signal).then_some((item.number, payload))
     });
     let first = signals.next()?;
     let chosen = match at.body {

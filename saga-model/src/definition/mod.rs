@@ -18,7 +18,7 @@ pub mod outline;
 mod parts;
 mod states;
 mod stored;
-mod text;
+pub(crate) mod text;
 mod values;
 
 #[doc(hidden)]
@@ -136,40 +136,6 @@ impl NodeKind {
     /// Whether another saga starts here that goes on by itself.
     const fn is_detached(&self) -> bool {
         matches!(self, NodeKind::Child { contract: StepContract { reversibility: Reversibility::Kept, .. }, .. })
-    }
-
-    /// An undo, where `step` is what it undoes. Anything else is as it was.
-    const fn of(self, step: &NodeKind) -> NodeKind {
-        match (self, step) {
-            (NodeKind::Value(name), NodeKind::Step(step)) if text::same_text(name, "undo") => {
-                NodeKind::Value(step.name)
-            }
-            (other, _) => other,
-        }
-    }
-
-    /// Whether the effect of a step is undone here: that of the step with this name, or of one that cannot be told.
-    const fn undoes(&self) -> Option<&'static str> {
-        match *self {
-            NodeKind::Value(name) if !crate::contract::outline::split(name, b' ').1.is_empty() => None,
-            NodeKind::Value(name) if !text::same_text(name, "now") && !text::same_text(name, "new_uuid") => Some(name),
-            _ => None,
-        }
-    }
-
-    /// Whether it is the mark with this name.
-    const fn is_mark(&self, mark: &str) -> bool {
-        matches!(self, NodeKind::Value(name) if text::same_text(name, mark))
-    }
-
-    /// What stands in a picture for a value or an undo.
-    fn value(&self) -> String {
-        match (self, self.undoes()) {
-            (_, Some("undo")) => "undo".to_owned(),
-            (_, Some(step)) => format!("undo {step}"),
-            (NodeKind::Value(name), None) => (*name).to_owned(),
-            _ => String::new(),
-        }
     }
 
     /// The same wait without an end. Used by generated code where neither `within` nor `forever` is said.

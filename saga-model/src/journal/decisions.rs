@@ -1,13 +1,13 @@
 //! Folds the decisions of reviews, and checks that a review offers only decisions that the fold could follow.
 
-use super::review::{Action, Decision, QUARANTINE_REVIEW};
+use super::review::{Action, Decision, ReviewKind};
 use super::state::{Attempts, RetryCause, Run, StepStatus};
 use super::terms::Phase;
 use crate::run::CallNumber;
 
 impl Run {
     pub(super) fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
-        if number == QUARANTINE_REVIEW || super::side::is_side(number) {
+        if ReviewKind::of(number) != ReviewKind::Blocking {
             // That review is the store's; here stands only who decided what, and on what evidence.
             self.inbox_taken.push(request);
             return Ok(());

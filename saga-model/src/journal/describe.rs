@@ -1,8 +1,7 @@
 //! Describes journal entries for people. The `saga` command prints these texts in its JSON output, so they are stable.
 
 use super::{
-    By, Cause, ChildReport, Decision, Delay, End, Entry, Look, NEVER_BEGAN, PauseCause, Phase, WaitKind, side,
-    undone_by,
+    By, Cause, ChildReport, Decision, Delay, End, Entry, Look, PauseCause, Phase, ReviewKind, ValueKind, WaitKind,
 };
 use crate::exchange::{FailureReport, StepErrorRecord};
 
@@ -129,12 +128,12 @@ pub fn entry(entry: &Entry) -> String {
             format!("starts {saga}, which goes on by itself: run {run}")
         }
         Entry::Detached { saga, run, .. } => format!("starts {saga} after the undo: run {run}"),
-        Entry::ValueDrawn { kind, .. } if kind == NEVER_BEGAN => "its branch lost before it began".to_owned(),
         Entry::SignalReceived { .. } => "the signal was received".to_owned(),
         Entry::WaitElapsed { .. } => "the time was over".to_owned(),
-        Entry::ValueDrawn { kind, .. } => match undone_by(kind) {
-            Some(call) => format!("the saga undoes call {call} and goes on"),
-            None => format!("{kind} was drawn"),
+        Entry::ValueDrawn { kind, .. } => match ValueKind::parse(kind) {
+            ValueKind::NeverBegan => "its branch lost before it began".to_owned(),
+            ValueKind::Undo(call) => format!("the saga undoes call {call} and goes on"),
+            _ => format!("{kind} was drawn"),
         },
         Entry::CancelTaken { by, reason, .. } => format!("{by} cancels: {reason}"),
         Entry::UnwindStarted { cause } => format!("effects are undone from here on: {}", cause_words(cause)),
@@ -142,7 +141,7 @@ pub fn entry(entry: &Entry) -> String {
             format!("question {review} to {owner}: {}: {}", reason.name(), failed(last))
         }
         Entry::ReviewSettled { review, decision: Decision::MarkApplied { .. }, by, note, .. }
-            if side::is_side(*review) =>
+            if ReviewKind::of(*review).is_non_blocking() =>
         {
             format!("{by} answers: {note}")
         }

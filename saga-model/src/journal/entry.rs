@@ -6,8 +6,7 @@
 use super::amount::Amount;
 use super::label::LabelValue;
 use super::micros;
-use super::review::{Action, Decision, Reason};
-use super::side::Discrepancy;
+use super::review::{Action, Decision, Discrepancy, Reason};
 use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;

@@ -5,10 +5,10 @@ use super::broken::Broken;
 use super::entry::Entry;
 use super::review::{Action, Review};
 use super::state::{
-    Attempts, CallState, ChildState, Index, RULES, RetryCause, Run, RunPhase, StepState, StepStatus, ValueState,
+    Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
+    ValueState,
 };
 use super::terms::{By, End, Look, PauseCause, Phase};
-use super::undos::undone_by;
 use crate::contract::Class;
 use crate::exchange::FailureReport;
 use crate::payload::Payload;
@@ -52,7 +52,7 @@ impl Run {
             cancel: None,
             reviews: Vec::new(),
             inbox_taken: Vec::new(),
-            rules: RULES,
+            rules: RulesVersion::CURRENT,
             rare: None,
             index: Index::default(),
         })
@@ -343,13 +343,12 @@ impl Run {
             Entry::WaitElapsed { call } => self.end_wait(*call, None),
             Entry::ValueDrawn { call, kind, value } => {
                 self.is_next(*call)?;
-                let undone = undone_by(kind);
-                if let Some(undone) = undone {
-                    self.step_mut(undone)?.can_be_undone()?;
+                let (kind, mut settled) = (ValueKind::parse(kind), Some(self.length + 1));
+                if let ValueKind::Undo(step) = kind {
+                    self.step_mut(step)?.can_be_undone()?;
+                    settled = None;
                 }
-                let settled = if undone.is_some() { 0 } else { self.length + 1 };
-                let drawn = ValueState { kind: kind.clone(), value: value.clone(), settled };
-                self.call(CallState::Value(Box::new(drawn)));
+                self.call(CallState::Value(Box::new(ValueState::new(kind, value.clone(), settled))));
                 Ok(())
             }
             Entry::CancelTaken { request, by, reason } => {

@@ -13,7 +13,7 @@ mod entry;
 mod fold;
 mod inherited;
 mod label;
-mod micros;
+pub(crate) mod micros;
 mod pauses;
 mod payloads;
 mod queued;
@@ -35,17 +35,10 @@ pub use broken::Broken;
 pub use entry::Entry;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
-pub use review::{Action, Decision, QUARANTINE_REVIEW, Reason, Review};
-pub use side::Discrepancy;
-pub use starts::start_of;
-pub use state::RULES;
+pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
 pub use state::{
-    Attempts, CallState, ChildState, RetryCause, Run, RunPhase, StepState, StepStatus, ValueState, WaitState,
+    Attempts, CallState, ChildState, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
+    ValueState, WaitState,
 };
-pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
-pub(crate) use told::{SHOWN, answer_to};
+pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind, WaitName};
 pub use trace::TraceContext;
-pub(crate) use undos::LOST;
-pub use undos::NEVER_BEGAN;
-pub(crate) use undos::undo_of;
-pub use undos::undone_by;

@@ -8,6 +8,88 @@ use std::fmt;
 /// The number of the review about a quarantined run. Reviews in the journal begin at 1.
 pub const QUARANTINE_REVIEW: u32 = 0;
 
+/// The kind of a review, which [`ReviewKind::of`] derives from its number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ReviewKind {
+    /// The review of a quarantined run. Only the store has it.
+    Quarantine,
+    /// A review that an entry opened. The run stops until it is settled.
+    Blocking,
+    /// A non-blocking review that asks a person for the signal of this wait.
+    Signal(CallNumber),
+    /// A non-blocking review of a [`Discrepancy`]. It can be opened, and stay open, after the run has ended.
+    Discrepancy,
+}
+
+impl ReviewKind {
+    /// Returns whether the run continues while the review is open. No journal entry opens such a review.
+    pub fn is_non_blocking(self) -> bool {
+        matches!(self, ReviewKind::Signal(_) | ReviewKind::Discrepancy)
+    }
+
+    /// Returns whether the review is about a [`Discrepancy`].
+    pub fn is_discrepancy(self) -> bool {
+        self == ReviewKind::Discrepancy
+    }
+
+    /// Returns the wait whose signal the review asks for, if it asks for one.
+    pub fn wait(self) -> Option<CallNumber> {
+        match self {
+            ReviewKind::Signal(wait) => Some(wait),
+            _ => None,
+        }
+    }
+}
+
+/// The way in which a non-blocking review ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Settlement {
+    /// The wait received its signal.
+    Answered,
+    /// The wait timed out.
+    Expired,
+    /// The run stopped waiting for another reason.
+    Withdrawn,
+    /// An operator corrected the discrepancy.
+    Corrected,
+}
+
+impl Settlement {
+    /// Returns the name that stores keep as the review's decision.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Settlement::Answered => "answered",
+            Settlement::Expired => "expired",
+            Settlement::Withdrawn => "withdrawn",
+            Settlement::Corrected => "corrected",
+        }
+    }
+}
+
+/// A difference between the records of a remote service and a journal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Discrepancy {
+    /// The service has the effect, and the journal says that it is undone or never took place.
+    OnlyThere,
+    /// The journal has the effect, and the service does not.
+    OnlyHere,
+    /// Both have the effect, with different amounts; or the service has it more than once.
+    AmountDiffers,
+}
+
+impl Discrepancy {
+    /// Returns the name, which is also the failure code of its review.
+    pub fn name(self) -> &'static str {
+        match self {
+            Discrepancy::OnlyThere => "only_there",
+            Discrepancy::OnlyHere => "only_here",
+            Discrepancy::AmountDiffers => "amount_differs",
+        }
+    }
+}
+
 /// Why a review was opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

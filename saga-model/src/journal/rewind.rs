@@ -3,7 +3,7 @@
 //! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
 //! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::undo_on_a_copy`].
 
-use super::state::{CallState, Run, RunPhase};
+use super::state::{CallState, Run, RunPhase, ValueKind};
 use super::terms::By;
 use crate::payload::Payload;
 use crate::run::CallNumber;
@@ -30,9 +30,8 @@ impl Run {
 
     /// Whether a call from `from` on has started a detached run.
     pub(crate) fn has_started_a_run(&self, from: CallNumber) -> bool {
-        let start = super::start_of("");
         (0..).zip(&self.calls).skip(from.0 as usize).any(|(number, call)| {
-            matches!(call, CallState::Value(value) if value.kind.starts_with(&start))
+            matches!(call, CallState::Value(value) if matches!(value.kind(), ValueKind::DetachedStart(_)))
                 && !self.is_rewound(CallNumber(number))
         })
     }

@@ -1,14 +1,9 @@
 //! Folds the entries about when a body begins, and about the runs that follow a run.
 
-use super::state::{CallState, Run, RunPhase, ValueState};
+use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
 use super::terms::{Delay, End};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
-
-/// The kind of the call that has started a detached run of this saga.
-pub fn start_of(saga: &str) -> String {
-    format!("start {saga}")
-}
 
 impl Run {
     pub(super) fn delay(&mut self, delay: Delay, at: Timestamp) {
@@ -36,7 +31,8 @@ impl Run {
         let Some(call) = call else { return Ok(()) };
         self.is_next(call)?;
         let value = Payload::from_bytes(format!("\"{run}\"").into_bytes());
-        self.call(CallState::Value(Box::new(ValueState { kind: start_of(saga), value, settled: self.length + 1 })));
+        let start = ValueState::new(ValueKind::DetachedStart(saga), value, Some(self.length + 1));
+        self.call(CallState::Value(Box::new(start)));
         Ok(())
     }
 

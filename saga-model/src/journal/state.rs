@@ -9,12 +9,23 @@ use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// The rules under which runs begin now. 0: the key of a request is counted on for ever, unless its step says for how long. 1: for
-/// [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
-pub const RULES: u32 = 1;
+/// The version of the engine's defaults that a run started with. An upgrade does not change the behaviour of open runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct RulesVersion(u32);
+
+impl RulesVersion {
+    /// An idempotency key is trusted forever, unless its step declares `remembered`.
+    pub const ORIGINAL: RulesVersion = RulesVersion(0);
+    /// Without `remembered`, a key is trusted for [`DEFAULT_MEMORY`](crate::contract::DEFAULT_MEMORY).
+    pub const EXPIRING_KEYS: RulesVersion = RulesVersion(1);
+    /// The version of new runs.
+    pub const CURRENT: RulesVersion = RulesVersion::EXPIRING_KEYS;
+}
 
 /// A run, folded from its journal.
 #[derive(Debug, Clone, PartialEq)]
@@ -75,9 +86,9 @@ pub struct Run {
     pub reviews: Vec<Review>,
     /// The inbox items that were taken up.
     pub inbox_taken: Vec<u64>,
-    /// Under which rules it began: see [`RULES`].
+    /// The defaults that it started with.
     #[doc(hidden)]
-    pub rules: u32,
+    pub rules: RulesVersion,
     pub(super) rare: Option<Box<Rare>>,
     /// Where to look, so that no review walks a long run.
     pub(super) index: Index,
@@ -179,7 +190,7 @@ impl CallState {
         match self {
             CallState::Step(step) => step.settled,
             CallState::Wait(wait) => wait.settled,
-            CallState::Value(drawn) => Some(drawn.settled).filter(|settled| *settled > 0),
+            CallState::Value(value) => value.settled(),
         }
     }
 }
@@ -206,6 +217,29 @@ pub struct ValueState {
     pub value: Payload,
     /// The entry that drew it, or said that the effect is undone; 0 before that.
     pub settled: u64,
+}
+
+/// The kind of a call that is neither a step nor a wait. See [`ValueState::kind()`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum ValueKind<'a> {
+    /// A call of `now`.
+    Now,
+    /// A call of `new_uuid`.
+    Uuid,
+    /// A call of `undo` for this step.
+    Undo(CallNumber),
+    /// Waits until the steps of lost branches, or of a rewind, are undone.
+    Withdrawal,
+    /// A placeholder for a call whose branch lost before the call started.
+    NeverBegan,
+    /// A call of `show_state`.
+    ShowState,
+    /// The answer to the request that this wait received.
+    Answer(CallNumber),
+    /// The detached start of the saga with this name.
+    DetachedStart(&'a str),
+    /// A kind that this version does not know.
+    Unknown(&'a str),
 }
 
 /// A step that was intended.
@@ -505,7 +539,7 @@ impl Run {
                 index.pivots.keep(call, step.pivot && (step.may_have_an_effect() || step.forward.running));
             }
             Some(CallState::Wait(wait)) => index.waits.keep(call, wait.ended.is_none()),
-            Some(CallState::Value(value)) => index.undos.keep(call, value.settled == 0),
+            Some(CallState::Value(value)) => index.undos.keep(call, value.settled().is_none()),
             None => {}
         }
     }

@@ -122,6 +122,10 @@ pub enum WaitKind {
     },
 }
 
+/// The stored name of a wait for a signal. It includes the value that the wait matches, if any.
+#[derive(Debug, Clone, Copy)]
+pub struct WaitName<'a>(pub &'a str);
+
 impl WaitKind {
     /// When a wait that began at `at` ends by itself.
     pub(super) fn until(&self, at: Timestamp) -> Option<Timestamp> {

@@ -1,20 +1,12 @@
 //! Folds what a body tells others: its state, and its answers to requests.
 
-use super::state::{CallState, Run, RunPhase, ValueState};
+use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
-/// The kind of the call that has shown a state.
-pub(crate) const SHOWN: &str = "show state";
-
-/// The kind of the call that has answered the request of this wait.
-pub(crate) fn answer_to(request: CallNumber) -> String {
-    format!("answer {request}")
-}
-
 impl Run {
     pub(super) fn show(&mut self, call: CallNumber, state: &Payload) -> Result<(), &'static str> {
-        self.tell(call, SHOWN.to_owned())?;
+        self.record_notice(call, ValueKind::ShowState)?;
         let replaced = self.shown.replace(Box::new(state.clone()));
         // A rewind goes to a step, so it can only restore a state that was shown while a step began.
         let since = self.rare.iter().flat_map(|rare| rare.replaced_states.last()).next().map_or(0, |(call, _)| call.0);
@@ -35,18 +27,21 @@ impl Run {
 
     pub(super) fn answer(&mut self, call: CallNumber, request: CallNumber) -> Result<(), &'static str> {
         match self.calls.get(request.0 as usize) {
-            Some(CallState::Wait(wait)) if matches!(wait.ended, Some(Some(_))) => self.tell(call, answer_to(request)),
+            Some(CallState::Wait(wait)) if matches!(wait.ended, Some(Some(_))) => {
+                self.record_notice(call, ValueKind::Answer(request))
+            }
             _ => Err("no such request was received"),
         }
     }
 
-    fn tell(&mut self, call: CallNumber, kind: String) -> Result<(), &'static str> {
+    /// Adds a call that has no result and is settled at once.
+    fn record_notice(&mut self, call: CallNumber, kind: ValueKind<'_>) -> Result<(), &'static str> {
         self.is_next(call)?;
         if self.phase != RunPhase::Forward {
             return Err("the body has ended");
         }
-        let told = ValueState { kind, value: Payload::from_bytes(*b"null"), settled: self.length + 1 };
-        self.call(CallState::Value(Box::new(told)));
+        let state = ValueState::new(kind, Payload::from_bytes(*b"null"), Some(self.length + 1));
+        self.call(CallState::Value(Box::new(state)));
         Ok(())
     }
 }

@@ -1,35 +1,9 @@
 //! Undos that are no part of an unwind: those that a body asks for, those of branches that have lost a race, and what an undone step had consumed.
-//!
-//! Decides how the journal names them, and what an undo settles besides its own call.
 
-use super::state::{CallState, Run, RunPhase, StepState, ValueState};
+use super::state::{CallState, Run, RunPhase, StepState, ValueKind, ValueState};
 use super::terms::By;
 use crate::payload::Payload;
 use crate::run::CallNumber;
-
-/// How the journal names an undo that the body asked for.
-pub(crate) fn undo_of(call: CallNumber) -> String {
-    format!("{UNDO}{call}")
-}
-
-const UNDO: &str = "undo ";
-
-/// The kind of the call that waits until the losers of a race are undone.
-pub(crate) const LOST: &str = "branches lost";
-
-/// The kind of a call whose branch lost before the call began.
-pub const NEVER_BEGAN: &str = "never began";
-
-impl ValueState {
-    /// The call whose effect is undone, where this is no value.
-    pub(crate) fn undoes(&self) -> Option<CallNumber> {
-        undone_by(&self.kind)
-    }
-}
-
-pub fn undone_by(kind: &str) -> Option<CallNumber> {
-    kind.strip_prefix(UNDO)?.parse().ok().map(CallNumber)
-}
 
 impl Run {
     /// Whether the call is of a branch that has lost a race, or the run has gone back before it.
@@ -68,7 +42,7 @@ impl Run {
                 self.reindex(lost);
             }
         }
-        let waits = ValueState { kind: LOST.to_owned(), value: Payload::from_bytes(*b"null"), settled: 0 };
+        let waits = ValueState::new(ValueKind::Withdrawal, Payload::from_bytes(*b"null"), None);
         self.call(CallState::Value(Box::new(waits)));
         Ok(())
     }
@@ -83,11 +57,12 @@ impl Run {
     }
 
     fn next_of_undo(&self, asked: CallNumber) -> Option<CallNumber> {
-        match self.calls.get(asked.0 as usize) {
-            Some(CallState::Value(undo)) if undo.kind == LOST => {
+        let CallState::Value(undo) = self.calls.get(asked.0 as usize)? else { return None };
+        match undo.kind() {
+            ValueKind::Withdrawal => {
                 self.unsettled_steps().rev().map(|(call, _)| call).find(|call| self.has_lost(*call))
             }
-            Some(CallState::Value(undo)) => self.left_to_undo(undo.undoes()?),
+            ValueKind::Undo(step) => self.left_to_undo(step),
             _ => None,
         }
     }

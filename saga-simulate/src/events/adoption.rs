@@ -6,7 +6,7 @@ use crate::stage::Stage;
 use crate::world::KEY;
 use saga_model::contract::StepContract;
 use saga_model::definition::Definition;
-use saga_model::journal::{CallState, Run};
+use saga_model::journal::{CallState, Run, ValueKind};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 
@@ -17,7 +17,7 @@ pub(crate) struct Adoptable(Vec<(CallNumber, &'static StepContract, Payload)>);
 impl Adoptable {
     /// Reads them from a run that has met no fault.
     pub(crate) fn of(run: &Run, definition: &Definition) -> Adoptable {
-        let is_drawn = |call: &CallState| matches!(call, CallState::Value(value) if value.kind == "now");
+        let is_drawn = |call: &CallState| matches!(call, CallState::Value(value) if value.kind() == ValueKind::Now);
         let calls = (0..).map(CallNumber).zip(&run.calls).filter(|(_, call)| !is_drawn(call));
         let step = |(call, _)| {
             let step = run.step(call).filter(|step| step.child.is_none() && !run.has_lost(call))?;

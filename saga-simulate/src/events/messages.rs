@@ -7,8 +7,7 @@ use crate::record::{Sent, Topic};
 use crate::runs::{Runs, Stored};
 use crate::stage::Stage;
 use saga_engine::ClientError;
-use saga_model::decide::is_for;
-use saga_model::journal::{Reason, WaitKind};
+use saga_model::journal::{Reason, WaitKind, WaitName};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::ReviewRow;
 use std::time::Duration;
@@ -35,7 +34,7 @@ pub(super) fn prompt(stage: &Stage, runs: &Runs, reviews: &[ReviewRow]) -> Optio
         awaited(run).find(is_new).map(|(call, name)| (position, run, call, name))
     })?;
     stage.record().handled.insert((run.id, Topic::Wait(call)));
-    let messages = stage.messages_for(|signal| is_for(name, signal));
+    let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
     let mut options: Vec<Choice> = messages.iter().copied().map(Choice::Receive).collect();
     if asking(reviews, run.id, call).is_some() {
         options.extend(messages.iter().map(|message| Choice::Event(Kind::Answer.of(position).at(call).with(*message))));
@@ -53,7 +52,7 @@ pub(super) fn options(stage: &Stage, runs: &Runs, position: usize, run: &Stored,
     let can_be_down = !stage.is_scheduled && runs.iter().all(|run| run.row.worker.is_none());
     if can_be_down && first_timer(run).is_some() && !stage.record().holds_runs_up() {
         for (call, name) in awaited(run).filter(|(call, _)| asking(reviews, run.id, *call).is_some()) {
-            let messages = stage.messages_for(|signal| is_for(name, signal));
+            let messages = stage.messages_for(|signal| WaitName(name).is_for(signal));
             events.extend(messages.into_iter().map(|message| Kind::AnswerLate.of(position).at(call).with(message)));
         }
     }

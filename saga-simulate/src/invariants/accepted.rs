@@ -56,9 +56,8 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
         // A message that arrived during the action is not part of it, and may never be awaited.
         let is_action = |stored| {
-            codec::item(stored, &stage.seal).is_ok_and(|item| {
-                item.is_directive() || !matches!(item.command, Command::Signal { .. } | Command::ChildReported { .. })
-            })
+            codec::item(stored, &stage.seal)
+                .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))
         };
         let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;
         let is_unread = unread.first().is_some_and(|first| first.number == item && is_action(first));

@@ -4,8 +4,7 @@
 use crate::record::Rollout;
 use crate::runs::{Runs, Stored};
 use crate::stage::Stage;
-use saga_model::decide::is_for;
-use saga_model::journal::{Discrepancy, Reason, WaitKind};
+use saga_model::journal::{Discrepancy, Reason, WaitKind, WaitName};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{Page, ReviewRow};
 
@@ -48,7 +47,7 @@ fn unasked(stage: &Stage, run: &Stored, open: &[&ReviewRow]) -> Option<String> {
     run.open_waits().find_map(|(call, wait)| {
         let WaitKind::Signal { name, .. } = &wait.kind else { return None };
         let is_asked = open.iter().any(|review| (review.run, review.call) == (run.id, Some(call)));
-        (!is_asked && declared.asked.iter().any(|signal| is_for(name, signal)))
+        (!is_asked && declared.asked.iter().any(|signal| WaitName(name).is_for(signal)))
             .then(|| format!("`{}` waits for a person to give `{name}`, and no review asks for it", run.saga))
     })
 }

@@ -16,7 +16,7 @@ fn contract(
 ) -> StepContract {
     let verification = verifiable
         .then_some(Verification { settle: Duration::from_secs(2), retry: Retry { times: 4, ..DEFAULT_CHECKS } });
-    StepContract {
+    let contract = StepContract {
         name,
         module: "walk",
         reversibility,
@@ -33,12 +33,12 @@ fn contract(
         timeout: DEFAULT_TIMEOUT,
         within: None,
         requires: &[],
-        // A key is remembered for a day.
-        inputs: if idempotency == Idempotency::ByKey { Names::of("\n86400000000") } else { Names::NONE },
+        inputs: Names::NONE,
         redacted: &[],
         owner: None,
         two_people: false,
-    }
+    };
+    contract.with_windows((idempotency == Idempotency::ByKey).then_some(Duration::from_secs(86_400)), None)
 }
 
 fn contracts() -> Vec<StepContract> {

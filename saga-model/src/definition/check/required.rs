@@ -158,8 +158,8 @@ impl Missing {
                 kind @ NodeKind::Value(name)
                     if kind.undoes().is_some() && undone_at(definition, layout, node).has(step) =>
                 {
-                    let is_known =
-                        !same_text(name, "undo") || matches!(layout.noted_step(node), Some(noted) if noted == step);
+                    let is_known = !same_text(name, NodeKind::UNKNOWN_STEP)
+                        || matches!(layout.noted_step(node), Some(noted) if noted == step);
                     return if is_known { Cause::Undone } else { Cause::PerhapsUndone };
                 }
                 NodeKind::Value(_) if failed_block(layout, node).is_some() => return Cause::BlockFailed,
@@ -217,7 +217,7 @@ const fn is_own(layout: &Layout, target: usize, calls: States) -> bool {
 const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> States {
     match definition.nodes[undo].kind.undoes() {
         _ if let (Some(step), true) = (layout.noted_step(undo), layout.undo_one_step.has(undo)) => States::one(step),
-        Some(name) if same_text(name, "undo") => States::ALL,
+        Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => States::ALL,
         Some(name) => layout.steps_named(definition, name),
         None => States::NONE,
     }

@@ -1,0 +1,105 @@
+//! The stored JSON of an entry. It differs from the serialized [`Entry`] in two cases:
+//!
+//! - `started` has the field `rules`, which the released variant cannot get.
+//! - A deferred attempt is stored as `attempt_failed` with `"deferred":true`, so that older workers can read it.
+
+use crate::definition::{Definition, Fingerprint};
+use crate::exchange::FailureReport;
+use crate::journal::{Entry, Parent, Phase, RulesVersion, micros};
+use crate::payload::Payload;
+use crate::run::CallNumber;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The two entries that have an extra field. The other fields mirror those of [`Entry`].
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Extended<'a> {
+    Started {
+        saga: &'a str,
+        version: u32,
+        fingerprint: Fingerprint,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        tenant: &'a str,
+        inputs: &'a Payload,
+        #[serde(skip_serializing_if = "Option::is_none", with = "micros::option")]
+        deadline: Option<Duration>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        parent: Option<Parent>,
+        rules: RulesVersion,
+    },
+    AttemptFailed {
+        call: CallNumber,
+        phase: Phase,
+        report: &'a FailureReport,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        error: &'a Option<Payload>,
+        #[serde(with = "micros")]
+        again_in: Duration,
+        deferred: bool,
+    },
+}
+
+/// The extra field alone. Deserializing fails if it is absent.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum ExtraField {
+    Started { rules: RulesVersion },
+    AttemptFailed { deferred: bool },
+}
+
+impl Entry {
+    /// Serializes the entry as stores keep it.
+    #[doc(hidden)]
+    pub fn to_stored(&self) -> Result<Vec<u8>, serde_json::Error> {
+        // Enough for most entries, and little to keep in memory during a slow step.
+        let mut body = Vec::with_capacity(256);
+        match *self {
+            Entry::Started { ref saga, version, fingerprint, ref tenant, ref inputs, deadline, parent } => {
+                let rules = RulesVersion::CURRENT;
+                let entry = Extended::Started { saga, version, fingerprint, tenant, inputs, deadline, parent, rules };
+                serde_json::to_writer(&mut body, &entry)
+            }
+            Entry::AttemptDeferred { call, phase, ref report, ref error, again_in } => {
+                let entry = Extended::AttemptFailed { call, phase, report, error, again_in, deferred: true };
+                serde_json::to_writer(&mut body, &entry)
+            }
+            _ => serde_json::to_writer(&mut body, self),
+        }?;
+        Ok(body)
+    }
+
+    /// Deserializes a stored entry.
+    #[doc(hidden)]
+    pub fn from_stored(body: &[u8]) -> Result<Entry, serde_json::Error> {
+        let is_deferred = || matches!(serde_json::from_slice(body), Ok(ExtraField::AttemptFailed { deferred: true }));
+        Ok(match serde_json::from_slice(body)? {
+            Entry::AttemptFailed { call, phase, report, error, again_in: Some(again_in) } if is_deferred() => {
+                Entry::AttemptDeferred { call, phase, report, error, again_in }
+            }
+            entry => entry,
+        })
+    }
+
+    /// Returns the fields of `started` that all runs of a definition share. A start in SQL builds the entry from them.
+    #[doc(hidden)]
+    pub fn started_template(definition: &Definition, version: u32, fingerprint: Fingerprint) -> serde_json::Value {
+        serde_json::json!({
+            "saga": definition.name,
+            "version": version,
+            "fingerprint": fingerprint,
+            "deadline": definition.deadline.and_then(|deadline| u64::try_from(deadline.as_micros()).ok()),
+            "rules": RulesVersion::CURRENT,
+        })
+    }
+}
+
+impl RulesVersion {
+    /// Reads the version from a stored `started` entry.
+    pub fn from_stored(started: &[u8]) -> RulesVersion {
+        match serde_json::from_slice(started) {
+            Ok(ExtraField::Started { rules }) => rules,
+            _ => RulesVersion::ORIGINAL,
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! The kind of a review, encoded in its number.
+//!
+//! | number | review |
+//! | --- | --- |
+//! | 0 | quarantine |
+//! | 1 to 999,999 | blocking, in the order of the journal |
+//! | 1,000,000 + 10 × call | the wait `call` asks a person for its signal |
+//! | the same + 1, 2 or 3 | a discrepancy of the step `call`: only there, only here, amount differs |
+//! | 1,000,000,011 and every tenth after it | a discrepancy that recurred after its review was settled |
+//!
+//! The number follows from the call and the topic, so finding the same problem twice opens only one review.
+
+use crate::journal::{Discrepancy, QUARANTINE_REVIEW, ReviewKind};
+use crate::run::CallNumber;
+
+/// No journal is long enough for this many blocking reviews.
+const FIRST_NON_BLOCKING: u32 = 1_000_000;
+
+const NUMBERS_PER_CALL: u32 = 10;
+
+/// Higher than the numbers of any call, and in the position of a discrepancy.
+const RECURRENCE_BASE: u32 = 1_000 * FIRST_NON_BLOCKING + 1;
+
+impl ReviewKind {
+    /// Returns the kind of the review with this number.
+    pub fn of(number: u32) -> ReviewKind {
+        match number.checked_sub(FIRST_NON_BLOCKING) {
+            None if number == QUARANTINE_REVIEW => ReviewKind::Quarantine,
+            None => ReviewKind::Blocking,
+            Some(offset) if offset % NUMBERS_PER_CALL == 0 => ReviewKind::Signal(CallNumber(offset / NUMBERS_PER_CALL)),
+            Some(_) => ReviewKind::Discrepancy,
+        }
+    }
+
+    /// Returns the number of the review that asks a person for the signal of this wait.
+    pub fn number_for_signal(wait: CallNumber) -> u32 {
+        wait.0.saturating_mul(NUMBERS_PER_CALL).saturating_add(FIRST_NON_BLOCKING)
+    }
+
+    /// Returns a number for the review of a recurring discrepancy. `used` are the run's earlier discrepancy reviews.
+    pub fn number_for_recurrence(used: impl Iterator<Item = u32>) -> u32 {
+        used.fold(RECURRENCE_BASE, u32::max).saturating_add(NUMBERS_PER_CALL)
+    }
+}
+
+impl Discrepancy {
+    /// Returns the number of the first review about this discrepancy of a step.
+    #[doc(hidden)]
+    pub fn review(self, call: CallNumber) -> u32 {
+        ReviewKind::number_for_signal(call).saturating_add(match self {
+            Discrepancy::OnlyThere => 1,
+            Discrepancy::OnlyHere => 2,
+            Discrepancy::AmountDiffers => 3,
+        })
+    }
+}
