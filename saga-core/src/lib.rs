@@ -38,9 +38,9 @@ pub use saga_engine::authoring::{
     UndoReason, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep, sleep_until,
     start_detached, undo,
 };
-pub use saga_engine::replay::{Replay, ReplayError, replay};
 #[cfg(feature = "schedules")]
-pub use saga_engine::schedules::{NewSchedule, Schedule, ScheduleStatus};
+pub use saga_engine::client::schedules::{NewSchedule, Schedule, ScheduleStatus};
+pub use saga_engine::replay::{Replay, ReplayError, replay};
 pub use saga_engine::{
     BuildError, CancelAnswer, Client, ClientError, CodecError, Engine, EngineBuilder, EngineStart, Handle, Notifier,
     NotifyError, OutcomeOrReview, PayloadCodec, Resolution, RunOutcome, Sending, Settings, StartRun, Status, StepView,

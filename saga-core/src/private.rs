@@ -1,6 +1,5 @@
 //! Items that the macros' generated code and `typed-sagas` use. They can change in any release.
 
-pub use saga_engine::aloud::speak_up;
 pub use saga_engine::authoring::transaction::{Begin, NoTransaction, Open, Worked, begin};
 pub use saga_engine::authoring::{
     AfterUndo, All, Alone, AnyStart, Attempt, Begun, Body, Branch, Branches, CheckContext, Compound, Extras,
@@ -9,6 +8,7 @@ pub use saga_engine::authoring::{
     UndoContext, UndoOutput, WholeNumber, WithParts, Worth, compared, consumed, continued, fallback, generated, items,
     lent, needed, nodes, owned, text,
 };
+pub use saga_engine::telemetry::terminal::speak_up;
 #[cfg(feature = "schedules")]
 pub use saga_macros::checked_cron;
 pub use saga_model::definition::{PartSummary, notes, outline};
@@ -18,7 +18,7 @@ pub use saga_model::shape::JsonShape;
 /// `typed-sagas` documents them separately.
 pub mod documented {
     pub use saga_engine::authoring::Signal;
-    pub use saga_engine::authoring::told::{answer_request, request, show_state};
+    pub use saga_engine::authoring::requests::{answer_request, request, show_state};
     pub use saga_engine::authoring::waits::{
         again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo,
     };

@@ -2,4 +2,4 @@
 //!
 //! The library makes `tracing` spans and knows no tracer. A [`Propagator`] connects the two.
 
-pub use saga_engine::trace::{AlreadySet, Propagator, TraceContext, set_propagator};
+pub use saga_engine::telemetry::trace::{AlreadySet, Propagator, TraceContext, set_propagator};

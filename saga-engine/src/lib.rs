@@ -1,92 +1,54 @@
 //! The engine of typed-sagas: the authoring API, the client, and the workers that execute runs.
 //!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
-#![allow(missing_docs, reason = "items that only other internal crates use")]
+//!
+//! `saga-model` decides what a run does next. This crate does it: it calls steps, waits, and makes each result durable
+//! through a `saga-store` backend. Each module uses only those below it in this table.
+//!
+//! | module | contents |
+//! | --- | --- |
+//! | `engine` | [`Engine`] and its builder, starts on the local worker, adoption |
+//! | [`replay`] | replays exported journals against a saga's body, for tests |
+//! | `worker` | background loops: claims, lease renewal, limits, schedules, notifications |
+//! | `driver` | executes one leased run: decide, persist, attempt, record |
+//! | [`client`] | [`Client`] and [`Handle`]: starts, signals, cancels, decisions, status |
+//! | [`runtime`] | in-process state: registered sagas, leases, slots, queues |
+//! | [`storage`] | encodes entries and payloads, loads journals, groups writes into commits |
+//! | [`telemetry`] | metrics, spans, trace propagation |
+//! | [`authoring`] | the types that steps and saga bodies use, and the support code of the macros |
 
-mod adoption;
-mod alerts;
-pub mod aloud;
-pub mod amounts;
-mod attempt;
 pub mod authoring;
-mod blocked;
-pub mod body;
-mod build;
-pub mod children;
-mod claims;
-mod client;
-pub mod codec;
-mod completion;
-mod decisions;
-mod deduplication;
-mod directives;
+pub mod client;
 mod driver;
-mod error;
-mod expected;
-mod handle;
-pub mod inside;
-mod key_scans;
-mod large;
-mod leases;
-mod limits;
-mod local_start;
-mod looks;
-mod notes;
-mod notify;
-pub mod quarantine;
-mod random;
-pub mod registry;
-mod repeated_start;
+mod engine;
 pub mod replay;
-mod requests;
-mod rest;
-#[cfg(feature = "schedules")]
-pub mod schedules;
-pub mod seal;
-mod settings;
-mod shared;
-pub mod side_reviews;
-mod skipped;
-mod slots;
-mod spans;
-mod start;
-pub mod status;
-mod suspects;
+pub mod runtime;
+pub mod storage;
 pub mod telemetry;
-pub mod trace;
-mod unsent;
-mod untyped_handle;
-pub mod view;
-mod wake;
+mod transitional;
 mod worker;
-mod writer;
 
-#[cfg(feature = "simulate")]
-pub use adoption::UntypedAdoption;
-pub use adoption::{Adopted, Adopter, Adoption};
-pub use alerts::Resolution;
-pub use attempt::key_of;
-pub use build::UntypedEngine;
-pub use build::{BuildError, Engine, EngineBuilder};
-#[cfg(feature = "simulate")]
-pub use children::Beginning;
 pub use client::Client;
+pub use client::error::{ClientError, ClientFuture};
+pub use client::handle::{Handle, RunOutcome, Sending};
+pub use client::inside::Uncommitted;
+pub use client::outcome_or_review::OutcomeOrReview;
+pub use client::start::{StartOptions, StartRun, UntypedStart};
+pub use client::status::Status;
+pub use client::step_view::StepView;
+pub use client::untyped_handle::CancelAnswer;
+pub use driver::execution::key_of;
+pub use engine::adoption::{Adopted, Adopter, Adoption};
+pub use engine::builder::{BuildError, EngineBuilder};
+pub use engine::local_start::EngineStart;
+pub use engine::{Engine, UntypedEngine};
+pub use runtime::settings::Settings;
+pub use storage::encoding::{CodecError, PayloadCodec};
+pub use transitional::*;
+pub use worker::alerts::Resolution;
+pub use worker::notify::{Notifier, NotifyError};
 #[cfg(feature = "simulate")]
-pub use completion::Completion;
-#[cfg(feature = "simulate")]
-pub use driver::CreateResult;
-pub use error::ClientError;
-pub use error::ClientFuture;
-pub use handle::{Handle, RunOutcome, Sending};
-pub use inside::Uncommitted;
-pub use local_start::EngineStart;
-pub use notify::{Notifier, NotifyError};
-pub use rest::OutcomeOrReview;
-pub use seal::{CodecError, PayloadCodec};
-pub use settings::Settings;
-pub use start::StartOptions;
-pub use start::StartRun;
-pub use start::UntypedStart;
-pub use status::Status;
-pub use untyped_handle::CancelAnswer;
-pub use view::StepView;
+pub use {
+    driver::CreateResult, engine::adoption::UntypedAdoption, runtime::completion::Completion,
+    storage::new_run::Beginning,
+};

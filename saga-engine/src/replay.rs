@@ -1,9 +1,9 @@
 //! Replays exported journals against the body of a saga, for a test. Sends no step, and needs no store and no runtime.
 
-use super::body::Body;
-use super::codec;
-use super::seal::{PayloadCodec, Seal};
 use crate::authoring::SagaType;
+use crate::runtime::body::Body;
+use crate::storage::codec;
+use crate::storage::encoding::{PayloadCodec, Seal};
 use saga_model::decide::{BodyState, Next, answered, fits_open};
 use saga_store::ExportedRun;
 use std::fmt;

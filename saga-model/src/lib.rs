@@ -1,9 +1,23 @@
 //! The data model of typed-sagas, and the pure function that decides what a run does next.
 //!
-//! Nothing here reads a clock, performs I/O or needs an async runtime, so the engine, the stores and the simulator share it.
-//!
 //! This crate is internal: its API can change in any release. Use `typed-sagas`, which re-exports the stable part.
-#![allow(missing_docs, reason = "items that only other internal crates use")]
+//!
+//! No decision here reads a clock, performs I/O or needs an async runtime, so the engine, the stores, the operator
+//! tools and the simulator all share the same logic.
+//!
+//! | module | contents |
+//! | --- | --- |
+//! | [`contract`] | the declaration of a step: reversibility, idempotency, retries, limits |
+//! | [`definition`] | the control-flow graph of a saga, its fingerprint, and the compile-time checks |
+//! | [`journal`] | the entries of a journal, and the fold that turns them into the state of a run |
+//! | [`decide`] | the decision function: from a run, its definition and its inbox to the next action |
+//! | [`exchange`] | the requests of a saga's body, the answers to them, and step failures |
+//! | [`payload`], [`journaled`], [`canonical`] | serialized values, and their comparison |
+//! | [`shape`] | JSON schemas inferred from types, to validate what operators enter |
+//! | [`run`], [`key`] | run IDs, call numbers, timestamps and idempotency keys |
+//! | [`participant`] | the deduplication outcomes for services that sagas call |
+//! | `schedule` | cron expressions and schedule policies (feature `schedules`) |
+//! | `legacy` | the encodings that stored data and released types impose, each in one place |
 
 pub mod canonical;
 pub mod contract;

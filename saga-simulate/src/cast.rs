@@ -4,9 +4,9 @@ use super::declarations::Declarations;
 use super::record::Generation;
 use super::world::{KEY, World};
 use saga_engine::UntypedAdoption;
-use saga_engine::authoring::table::AnyStep;
+use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::{RunsOn, SagaType, Start};
-use saga_engine::seal::Seal;
+use saga_engine::storage::encoding::Seal;
 use saga_engine::{
     Beginning, Client, ClientError, ClientFuture, Completion, Engine, EngineBuilder, StartOptions, UntypedStart,
 };
@@ -44,7 +44,11 @@ pub(crate) trait Cast: Send + Sync {
     ) -> EngineBuilder<()>;
     /// Declares a schedule of the saga.
     #[cfg(feature = "schedules")]
-    fn schedule(&self, client: &Client, cron: saga_model::schedule::Cron) -> saga_engine::schedules::NewSchedule;
+    fn schedule(
+        &self,
+        client: &Client,
+        cron: saga_model::schedule::Cron,
+    ) -> saga_engine::client::schedules::NewSchedule;
 
     /// The run, as a program of this generation creates it.
     fn beginning(
@@ -194,7 +198,11 @@ impl<P: Send + Sync + 'static> Cast for Troupe<P> {
     }
 
     #[cfg(feature = "schedules")]
-    fn schedule(&self, client: &Client, cron: saga_model::schedule::Cron) -> saga_engine::schedules::NewSchedule {
+    fn schedule(
+        &self,
+        client: &Client,
+        cron: saga_model::schedule::Cron,
+    ) -> saga_engine::client::schedules::NewSchedule {
         client.untyped_schedule(KEY.to_owned(), cron, (self.start)())
     }
 

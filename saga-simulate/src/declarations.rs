@@ -2,8 +2,8 @@
 //! people give.
 
 use saga_engine::authoring::{Alone, Extras, InputReader, RunsOn, SignalShape, StepTable};
-use saga_engine::body::Body;
-use saga_engine::registry::{asked, definition_of, signals_of};
+use saga_engine::runtime::body::Body;
+use saga_engine::runtime::registry::{asked, definition_of, signals_of};
 use saga_model::contract::Limit;
 use saga_model::definition::Definition;
 use saga_model::exchange::unpanicked;

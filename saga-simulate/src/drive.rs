@@ -19,7 +19,7 @@ use super::stage::Stage;
 use super::verdict::{self, End};
 use super::walk::{Known, Visited};
 use super::world::World;
-use saga_engine::seal::Seal;
+use saga_engine::storage::encoding::Seal;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::{Run, WaitKind, WaitName};

@@ -7,7 +7,7 @@ use super::setup::Setup;
 use super::stage::Stage;
 use super::store::SimulatedStore;
 use super::world::KEY;
-use saga_engine::authoring::table::AnyStep;
+use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::{CreateResult, Engine, EngineBuilder, Settings};
 use std::sync::Arc;
 use std::time::Duration;
@@ -109,7 +109,7 @@ impl<'a> Fleet<'a> {
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
         if stage.has_events {
             let described = self.setup.described[generation as usize].get_or_init(|| engine.described());
-            saga_engine::registry::describe(&*stage.store, described.clone())
+            saga_engine::runtime::registry::describe(&*stage.store, described.clone())
                 .await
                 .map_err(|error| error.to_string())?;
         }

@@ -7,7 +7,7 @@ use super::runs::{Runs, Stored, detached_by, effect_key};
 use super::stage::Stage;
 use super::world::World;
 use saga_engine::authoring::AttemptCx;
-use saga_engine::authoring::table::UNRECORDABLE;
+use saga_engine::authoring::step_table::UNRECORDABLE;
 use saga_engine::key_of;
 use saga_model::contract::{Idempotency, Reversibility, StepContract};
 use saga_model::decide::State;

@@ -6,10 +6,10 @@
 //! *value* is found as well, and we leave it to rustc to say so.
 
 use super::environment::FindsEnvironment;
-use super::kind::{SagaType, SignalShape};
-use super::message::{Signal, SignalForm};
+use super::saga_type::{SagaType, SignalShape};
+use super::signals::{Signal, SignalForm};
 use super::step::Step;
-use super::table::StepTable;
+use super::step_table::StepTable;
 use saga_model::contract::StepContract;
 use saga_model::definition::NodeKind;
 use saga_model::exchange::Reads;

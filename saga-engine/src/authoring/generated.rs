@@ -2,13 +2,13 @@
 //!
 //! Decides nothing. They are free functions, because at one that belongs to a type a user's compiler checks that type once more.
 
-use super::by_number::by_number_of_inputs;
+use super::arity::by_number_of_inputs;
 use super::call::Call;
 use super::inputs::{Input, InputReader};
-use super::kind::{Begun, Body, SagaType, Start};
-use super::message::Signal;
+use super::requests::Request;
+use super::saga_type::{Begun, Body, SagaType, Start};
+use super::signals::Signal;
 use super::step::Step;
-use super::told::Request;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 

@@ -1,7 +1,7 @@
 //! The trait behind `#[part]`, and the machine of a body that calls parts. Used by generated code.
 
-use super::kind::{MachineOf, SignalShape};
-use super::machine::{Read, Reading};
+use super::definition::{Read, Reading};
+use super::saga_type::{MachineOf, SignalShape};
 use saga_model::definition::notes::{Evidence, Note, SinceCalls};
 use saga_model::definition::{Checked, Definition, NodeKind, PartSummary, Spliced, SplicedNotes, part_node};
 use std::marker::PhantomData;

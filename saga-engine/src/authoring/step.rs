@@ -2,7 +2,7 @@
 //!
 //! One function does all that can be done with a step, because every item of an impl costs the user's compiler by itself.
 
-use super::by_number::{by_number_of_inputs, check, offer, undo};
+use super::arity::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
 use saga_model::contract::StepContract;

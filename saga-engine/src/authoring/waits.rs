@@ -4,8 +4,8 @@
 
 use super::evidence::Done;
 use super::inputs::InputWriter;
-use super::kind::{SagaType, Start, can_begin};
-use super::message::{Matching, Signal, compared};
+use super::saga_type::{SagaType, Start, can_begin};
+use super::signals::{Matching, Signal, compared};
 use super::step::Step;
 use saga_model::contract::duration::LONGEST;
 use saga_model::exchange::{

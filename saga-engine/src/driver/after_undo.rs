@@ -2,7 +2,7 @@
 
 use super::{RunDriver, Stop};
 use crate::authoring::{InputReader, UndoReason};
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
 use saga_model::exchange::unpanicked;
 use saga_model::journal::{End, Entry, Reason};
 use saga_model::run::RunId;

@@ -2,11 +2,11 @@
 //!
 //! Decides in which order what they brought is recorded. Knows no journal.
 
-use crate::authoring::table::Attempted;
+use crate::authoring::step_table::Attempted;
 use crate::authoring::{Cancelled, StoreFailure};
-use crate::blocked::Polls;
-use crate::leases::HeldLease;
-use crate::spans::AttemptSpans;
+use crate::runtime::leases::HeldLease;
+use crate::telemetry::blocked_threads::Polls;
+use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::StepContract;
 use saga_model::decide::{CRASH_LIMIT, Perform};
 use saga_model::exchange::DecodeError;

@@ -2,8 +2,8 @@
 //!
 //! Decides nothing, and knows no store: it gives what is to be appended, and hears what became of that.
 
-use crate::codec;
-use crate::seal::Seal;
+use crate::storage::encoding::Seal;
+use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
@@ -99,7 +99,7 @@ impl JournalBuffer {
             reviews: self
                 .entries
                 .iter()
-                .filter_map(|entry| codec::review_change(entry, run))
+                .filter_map(|entry| reviews::review_change(entry, run))
                 .chain(self.side_reviews.iter().cloned())
                 .collect(),
             then,

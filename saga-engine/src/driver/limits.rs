@@ -5,10 +5,10 @@
 
 use super::attempts::Brought;
 use super::{RunDriver, Stop};
-use crate::leases::HeldLease;
-use crate::limits::{ParkedTickets, RunTickets, Ticket};
-use crate::shared::Shared;
-use crate::wake::RunWaker;
+use crate::runtime::leases::HeldLease;
+use crate::runtime::limit_queue::{ParkedTickets, RunTickets, Ticket};
+use crate::runtime::run_waker::RunWaker;
+use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{LimitedCall, Perform};
 use saga_model::journal::Phase;

@@ -2,14 +2,14 @@
 
 use super::alone::KeyState;
 use super::attempts::Attempts;
-use super::body::BodyDriver;
+use super::body_driver::BodyDriver;
 use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};
-use crate::codec::{self, LoadError};
-use crate::leases::HeldLease;
-use crate::registry::Registered;
-use crate::shared::Shared;
+use crate::runtime::leases::HeldLease;
+use crate::runtime::registry::Registered;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
 use saga_model::decide::directive::Directive;
 use saga_model::journal::{Broken, Entry, Run};
 use saga_store::{LeaseAction, RunRow, StoredEntry, limits};

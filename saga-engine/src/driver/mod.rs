@@ -9,31 +9,32 @@
 mod after_undo;
 mod alone;
 mod attempts;
-mod body;
+mod body_driver;
+pub(crate) mod execution;
 mod inbox;
 mod journal_buffer;
 mod limits;
 mod load;
+mod non_blocking_reviews;
 mod perform;
 mod persist;
-mod readable;
-mod side_reviews;
 mod turns;
+mod validation;
 
 pub(super) use self::alone::sweep_keys;
 
 use self::alone::KeyState;
 use self::attempts::Attempts;
-use self::body::BodyDriver;
+use self::body_driver::BodyDriver;
 use self::inbox::Inbox;
 use self::journal_buffer::{JournalBuffer, asks, begins};
 use self::limits::Tickets;
-use super::codec::{self, LoadError};
-use super::leases::HeldLease;
-use super::registry::Registered;
-use super::shared::Shared;
-use super::suspects;
-use super::telemetry::count_reviews;
+use crate::runtime::crash_throttle;
+use crate::runtime::leases::HeldLease;
+use crate::runtime::registry::Registered;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
+use crate::telemetry::metrics::count_reviews;
 use saga_model::decide::{
     Blocker, JOURNAL_LIMIT, JOURNAL_NOTICE, JOURNAL_WARNING, Next, Permits, Situation, child_effects, next, to_perform,
 };
@@ -166,7 +167,7 @@ impl RunDriver {
     /// Writes what describes the run, where its start could not.
     fn record_notes(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
-            for entry in super::notes::missing(&self.run, self.registered.labels) {
+            for entry in crate::storage::metadata::missing(&self.run, self.registered.labels) {
                 self.write(shared, entry)?;
             }
         }
@@ -245,7 +246,7 @@ impl RunDriver {
         match self.decided(shared) {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
                 self.request_permits(shared, &[]);
-                return Ok(Some(Pause::Until(Some(shared.clock.now().plus(suspects::AGAIN)))));
+                return Ok(Some(Pause::Until(Some(shared.clock.now().plus(crash_throttle::AGAIN)))));
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
@@ -351,7 +352,8 @@ impl RunDriver {
             self.body.is_stuck(problem);
             return Ok(false);
         }
-        if let Some(note) = shared.seal.blobs().and_then(|_| super::notes::blobs_in(&self.run, &mut entry)) {
+        if let Some(note) = shared.seal.blobs().and_then(|_| crate::storage::metadata::blobs_in(&self.run, &mut entry))
+        {
             self.write(shared, note)?;
         }
         let asking = self.asking();
@@ -360,7 +362,13 @@ impl RunDriver {
         let effects = child_effects(&self.run, &entry).into_iter();
         let labels = |child: &_| shared.registry.get(child)?.labels;
         let relative = |effect| {
-            super::children::relative(self.registered.definition, &self.run.tenant, effect, labels, &shared.seal)
+            crate::storage::family::related_write(
+                self.registered.definition,
+                &self.run.tenant,
+                effect,
+                labels,
+                &shared.seal,
+            )
         };
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.tell(&entry);
@@ -389,7 +397,7 @@ impl RunDriver {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
             tracing::warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
-            super::aloud::waits_for(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
+            crate::telemetry::terminal::waits_for(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
         }
         if self.run.length == JOURNAL_NOTICE {
             tracing::warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
@@ -422,8 +430,8 @@ impl RunDriver {
 
     /// The span of one stay in memory. `key` is that of the run.
     pub(crate) fn span(&self, key: &str) -> tracing::Span {
-        let span = super::spans::of_run(&self.run, key);
-        super::trace::join(&span, self.run.trace.as_deref());
+        let span = crate::telemetry::spans::of_run(&self.run, key);
+        crate::telemetry::trace::join(&span, self.run.trace.as_deref());
         span
     }
 }

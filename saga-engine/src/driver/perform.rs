@@ -3,15 +3,14 @@
 //! Decides when an attempt may begin, which is when its start is durable and the lease holds, and what ends the wait for it.
 
 use super::attempts::{Began, Brought, StoreFailures, UnderWay};
+use super::execution::{key_of, perform};
 use super::{RunDriver, Stop};
-use crate::attempt::perform;
 use crate::authoring::step::Commit;
-use crate::authoring::table::{Attempted, Material, unrecordable};
+use crate::authoring::step_table::{Attempted, Material, unrecordable};
 use crate::authoring::{AttemptCx, Cancelled, Fence, Home, StoreFailure};
-use crate::key_of;
-use crate::seal::Seal;
-use crate::shared::Shared;
-use crate::spans::AttemptSpans;
+use crate::runtime::shared::Shared;
+use crate::storage::encoding::Seal;
+use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::{Outcome, Perform, outcome};

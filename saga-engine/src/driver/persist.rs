@@ -4,7 +4,7 @@
 
 use super::journal_buffer::{asks, begins};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
 use saga_model::decide::RunSummary;
 use saga_model::journal::{Entry, Reason};
 use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};

@@ -1,8 +1,8 @@
 //! The next turn of an endless saga. Decides that it runs the newest version that this worker has for its input.
 
 use super::RunDriver;
-use crate::children::{Known, beginning};
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
+use crate::storage::new_run::{Known, beginning};
 use saga_model::journal::Entry;
 use saga_model::payload::Payload;
 use saga_store::{Append, NewRun, Refused, StoreFuture, Written};

@@ -1,7 +1,7 @@
 //! Keeps the gauges of amounts up to date. Decides that this takes a small part of the store's time, however many runs are open.
 
-use crate::amounts::{Sums, total};
-use crate::shared::Shared;
+use crate::client::amounts::{Sums, total};
+use crate::runtime::shared::Shared;
 use saga_store::RunFilter;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,11 +1,11 @@
 //! Claims runs that are due, and takes them up.
 
 use super::{Worker, stay, within_a_lease};
-use crate::codec::LoadError;
 use crate::driver::RunDriver;
-use crate::leases::{HeldLease, LeaseGuard};
-use crate::shared::Shared;
-use crate::skipped::Clocks;
+use crate::runtime::leases::{HeldLease, LeaseGuard};
+use crate::runtime::paused_time::Clocks;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::LoadError;
 use saga_model::contract::duration::LONGEST;
 use saga_model::decide::CRASH_LIMIT;
 use saga_model::journal::Reason;

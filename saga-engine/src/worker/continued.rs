@@ -1,7 +1,8 @@
 //! Wakes the waiting runs of an earlier version after a deploy, if the version that continues them has another
 //! deadline or asks people. Such a run may otherwise never be loaded, and the new code would not reach it.
 
-use crate::{Client, ClientError};
+use crate::client::Client;
+use crate::client::error::ClientError;
 use saga_model::decide::State;
 use saga_model::decide::directive::Directive;
 use saga_store::{DefinitionRow, InboxPost, RunFilter, RunWalk};

@@ -1,9 +1,12 @@
 //! A worker: its loops, and the runs that it keeps in memory while they rest.
 
+pub(crate) mod alerts;
 mod amounts;
 mod claim;
 mod continued;
+mod counters;
 mod limits;
+pub(crate) mod notify;
 mod open_reviews;
 mod parked;
 mod renew;
@@ -14,6 +17,7 @@ mod sweep;
 pub(super) use amounts::amounts_loop;
 pub(super) use claim::claim_loop;
 pub(super) use continued::wake_continued;
+pub(super) use counters::register_metrics;
 pub(super) use limits::{limit_loop, release_shares};
 pub(super) use open_reviews::open_reviews_loop;
 #[cfg(feature = "simulate")]
@@ -22,8 +26,8 @@ pub(super) use renew::renew_loop;
 pub(super) use sweep::{clean_loop, sweep_loop};
 
 use self::parked::ParkedRuns;
-use super::driver::{Exit, RunDriver};
-use super::shared::Shared;
+use crate::driver::{Exit, RunDriver};
+use crate::runtime::shared::Shared;
 use saga_store::{StoreError, StoreFuture};
 use std::sync::Arc;
 use std::time::Duration;

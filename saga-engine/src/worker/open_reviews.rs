@@ -1,7 +1,7 @@
 //! Keeps the gauge of open reviews up to date. It also shows the reviews that programs without an exporter have opened,
 //! such as `saga reconcile`.
 
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_store::{Page, Store, StoreError, limits};
 use std::collections::HashMap;

@@ -1,8 +1,8 @@
 //! Renews the leases of this worker, and gives back those that it cannot use.
 
 use super::within_a_lease;
-use crate::codec::{self, LoadError};
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
 use saga_model::decide::RunSummary;
 use saga_model::journal::Reason;
 use saga_model::run::RunId;

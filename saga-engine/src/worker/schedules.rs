@@ -1,9 +1,9 @@
 //! Starts the runs of schedules that are due. Every worker that has the saga tries, and the store accepts one of them.
 
-use crate::children::{Known, beginning};
-use crate::error::ClientError;
-use crate::schedules::stored::{Loaded, replace, running_versions};
-use crate::shared::Shared;
+use crate::client::error::ClientError;
+use crate::client::schedules::stored::{Loaded, replace, running_versions};
+use crate::runtime::shared::Shared;
+use crate::storage::new_run::{Known, beginning};
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};

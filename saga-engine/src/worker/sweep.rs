@@ -1,7 +1,7 @@
 //! Opens reviews for runs whose saga no worker has, and removes the registers and blobs of runs that are gone.
 
 use crate::driver::sweep_keys;
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
 use saga_store::blobs::Blobs;
 use saga_store::limits;

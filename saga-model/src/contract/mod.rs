@@ -5,16 +5,16 @@
 
 mod class;
 pub mod duration;
+mod key_memory;
 mod limit;
-mod memory;
 pub mod outline;
-mod policy;
+mod retry;
 
 pub use class::{Class, Idempotency, Needs, OnUnknown, Reversibility, Verification};
+pub use key_memory::KeyMemory;
 pub use limit::Limit;
-pub use memory::KeyMemory;
 pub use outline::Names;
-pub use policy::Retry;
+pub use retry::Retry;
 
 use core::time::Duration;
 

@@ -3,10 +3,10 @@
 //! A body asks for one thing after the other, or, where branches go on side by side, for several. Each of these is decided for
 //! itself; what concerns the whole run, a stop or a review, waits until nothing is under way.
 
-use super::reports::{crash_loop, forgotten, last, told};
+use super::failures::{crash_loop, forgotten, last, told};
 use super::requests::{self, journal_limit};
-use super::settle::{exhausted, is_forgotten, resolve_doubt};
 use super::undo::undo;
+use super::unknown_outcome::{exhausted, is_forgotten, resolve_doubt};
 use super::{
     Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, permits, races, start, unwind, waits,
 };

@@ -2,7 +2,7 @@
 
 use super::directive::Directive;
 use super::rewind::{self, UndoRules};
-use super::{Command, Item, Next, Situation, answers, pauses, reported};
+use super::{Command, Item, Next, Situation, answers, effect_reports, pauses};
 use crate::exchange::StepErrorRecord;
 use crate::journal::{
     Action, By, Cause, Decision, End, Entry, PauseCause, Review, ReviewKind, Run, WaitKind, WaitName, WaitState,
@@ -53,7 +53,7 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
                 None => Entry::WentBack { call: CallNumber(calls), to, item, by, why },
             }
         }
-        Some(Directive::Report(report)) => return reported::take(at, item, report),
+        Some(Directive::Report(report)) => return effect_reports::take(at, item, report),
         Some(Directive::Continued { version }) => dismissed(format!("version {version} continues the run")),
         Some(Directive::Wake) => dismissed("is next in the queue for its key".to_owned()),
         Some(Directive::PermitGranted) => dismissed("is next in the queue at its limit".to_owned()),
@@ -120,7 +120,7 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
 /// its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match item.directive()? {
-        Directive::Report(report) => reported::take_before_abandoning(at, item.number, report),
+        Directive::Report(report) => effect_reports::take_before_abandoning(at, item.number, report),
         pause @ (Directive::Pause { .. } | Directive::PauseWithFamily { .. } | Directive::EndPauses { .. }) => {
             take_directive(at, item.number, Some(pause))
         }

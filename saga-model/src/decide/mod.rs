@@ -13,6 +13,8 @@ mod children;
 mod command;
 mod deadline;
 pub mod directive;
+pub mod effect_reports;
+mod failures;
 mod forward;
 mod inbox;
 mod outcome;
@@ -20,20 +22,22 @@ mod pauses;
 mod permits;
 mod preview;
 mod races;
-pub mod reported;
-mod reports;
 mod requests;
 pub mod rewind;
-mod settle;
 mod summary;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, clippy::panic)]
 mod tests;
 mod undo;
+mod unknown_outcome;
 mod unwind;
 mod waits;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod walk;
+
+// The former name, which saga-operator still uses.
+#[doc(hidden)]
+pub use effect_reports as reported;
 
 pub use actions::{actions_aside, legal_actions};
 pub use children::child_effects;
@@ -47,8 +51,8 @@ pub use permits::Permits;
 pub use preview::{Plan, Planned, preview};
 pub use requests::answered;
 pub use requests::fits_open;
-pub use settle::has_forgotten;
 pub use summary::{RunSummary, State};
+pub use unknown_outcome::has_forgotten;
 
 use crate::contract::StepContract;
 use crate::definition::Definition;
@@ -271,7 +275,8 @@ impl Situation<'_> {
             RunPhase::Unwinding(cause) => Some(report_of(cause)),
             _ => step.and_then(|step| step.first_unknown.as_deref().cloned()).filter(|first| *first != last),
         };
-        let forgotten = step.zip(contract).is_some_and(|(step, contract)| settle::is_forgotten(self, step, contract));
+        let forgotten =
+            step.zip(contract).is_some_and(|(step, contract)| unknown_outcome::is_forgotten(self, step, contract));
         Next::Write(vec![Entry::ReviewOpened {
             review: u32::try_from(self.run.reviews.len()).unwrap_or(u32::MAX - 1) + 1,
             call,

@@ -1,6 +1,6 @@
 //! The undo of one effect.
 
-use super::reports::{crash_loop, last, too_late};
+use super::failures::{crash_loop, last, too_late};
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, Needs, Reversibility, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};

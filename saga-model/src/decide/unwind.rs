@@ -1,8 +1,8 @@
 //! The unwind: effects are undone in reverse order of the journal, one at a time. Nothing goes forward here.
 
-use super::reports::told;
-use super::settle::resolve_doubt;
+use super::failures::told;
 use super::undo::undo;
+use super::unknown_outcome::resolve_doubt;
 use super::{Next, Situation, end_of};
 use crate::contract::{Class, Reversibility, StepContract};
 use crate::exchange::FailureReport;

@@ -4,9 +4,9 @@
 //! branch than before is found by a replay.
 
 use super::check::is_loop;
-use super::marks::{AGAIN, BLOCK, SINCE};
-use super::states::{Follow, States, nodes_where};
-use super::text::{Text, same_text, starts_with};
+use super::const_str::{Text, same_text, starts_with};
+use super::markers::{AGAIN, BLOCK, SINCE};
+use super::node_set::{Follow, States, nodes_where};
 use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 
 /// So many pairs of places are followed.

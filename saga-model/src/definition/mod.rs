@@ -5,20 +5,20 @@
 //! picture and the guard of running instances all read the same value.
 
 mod check;
+pub(crate) mod const_str;
 mod continues;
-mod draw;
 mod family;
 mod fingerprint;
 mod flow;
-mod marks;
+mod markers;
+mod mermaid;
+mod node_set;
 #[doc(hidden)]
 pub mod notes;
 #[doc(hidden)]
 pub mod outline;
 mod parts;
-mod states;
 mod stored;
-pub(crate) mod text;
 mod values;
 
 #[doc(hidden)]
@@ -29,13 +29,13 @@ pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub use flow::DEADLINE;
 pub use flow::{Fault, Flow};
-pub use marks::ANSWERS;
-pub use marks::SHOWS;
-pub use marks::SINCE;
+pub use markers::ANSWERS;
+pub use markers::SHOWS;
+pub use markers::SINCE;
+pub use node_set::LONGEST_BODY;
 pub use parts::Spliced;
 pub use parts::SplicedNotes;
 pub use parts::part_node;
-pub use states::LONGEST_BODY;
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
 pub use values::SignalNotes;
 pub use values::StepNotes;
@@ -206,7 +206,7 @@ impl Definition {
                 NodeKind::Step(step) => {
                     let mut redacted = step.redacted;
                     while let [name, others @ ..] = redacted {
-                        if text::is_among(name, names) {
+                        if const_str::is_among(name, names) {
                             return Some((step.name, *name));
                         }
                         redacted = others;
@@ -227,7 +227,9 @@ impl Definition {
     const fn has_mark(&self, mark: &str) -> bool {
         let mut node = 0;
         let count = self.nodes.len();
-        while node < count && !matches!(self.nodes[node].kind, NodeKind::Value(name) if text::same_text(name, mark)) {
+        while node < count
+            && !matches!(self.nodes[node].kind, NodeKind::Value(name) if const_str::same_text(name, mark))
+        {
             node += 1;
         }
         node < count
@@ -235,12 +237,12 @@ impl Definition {
 
     /// Whether its body can call `again`.
     pub const fn is_endless(&self) -> bool {
-        self.has_mark(marks::AGAIN)
+        self.has_mark(markers::AGAIN)
     }
 
     /// Whether its body can withdraw calls: those of a branch that loses a race, or of an `undo_on_error!` block.
     pub(crate) const fn has_races(&self) -> bool {
-        self.has_mark(marks::RACE) || self.has_mark(marks::BLOCK)
+        self.has_mark(markers::RACE) || self.has_mark(markers::BLOCK)
     }
 
     /// The name of the step or child that is called at a node; empty for any other node.
@@ -327,7 +329,7 @@ impl Definition {
     pub const fn waits_for(&self, signal: &str) -> bool {
         let mut node = 0;
         while node < self.nodes.len()
-            && !matches!(self.nodes[node].kind, NodeKind::Signal { name, .. } if text::same_text(name, signal))
+            && !matches!(self.nodes[node].kind, NodeKind::Signal { name, .. } if const_str::same_text(name, signal))
         {
             node += 1;
         }

@@ -13,7 +13,7 @@
 //! returns either), for a step its number and a `:`, for an undo its number and that of the step that it undoes, likewise, then how many transitions leave it. Transitions, in the order of the states they leave: the number
 //! of the state they lead to, then `.` always, `+` done, `-` refused, then `'` if they have words.
 
-use super::{Definition, Edge, Node, NodeKind, On, Returned, marks};
+use super::{Definition, Edge, Node, NodeKind, On, Returned, markers};
 use crate::contract::outline::split;
 use core::time::Duration;
 
@@ -98,10 +98,10 @@ pub const fn nodes<const N: usize>(
                 NodeKind::Branch(line)
             }
             b'f' => NodeKind::Fork,
-            b'a' => NodeKind::Value(marks::AGAIN),
-            b'r' => NodeKind::Value(marks::RACE),
-            b'k' => NodeKind::Value(marks::BLOCK),
-            b'z' => NodeKind::Value(marks::BLOCK_FAILED),
+            b'a' => NodeKind::Value(markers::AGAIN),
+            b'r' => NodeKind::Value(markers::RACE),
+            b'k' => NodeKind::Value(markers::BLOCK),
+            b'z' => NodeKind::Value(markers::BLOCK_FAILED),
             b'n' => NodeKind::BranchEnd,
             b'j' => NodeKind::Joined,
             b'o' => NodeKind::Return(Returned::Ok),

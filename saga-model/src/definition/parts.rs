@@ -2,8 +2,8 @@
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
+use super::node_set::{Follow, States, nodes_where};
 use super::notes::{Calls, Inputs, Note, noted};
-use super::states::{Follow, States, nodes_where};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
 

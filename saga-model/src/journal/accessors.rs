@@ -1,7 +1,7 @@
 //! Accessors and constructors of [`Entry`]. Matches over all variants belong here: other crates need a wildcard.
 
 use super::entry::Entry;
-use super::terms::PauseCause;
+use super::entry_fields::PauseCause;
 use crate::run::{CallNumber, RunId};
 
 impl Entry {

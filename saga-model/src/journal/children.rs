@@ -4,8 +4,8 @@
 //! nothing of how words travel.
 
 use super::entry::Entry;
+use super::entry_fields::{By, ChildReport, End, Parent};
 use super::state::{ChildState, Run, RunPhase, StepState, StepStatus};
-use super::terms::{By, ChildReport, End, Parent};
 use crate::contract::Class;
 use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::payload::Payload;

@@ -1,8 +1,8 @@
 //! Folds the decisions of reviews, and checks that a review offers only decisions that the fold could follow.
 
+use super::entry_fields::Phase;
 use super::review::{Action, Decision, ReviewKind};
 use super::state::{Attempts, RetryCause, Run, StepStatus};
-use super::terms::Phase;
 use crate::run::CallNumber;
 
 impl Run {

@@ -4,10 +4,10 @@
 //! ever stored (MailFathom#1989).
 
 use super::amount::Amount;
+use super::entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::micros;
 use super::review::{Action, Decision, Discrepancy, Reason};
-use super::terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};

@@ -1,14 +1,14 @@
 //! Folds entries into the state of a run. Accepts exactly what the engine can write; everything else is told apart and
 //! named, never guessed over.
 
-use super::broken::Broken;
 use super::entry::Entry;
+use super::entry_fields::{By, End, Look, PauseCause, Phase};
+use super::error::Broken;
 use super::review::{Action, Review};
 use super::state::{
     Attempts, CallState, ChildState, Index, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
     ValueState,
 };
-use super::terms::{By, End, Look, PauseCause, Phase};
 use crate::contract::Class;
 use crate::exchange::FailureReport;
 use crate::payload::Payload;

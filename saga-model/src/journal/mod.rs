@@ -5,34 +5,35 @@
 
 mod accessors;
 mod amount;
-mod broken;
+mod call_amounts;
 mod children;
 mod decisions;
 pub mod describe;
+mod effect_reports;
 mod entry;
+mod entry_fields;
+mod error;
 mod fold;
 mod inherited;
 mod label;
 pub(crate) mod micros;
 mod pauses;
 mod payloads;
-mod queued;
-mod reports;
+mod queued_steps;
 mod review;
 mod rewind;
 pub mod side;
 mod starts;
 mod state;
-mod terms;
-mod told;
+mod state_and_answers;
 mod trace;
 mod undos;
 mod waits;
-mod worth;
 
 pub use amount::Amount;
-pub use broken::Broken;
 pub use entry::Entry;
+pub use entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind, WaitName};
+pub use error::Broken;
 pub(crate) use fold::lost;
 pub use label::LabelValue;
 pub use review::{Action, Decision, Discrepancy, QUARANTINE_REVIEW, Reason, Review, ReviewKind, Settlement};
@@ -40,5 +41,4 @@ pub use state::{
     Attempts, CallState, ChildState, RetryCause, RulesVersion, Run, RunPhase, StepState, StepStatus, ValueKind,
     ValueState, WaitState,
 };
-pub use terms::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind, WaitName};
 pub use trace::TraceContext;

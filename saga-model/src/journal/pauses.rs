@@ -3,8 +3,8 @@
 //! Each pause is identified by its [`PauseCause`] in every run of a family. A run remembers the pauses that have ended,
 //! so it does not matter how often, or in which order, it hears of the start and the end of one.
 
+use super::entry_fields::PauseCause;
 use super::state::{Pause, Run};
-use super::terms::PauseCause;
 use crate::run::Timestamp;
 
 impl Run {

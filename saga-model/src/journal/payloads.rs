@@ -3,8 +3,8 @@
 //! Without a wildcard: a new kind of entry has to say it too.
 
 use super::entry::Entry;
+use super::entry_fields::{Cause, ChildReport, End};
 use super::review::Decision;
-use super::terms::{Cause, ChildReport, End};
 use crate::exchange::StepErrorRecord;
 use crate::payload::Payload;
 

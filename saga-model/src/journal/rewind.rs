@@ -3,8 +3,8 @@
 //! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
 //! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::undo_on_a_copy`].
 
+use super::entry_fields::By;
 use super::state::{CallState, Run, RunPhase, ValueKind};
-use super::terms::By;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use std::ops::Range;

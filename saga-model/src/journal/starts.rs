@@ -1,7 +1,7 @@
 //! Folds the entries about when a body begins, and about the runs that follow a run.
 
+use super::entry_fields::{Delay, End};
 use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
-use super::terms::{Delay, End};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 

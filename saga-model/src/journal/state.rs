@@ -1,9 +1,9 @@
 //! The state of a run, as its journal gives it.
 
 use super::amount::Amount;
+use super::entry_fields::{By, Cause, End, Parent, PauseCause, Phase, WaitKind};
 use super::label::LabelValue;
 use super::review::Review;
-use super::terms::{By, Cause, End, Parent, PauseCause, Phase, WaitKind};
 use super::trace::TraceContext;
 use crate::definition::Fingerprint;
 use crate::exchange::{FailureReport, StepErrorRecord};
@@ -333,7 +333,7 @@ pub struct Attempts {
     /// The last failure, with the step's own error. Most attempts have none: it takes no room then.
     pub last: Option<Box<(FailureReport, Option<Payload>)>>,
     /// The last answer of a check.
-    pub look: Option<super::terms::Look>,
+    pub look: Option<super::entry_fields::Look>,
     /// Why another attempt is due whatever the policy says.
     pub urge: RetryCause,
 }

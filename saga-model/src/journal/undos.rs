@@ -1,7 +1,7 @@
 //! Undos that are no part of an unwind: those that a body asks for, those of branches that have lost a race, and what an undone step had consumed.
 
+use super::entry_fields::By;
 use super::state::{CallState, Run, RunPhase, StepState, ValueKind, ValueState};
-use super::terms::By;
 use crate::payload::Payload;
 use crate::run::CallNumber;
 

@@ -1,7 +1,7 @@
 //! Folds the beginning and the end of a wait.
 
+use super::entry_fields::WaitKind;
 use super::state::{CallState, Run, RunPhase, WaitState};
-use super::terms::WaitKind;
 use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 

@@ -3,12 +3,12 @@
 //! Decides whether a person's text can be such a value, and what to type instead. It refuses no value that the type would read: what cannot be
 //! told of a type is [`JsonShape::Any`].
 
-mod explore;
 pub mod form;
+mod inference;
+mod probe;
+mod strict;
 #[cfg(test)]
 mod tests;
-mod typed;
-mod watch;
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -83,7 +83,7 @@ impl JsonShape {
     /// The shape of the JSON that a type reads.
     pub(crate) fn of<T: DeserializeOwned>() -> JsonShape {
         // A type may panic while it is read; then nothing is known of it.
-        std::panic::catch_unwind(|| explore::explore(&watch::watch::<T>)).unwrap_or_default()
+        std::panic::catch_unwind(|| inference::explore(&probe::watch::<T>)).unwrap_or_default()
     }
 
     /// An object with all of these fields.

@@ -3,7 +3,7 @@
 
 use crate::runs::{Runs, Stored};
 use crate::stage::Stage;
-use saga_engine::codec;
+use saga_engine::storage::codec;
 use saga_model::decide::{Command, State};
 use saga_model::definition::{ANSWERS, NodeKind};
 use saga_model::journal::Entry;

@@ -10,8 +10,8 @@
 //! needed, and anybody may remove the registers of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
-use crate::shared::Shared;
-use crate::wake::RunWaker;
+use crate::runtime::run_waker::RunWaker;
+use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{RegisterStore, StoreError, limits};

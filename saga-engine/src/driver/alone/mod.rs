@@ -12,9 +12,10 @@ pub(crate) use self::scan::sweep_keys;
 use self::holders::{Hold, Member};
 use self::key::{Acquired, Applicant, Key};
 use super::{RunDriver, Stop};
-use crate::shared::Shared;
-use crate::wake::RunWaker;
-use crate::{children, codec};
+use crate::runtime::run_waker::RunWaker;
+use crate::runtime::shared::Shared;
+use crate::storage::codec;
+use crate::storage::family;
 use saga_model::decide::{State, child_effects};
 use saga_model::journal::{Entry, Reason};
 use saga_model::run::{RunId, Timestamp};
@@ -122,7 +123,7 @@ impl RunDriver {
         });
         let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
         for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
-            let recall = children::relative(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
+            let recall = family::related_write(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
             if let Ok(RelatedWrite::Tell(post)) = recall {
                 let once = Some(format!("typed_sagas::recall {branch}"));
                 RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;

@@ -8,8 +8,8 @@
 use super::holders::{Hold, Holders, Member};
 use super::key::{Applicant, Key, PREFIX, waiting_member};
 use crate::authoring::{Alone, InputReader};
-use crate::codec::{self, LoadError};
-use crate::shared::Shared;
+use crate::runtime::shared::Shared;
+use crate::storage::codec::{self, LoadError};
 use saga_model::decide::State;
 use saga_model::exchange::unpanicked;
 use saga_model::journal::{Entry, Run};

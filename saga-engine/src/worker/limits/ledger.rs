@@ -1,7 +1,7 @@
 //! Who has how much of a limit, as its register says. Decides who gets what is free: undos first, and among the workers each in turn. Knows no store and
 //! no clock.
 
-use crate::limits::Usage;
+use crate::runtime::limit_queue::Usage;
 use saga_model::contract::Limit;
 use saga_model::run::Timestamp;
 use serde::{Deserialize, Serialize};

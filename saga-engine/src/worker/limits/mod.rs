@@ -7,8 +7,8 @@
 mod ledger;
 
 use self::ledger::{Ledger, REPEAT};
-use crate::limits::{Queue, Usage};
-use crate::shared::Shared;
+use crate::runtime::limit_queue::{Queue, Usage};
+use crate::runtime::shared::Shared;
 use saga_model::run::Timestamp;
 use saga_store::{RegisterStore, StoreError};
 use std::sync::Arc;

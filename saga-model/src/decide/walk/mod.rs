@@ -13,11 +13,11 @@
 
 mod body;
 mod children;
-mod sound;
+mod invariants;
 mod world;
 
-pub use sound::ask;
-pub use sound::consistent;
+pub use invariants::ask;
+pub use invariants::consistent;
 pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;

@@ -5,10 +5,10 @@
 //! each element of any other array when it stores a constant.
 
 use crate::contract::StepName;
-use crate::definition::marks::{BLOCK, BLOCK_FAILED, RACE};
+use crate::definition::const_str::same_text;
+use crate::definition::markers::{BLOCK, BLOCK_FAILED, RACE};
+use crate::definition::node_set::{Follow, States};
 use crate::definition::notes::Note;
-use crate::definition::states::{Follow, States};
-use crate::definition::text::same_text;
 use crate::definition::{Definition, LONGEST_BODY, NodeKind};
 
 const NONE: u16 = u16::MAX;

@@ -5,9 +5,9 @@ use super::Checked;
 use super::required::{Cause, Missing};
 use super::rules::Violation;
 use crate::contract::StepName;
+use crate::definition::const_str::{Text, same_text};
+use crate::definition::node_set::{Follow, States};
 use crate::definition::notes::{Note, noted};
-use crate::definition::states::{Follow, States};
-use crate::definition::text::{Text, same_text};
 use crate::definition::{Lasting, NodeKind};
 
 impl Checked {

@@ -17,11 +17,11 @@ pub(super) use required::is_loop;
 pub(super) use rules::{Analysis, Violation};
 pub use warnings::PartSummary;
 
-use super::marks::AGAIN;
+use super::const_str::{Text, same_text};
+use super::markers::AGAIN;
+use super::node_set::{States, nodes_where};
 use super::notes::Note;
 use super::parts::Offsets;
-use super::states::{States, nodes_where};
-use super::text::{Text, same_text};
 use super::{Definition, NodeKind};
 use crate::contract::StepName;
 use open::Search;

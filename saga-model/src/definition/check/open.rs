@@ -6,9 +6,9 @@
 
 use super::layout::Layout;
 use super::required::failed_block;
-use crate::definition::marks::AGAIN;
+use crate::definition::markers::AGAIN;
+use crate::definition::node_set::{Follow, States};
 use crate::definition::notes::{Calls, Note};
-use crate::definition::states::{Follow, States};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
 /// The calls that may have an effect at one place.

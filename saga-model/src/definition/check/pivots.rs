@@ -4,7 +4,7 @@
 //! multidatabase systems", ICDCS 1992. Among branches, whichever irreversible call comes first is the pivot.
 
 use super::layout::Layout;
-use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
 /// The node is not reached.

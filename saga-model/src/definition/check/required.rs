@@ -3,8 +3,8 @@
 use super::layout::Layout;
 use super::pivots::Pivots;
 use crate::contract::StepName;
-use crate::definition::states::{Follow, States, nodes_where};
-use crate::definition::text::{same_text, starts_with};
+use crate::definition::const_str::{same_text, starts_with};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 
 /// For each node, the steps that some path to it has not completed. A step is the node of its first call.

@@ -3,9 +3,9 @@
 use super::layout::Layout;
 use super::pivots::Pivots;
 use super::required::Missing;
-use crate::definition::marks::{ANSWERS, SHOWS};
+use crate::definition::markers::{ANSWERS, SHOWS};
+use crate::definition::node_set::{Follow, States};
 use crate::definition::notes::Note;
-use crate::definition::states::{Follow, States};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, Returned};
 
 /// A broken rule. A node has at most one: the first that applies.

@@ -2,7 +2,7 @@
 
 use crate::definition::check::Checked;
 use crate::definition::check::open::{Compound, Search};
-use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {

@@ -7,8 +7,8 @@ use super::latest;
 use crate::contract::Reversibility;
 use crate::definition::check::Checked;
 use crate::definition::check::open::Search;
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::notes::{Note, noted};
-use crate::definition::states::{Follow, States, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {

@@ -11,7 +11,7 @@ mod waits;
 pub use summary::PartSummary;
 
 use crate::definition::check::Checked;
-use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, States, nodes_where};
 
 impl Checked {
     /// Whether there is no error. Nothing is reported on top of one.

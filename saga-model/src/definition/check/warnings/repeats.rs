@@ -4,8 +4,8 @@ use super::latest;
 use crate::definition::check::Checked;
 use crate::definition::check::open::Search;
 use crate::definition::check::required::is_loop;
-use crate::definition::marks::AGAIN;
-use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::markers::AGAIN;
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {

@@ -4,10 +4,10 @@ use super::latest;
 use crate::definition::check::Checked;
 use crate::definition::check::open::Search;
 use crate::definition::check::required::is_loop;
-use crate::definition::marks::{AGAIN, SINCE};
+use crate::definition::const_str::same_text;
+use crate::definition::markers::{AGAIN, SINCE};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::notes::{Inputs, Note};
-use crate::definition::states::{Follow, States, nodes_where};
-use crate::definition::text::same_text;
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {

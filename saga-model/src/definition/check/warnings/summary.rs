@@ -1,7 +1,7 @@
 //! What the warnings about the call of a step ask of a part.
 
 use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
-use crate::definition::states::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::{Definition, NodeKind, Returned};
 
 /// What the warnings about the call of a step ask of a part instead. Used by generated code.

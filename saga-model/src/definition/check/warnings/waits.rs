@@ -2,10 +2,10 @@
 
 use crate::definition::NodeKind;
 use crate::definition::check::Checked;
-use crate::definition::marks::{AGAIN, ANSWERS};
+use crate::definition::const_str::same_text;
+use crate::definition::markers::{AGAIN, ANSWERS};
+use crate::definition::node_set::{Follow, States, nodes_where};
 use crate::definition::notes::{Note, noted};
-use crate::definition::states::{Follow, States, nodes_where};
-use crate::definition::text::same_text;
 
 impl Checked {
     /// Whether a branch of the `join!` at `index` never returns `Ok`, although calls follow the `join!`.

@@ -1,0 +1,76 @@
+//! What a body tells others while it runs: a state that they read, and answers to their requests. Both are entries of its journal.
+
+use super::saga_type::SagaType;
+use super::signals::Signal;
+use super::waits::{SignalWait, Wait, ask, cannot_ask, nothing, reads, received};
+use saga_model::exchange::{EncodeError, Reads, RequestKind, Saga};
+use saga_model::journaled::Journaled;
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+use std::marker::PhantomData;
+
+/// A signal that gets an answer. Derive it with the signal: `#[signal(answer = Quote)]`.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` does not say what it is answered with",
+    label = "add `#[signal(answer = YourAnswer)]` to it"
+)]
+pub trait Request: Signal {
+    /// The type of the answer.
+    type Answer: Journaled + Send + 'static;
+}
+
+/// A saga that answers requests of type `M`. Implemented by `#[saga]` for every `request::<M>(cx)` in the body.
+#[diagnostic::on_unimplemented(
+    message = "the saga `{Self}` never answers `{M}`",
+    label = "asked of a saga that has no `request::<{M}>(cx)`"
+)]
+pub trait Answers<M>: SagaType {}
+
+/// A request that may be made of saga `S`. Implemented wherever [`Answers`] is.
+pub trait AskedOf<S>: Request {}
+
+impl<S: Answers<M>, M: Request> AskedOf<S> for M {}
+
+/// A saga that shows a state. Implemented by `#[saga]` where the body calls [`show_state`](crate::authoring::show_state()).
+#[diagnostic::on_unimplemented(
+    message = "the saga `{Self}` never shows a state",
+    label = "its body has no `show_state::<YourState>(cx, ..)`"
+)]
+pub trait Shows<State>: SagaType {}
+
+/// The right, and the duty, to answer one request: pass it to [`answer_request`](crate::authoring::answer_request()).
+#[must_use = "somebody waits for the answer: pass this to `answer_request`"]
+#[derive(Debug)]
+pub struct Reply<M> {
+    request: CallNumber,
+    of: PhantomData<fn() -> M>,
+}
+
+/// Shows a value to others, in place of the one before: `show_state::<Progress>(cx, Progress::Paid).await`.
+///
+/// It is stored with the run's next commit, which comes before the next step or wait. [`Handle::shown_state`](crate::Handle::shown_state) reads it from the
+/// store, without a worker. A saga shows one type.
+pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
+    match Payload::proven(&state) {
+        Ok(state) => ask(saga, RequestKind::Show { state }, nothing),
+        Err(source) => cannot_ask(saga, "show_state", EncodeError::Whole(source)),
+    }
+}
+
+/// Waits for a request, as [`signal`](crate::authoring::signal()) does for a signal, and gives it together with its [`Reply`].
+///
+/// The compiler refuses a path on which the body goes on or ends without an answer.
+pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
+    let read = |request, payload| {
+        Ok(received::<M>(request, payload)?.map(|message| (message, Reply { request, of: PhantomData })))
+    };
+    SignalWait { saga, name: M::NAME, matching: None, read, reads: Reads(reads::<M>) }
+}
+
+/// Answers a request. Whoever asked gets the answer when the run's next commit has stored it.
+pub fn answer_request<M: Request>(saga: &mut Saga, reply: Reply<M>, answer: M::Answer) -> Wait<'_, ()> {
+    match Payload::proven(&answer) {
+        Ok(answer) => ask(saga, RequestKind::Reply { to: reply.request, answer }, nothing),
+        Err(source) => cannot_ask(saga, "answer_request", EncodeError::Whole(source)),
+    }
+}

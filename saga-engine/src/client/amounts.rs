@@ -1,0 +1,90 @@
+//! How much runs hold, have in doubt, or have left behind. Decides which effect counts as which. The sums come from the journals, so they cannot
+//! disagree with them.
+
+use crate::storage::codec;
+use crate::storage::encoding::Seal;
+use saga_model::decide::State;
+use saga_model::journal::{Amount, End, Run, StepStatus};
+use saga_store::{RunFilter, RunWalk, Store, StoreError};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// Sums in one currency, in its smallest unit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Sums {
+    /// Confirmed effects of open runs that are neither undone nor consumed.
+    pub held: u64,
+    /// Effects of open runs whose outcome is unknown.
+    pub in_doubt: u64,
+    /// Effects, certain or possible, of abandoned runs.
+    pub left_behind: u64,
+}
+
+/// What the effects of some runs are worth, by currency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[serde(transparent)]
+pub struct Amounts(BTreeMap<String, Sums>);
+
+impl Amounts {
+    /// The sums of each currency that has any.
+    pub fn by_currency(&self) -> impl Iterator<Item = (&str, Sums)> {
+        self.0.iter().map(|(currency, sums)| (currency.as_str(), *sums))
+    }
+
+    /// Whether nothing is held, in doubt or left behind.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    #[doc(hidden)]
+    pub fn add(&mut self, run: &Run) {
+        for (call, step) in run.steps().filter(|(_, step)| step.may_have_an_effect()) {
+            let Some(Amount { units, currency, .. }) = run.amount(call) else { continue };
+            let sum: fn(&mut Sums) -> &mut u64 = match (run.ended(), &step.status) {
+                (Some(End::Abandoned { .. }), _) => |sums| &mut sums.left_behind,
+                (None, StepStatus::Done { .. }) => |sums| &mut sums.held,
+                (None, _) if step.doubt.is_some() => |sums| &mut sums.in_doubt,
+                _ => continue,
+            };
+            let sum = sum(self.0.entry(currency.clone()).or_default());
+            *sum = sum.saturating_add(*units);
+        }
+    }
+}
+
+/// `12.50 EUR held, 3.00 EUR in doubt`; empty if there is nothing.
+impl fmt::Display for Amounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let parts = self.by_currency().flat_map(|(currency, sums)| {
+            let named = [(sums.held, "held"), (sums.in_doubt, "in doubt"), (sums.left_behind, "left behind")];
+            named
+                .into_iter()
+                .filter(|(units, _)| *units > 0)
+                .map(move |(units, what)| format!("{} {what}", Amount::new(units, currency)))
+        });
+        f.write_str(&parts.collect::<Vec<String>>().join(", "))
+    }
+}
+
+/// The amounts of the runs of a list. It reads the journal of each that is open or abandoned.
+pub async fn total(store: &dyn Store, seal: &Seal, filter: &RunFilter) -> Result<Amounts, StoreError> {
+    let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
+    let wanted = all.filter(|state| filter.states.is_empty() || filter.states.contains(state));
+    // Apart, so that each list can use its index.
+    let (abandoned, open): (Vec<State>, Vec<State>) = wanted
+        .filter(|state| !state.is_terminal() || *state == State::Abandoned)
+        .partition(|state| state.is_terminal());
+    for states in [open, abandoned].into_iter().filter(|states| !states.is_empty()) {
+        let mut walk = RunWalk::new(RunFilter { states, ..filter.clone() });
+        while let rows = walk.next(store).await?
+            && !rows.is_empty()
+        {
+            for rows in rows.chunks(codec::TOGETHER) {
+                codec::load_many(store, seal, rows).await?.iter().flatten().for_each(|run| total.add(run));
+            }
+        }
+    }
+    Ok(total)
+}

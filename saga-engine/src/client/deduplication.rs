@@ -1,0 +1,44 @@
+//! Tells a duplicate from a different message under the same deduplication ID.
+//!
+//! The client compares, because a store cannot: a codec may encode one value in many ways.
+
+use super::error::ClientError;
+use crate::authoring::Signal;
+use crate::storage::codec;
+use crate::storage::encoding::Seal;
+use saga_model::decide::Command;
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
+use saga_store::{InboxItem, Refused};
+
+/// A signal or a request, before a codec has encoded it.
+pub(crate) struct Message {
+    pub(crate) name: &'static str,
+    pub(crate) payload: Payload,
+    /// Writes a stored message as this program would: another sender may have left out a field with a default.
+    normalize: fn(&Payload) -> Option<Payload>,
+}
+
+impl Message {
+    pub(crate) fn of<M: Signal>(message: &M) -> Result<Message, ClientError> {
+        let normalize = |stored: &Payload| Payload::of(&stored.read::<M>().ok()?).ok();
+        Ok(Message { name: M::NAME, payload: Payload::proven(message)?, normalize })
+    }
+
+    #[cfg(feature = "simulate")]
+    pub(crate) fn untyped(name: &'static str, payload: Payload) -> Message {
+        Message { name, payload, normalize: |_| None }
+    }
+
+    /// Fails unless `stored`, the item that has the ID `once`, is this message.
+    pub(crate) fn check(&self, run: RunId, once: &str, stored: &InboxItem, seal: &Seal) -> Result<(), ClientError> {
+        let is_same = |theirs: &Payload| {
+            theirs.same_value(&self.payload)
+                || (self.normalize)(theirs).is_some_and(|theirs| theirs.same_value(&self.payload))
+        };
+        match codec::item(stored, seal)?.command {
+            Command::Signal { name, payload } if name == self.name && is_same(&payload) => Ok(()),
+            _ => Err(Refused::DeduplicationIdTaken { id: once.to_owned(), run }.into()),
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Posts directives to a run, and reads what those that wait in its inbox will do.
+
+use super::Client;
+use super::error::ClientError;
+use crate::storage::codec;
+use saga_model::decide::State;
+use saga_model::decide::directive::Directive;
+use saga_model::journal::{Entry, PauseCause};
+use saga_model::run::RunId;
+use saga_store::{InboxPost, RunRow, limits};
+
+impl Client {
+    /// Returns the inbox post that delivers a directive to `run`.
+    #[doc(hidden)]
+    pub fn directive_item(&self, run: RunId, directive: &Directive, by: &str) -> Result<InboxPost, ClientError> {
+        Ok(codec::directive_post(run, directive, by, &self.seal)?)
+    }
+
+    /// The directives in a run's inbox, with their numbers.
+    async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
+        let (mut directives, mut after) = (Vec::new(), 0);
+        loop {
+            let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
+            let items = page.iter().filter_map(|stored| codec::item(stored, &self.seal).ok());
+            directives.extend(items.filter_map(|item| Some((item.number, item.directive()?))));
+            match page.last() {
+                Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.number,
+                _ => return Ok(directives),
+            }
+        }
+    }
+
+    /// The causes of all pauses in a run's inbox, also of those that a later item ends.
+    pub(crate) async fn requested_pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
+        let cause = |(item, directive)| match directive {
+            Directive::Pause { .. } => Some(PauseCause::Operator { run: id, item }),
+            Directive::PauseWithFamily { cause, .. } => Some(cause),
+            _ => None,
+        };
+        Ok(self.directives(id).await?.into_iter().filter_map(cause).collect())
+    }
+
+    /// The causes of the pauses that a run has, or will have when its worker has read its inbox.
+    #[doc(hidden)]
+    pub async fn pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
+        // The inbox first: an item that a worker takes in between is then seen twice, and not missed.
+        let pending = self.directives(id).await?;
+        let run = self.inspect(id).await?;
+        let mut active: Vec<PauseCause> = run.active_pauses().map(|pause| pause.cause).collect();
+        let mut known: Vec<PauseCause> = run.pauses().iter().map(|pause| pause.cause).collect();
+        let is_pending = |item: &u64| run.ended().is_none() && !run.inbox_taken.contains(item);
+        for (item, directive) in pending.into_iter().filter(|(item, _)| is_pending(item)) {
+            match directive {
+                Directive::Pause { .. } => active.push(PauseCause::Operator { run: id, item }),
+                Directive::PauseWithFamily { cause, .. } if !known.contains(&cause) => {
+                    known.push(cause);
+                    active.push(cause);
+                }
+                Directive::Resume { .. } => active.retain(|cause| !cause.is_request_for(id)),
+                Directive::EndPauses { causes, .. } => {
+                    active.retain(|cause| !causes.contains(cause));
+                    known.extend(causes);
+                }
+                Directive::CancelPaused { .. } => active.clear(),
+                _ => {}
+            }
+        }
+        Ok(active)
+    }
+
+    /// Whether the run has received this item of its inbox, and a rewind that waits there will take that back.
+    pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
+        let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
+        let rewinds = later.iter().filter_map(|stored| match codec::item(stored, &self.seal).ok()?.directive()? {
+            Directive::GoBack { to, .. } => Some(to),
+            _ => None,
+        });
+        let Some(to) = rewinds.min() else { return Ok(false) };
+        let rows = Vec::from_iter(self.store.run(run).await?);
+        let journal = codec::journals(&*self.store, &rows).await?.pop().unwrap_or_default();
+        let mut later_entries = journal.iter().filter(|stored| stored.call >= Some(to));
+        let seal = self.seal.clone().lenient();
+        Ok(later_entries.any(
+            |stored| matches!(codec::decode(stored, &seal), Ok(Entry::SignalReceived { signal, .. }) if signal == item),
+        ))
+    }
+
+    /// If the run is unwinding and paused, returns the item with which a cancel ends the pause.
+    #[doc(hidden)]
+    pub async fn cancel_of_a_paused_unwind(
+        &self,
+        row: &RunRow,
+        by: &str,
+        reason: &str,
+    ) -> Result<Option<InboxPost>, ClientError> {
+        // A run in review may be unwinding too: only its journal tells. One that cannot be read is not paused.
+        let is_paused_unwind = async {
+            let is_unwinding = match row.state {
+                State::Review => self.inspect(row.run).await?.cause.is_some(),
+                state => state == State::Unwinding,
+            };
+            Ok(is_unwinding && !self.pauses(row.run).await?.is_empty())
+        };
+        match is_paused_unwind.await {
+            Ok(true) => {
+                let cancel = Directive::CancelPaused { by: by.to_owned(), reason: reason.to_owned() };
+                let item = self.directive_item(row.run, &cancel, by)?;
+                Ok(Some(InboxPost { note: reason.to_owned(), ..item }))
+            }
+            Err(error @ ClientError::Store(_)) => Err(error),
+            _ => Ok(None),
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! Starts, signals and cancels in a transaction of the caller's.
+//!
+//! Decides that nobody can wait for a run through a value from an open transaction: no worker sees the run before the commit.
+
+pub mod request;
+
+use self::request::{Asked, Item, JoinsTransactions, KnownRun, Request};
+use super::Client;
+use super::deduplication::Message;
+use super::error::ClientError;
+use super::handle::{FindRun, Handle, RunOutcome};
+use super::repeated_start::Wanted;
+use super::start::{StartRun, UntypedStart};
+use super::untyped_handle::{CancelAnswer, Origin, UntypedHandle};
+use crate::authoring::{SagaType, SentTo, Signal};
+use crate::runtime::registry::definition_of;
+use crate::storage::new_run::Beginning;
+use saga_model::run::{RunId, Timestamp};
+use saga_store::InboxPost;
+use std::fmt;
+
+/// The result of a request in a transaction of the store `D`: a `Result` for SQLite, a future of one for PostgreSQL.
+pub type Answer<'a, D, T> = <D as JoinsTransactions>::Answer<'a, Result<T, ClientError>>;
+
+impl<S: SagaType> StartRun<S> {
+    /// Starts the run in your own transaction: your rows and the run are committed together, or not at all.
+    ///
+    /// `store` is the store of this client. With a `PgStore`, pass `&mut tx` of sqlx and await the answer. With a `SqliteStore`, pass `&tx` of
+    /// rusqlite; the call blocks, as rusqlite does.
+    ///
+    /// # Errors
+    /// As a start that you await. After [`ClientError::Refused`] the transaction can go on.
+    pub fn inside<'a, D: JoinsTransactions>(
+        self,
+        store: &D,
+        tx: D::Connection<'a>,
+    ) -> Answer<'a, D, Uncommitted<S, D>> {
+        let StartRun { client, start, options } = self;
+        let delay = options.delay;
+        let asked = UntypedStart::of(start).prepare(options, &client.seal, Timestamp(0)).map(
+            |Beginning { new, run, .. }| {
+                let (seal, wanted) = (client.seal.clone(), Wanted { inputs: run.inputs, delay });
+                let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
+                Asked::Start { new: Box::new(new), wanted, seal, then }
+            },
+        );
+        store.perform_inside(tx, Request(asked))
+    }
+}
+
+impl<S: SagaType> FindRun<'_, S> {
+    /// Searches in your own transaction, to signal or cancel the run there; see [`StartRun::inside`].
+    ///
+    /// # Errors
+    /// When the run belongs to another saga, or the database fails.
+    pub fn inside<'a, D: JoinsTransactions>(
+        self,
+        store: &D,
+        tx: D::Connection<'a>,
+    ) -> Answer<'a, D, Option<Uncommitted<S, D>>> {
+        let found = Uncommitted::finder(self.client.clone(), store, self.tenant, self.key);
+        let then = Box::new(move |known: Option<(KnownRun, Origin)>| known.map(found).transpose());
+        store.perform_inside(
+            tx,
+            Request(Ok(Asked::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then })),
+        )
+    }
+}
+
+/// A run of the saga `S`, as your open transaction in the store `D` sees it. Workers see your changes to it when you commit.
+pub struct Uncommitted<S, D> {
+    handle: Handle<S>,
+    store: D,
+}
+
+impl<S, D> fmt::Debug for Uncommitted<S, D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Uncommitted({})", self.handle.untyped.run)
+    }
+}
+
+impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
+    fn finder(
+        client: Client,
+        store: &D,
+        tenant: &str,
+        key: &str,
+    ) -> impl FnOnce((KnownRun, Origin)) -> Result<Self, ClientError> + use<S, D> {
+        let (store, tenant, key) = (store.clone(), tenant.to_owned(), key.to_owned());
+        move |((run, definition), origin)| {
+            let found = client.handle_of(definition_of::<S>(), run, definition, tenant, key)?;
+            Ok(Uncommitted { handle: Handle::new(UntypedHandle { origin, ..found }), store })
+        }
+    }
+
+    /// The ID of the run, for example to store it in your own row.
+    pub fn run(&self) -> RunId {
+        self.handle.untyped.run
+    }
+
+    /// Whether this start created the run. `false` if the run was there already under its key.
+    pub fn is_new(&self) -> bool {
+        self.handle.is_new()
+    }
+
+    /// See [`Handle::was_cancelled`].
+    pub fn was_cancelled(&self) -> bool {
+        self.handle.was_cancelled()
+    }
+
+    /// Sends a signal in the transaction.
+    ///
+    /// # Errors
+    /// As [`Handle::send`].
+    pub fn send<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, message: M) -> Answer<'a, D, ()> {
+        self.store.perform_inside(tx, Request(self.signal(&message, None)))
+    }
+
+    /// Sends a signal in the transaction, unless it was sent before under the deduplication ID `once`.
+    ///
+    /// # Errors
+    /// As [`Handle::send_once`].
+    pub fn send_once<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, once: &str, message: M) -> Answer<'a, D, ()> {
+        self.store.perform_inside(tx, Request(self.signal(&message, Some(once.to_owned()))))
+    }
+
+    /// Cancels the run in the transaction. If the answer is [`CancelAnswer::Accepted`] and the commit succeeds, the run cannot complete any more.
+    ///
+    /// # Errors
+    /// As [`Handle::cancel`].
+    pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
+        let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
+        let asked = post.map(|post| Asked::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
+        self.store.perform_inside(tx, Request(asked))
+    }
+
+    /// Commits the transaction, wakes the workers, and returns a handle that can wait for the run.
+    ///
+    /// You can also commit the transaction yourself. Workers then find the run at their next poll, and [`Client::run`] returns a handle.
+    ///
+    /// # Errors
+    /// Those of the driver's own commit.
+    pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
+        let Uncommitted { handle, store } = self;
+        store.commit_then(tx, move || {
+            metrics::counter!("saga_runs_started_total", "saga" => S::DEFINITION.name)
+                .increment(handle.is_new().into());
+            handle.untyped.client.due.notify_one();
+            handle
+        })
+    }
+
+    /// Never compiles. It exists so that the compiler can say why.
+    #[doc(hidden)]
+    pub fn outcome<Never>(&self) -> std::future::Pending<Outcome<S>>
+    where
+        Self: Committed<Never>,
+    {
+        std::future::pending()
+    }
+
+    fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Asked<()>, ClientError> {
+        crate::authoring::check_sent_to::<S, M>();
+        let message = Message::of(message)?;
+        let post = self.handle.untyped.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
+        Ok(Asked::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
+    }
+
+    fn item(&self, post: InboxPost, message: Option<Message>) -> Box<Item> {
+        let UntypedHandle { tenant, key, definition, client, .. } = self.handle.untyped.clone();
+        Box::new(Item { tenant, key, definition, post, message, seal: client.seal })
+    }
+}
+
+type Outcome<S> = Result<RunOutcome<<S as SagaType>::Output, <S as SagaType>::Error>, ClientError>;
+
+/// Nothing implements it.
+#[diagnostic::on_unimplemented(
+    message = "this would wait for ever: no worker sees your transaction before its commit",
+    label = "commit first: `commit(tx)` on this value returns the handle that can wait"
+)]
+pub trait Committed<Never> {}

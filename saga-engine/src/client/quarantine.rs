@@ -1,0 +1,121 @@
+//! Decisions about a quarantined run: made ready here, carried out by the store.
+//!
+//! Decides what is left when such a run is given up, also where its journal cannot be read: then every effect that was ever
+//! about to be sent, and is not known to be gone, counts as left.
+
+use super::Client;
+use super::error::ClientError;
+use crate::storage::codec::{self, LoadError};
+use crate::storage::family;
+use saga_model::decide::{Command, RunSummary, left};
+use saga_model::journal::{Decision, End, Entry, QUARANTINE_REVIEW};
+use saga_model::run::{CallNumber, RunId};
+use saga_store::{InboxKind, NewEntry, QuarantineDecision, Refused, RunRow, Store, StoreError, limits};
+use std::collections::BTreeSet;
+
+/// How often an abandonment is computed anew because the run moved meanwhile.
+const TRIES: u32 = 5;
+
+/// Hands a decision in and has it carried out.
+pub(crate) async fn decide(
+    client: &Client,
+    run: RunId,
+    decision: Decision,
+    by: &str,
+    note: &str,
+) -> Result<(), ClientError> {
+    let mut tries = 1;
+    loop {
+        let (row, aside) = prepare(client, run, &decision, by, note).await?;
+        let command = Command::Decide {
+            review: QUARANTINE_REVIEW,
+            decision: decision.clone(),
+            by: by.to_owned(),
+            note: note.to_owned(),
+        };
+        match client.post(client.item(run, InboxKind::Aside(aside), command, by, note)?).await {
+            Ok(_) if decision == Decision::Abandon => {
+                client.completions.ended(run, None);
+                metrics::counter!("saga_runs_ended_total", "saga" => row.definition.saga, "state" => "abandoned")
+                    .increment(1);
+                return Ok(());
+            }
+            Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) if tries < TRIES => {
+                tries += 1;
+            }
+            answer => return answer.map(drop),
+        }
+    }
+}
+
+/// What the store is asked to do, from the run as it is now.
+pub async fn prepare(
+    client: &Client,
+    run: RunId,
+    decision: &Decision,
+    by: &str,
+    note: &str,
+) -> Result<(RunRow, QuarantineDecision), ClientError> {
+    let row = client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
+    let aside = match decision {
+        Decision::Retry => QuarantineDecision::Retry,
+        Decision::Escalate { owner } => QuarantineDecision::Escalate { owner: owner.clone() },
+        Decision::Abandon => abandon(client, &row, by, note).await?,
+        other => return Err(Refused::NotOffered { run, review: QUARANTINE_REVIEW, action: other.action() }.into()),
+    };
+    Ok((row, aside))
+}
+
+async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
+    let (run, left) = match codec::load(&*client.store, &client.seal, row.run).await {
+        Ok(run) => {
+            let left = left(&run);
+            (Some(run), left)
+        }
+        Err(LoadError::Store(error)) => return Err(error.into()),
+        Err(_) => (None, perhaps_left(&*client.store, row.run).await?),
+    };
+    let mut settled = Entry::ReviewSettled {
+        review: QUARANTINE_REVIEW,
+        request: row.inbox_last + 1,
+        decision: Decision::Abandon,
+        by: by.to_owned(),
+        note: note.to_owned(),
+    };
+    let head = RunSummary::abandoned(by, left.len(), row.past_pivot);
+    let mut ended = Entry::Ended { end: End::Abandoned { by: by.to_owned(), left } };
+    let encoded = |entry: &mut Entry| codec::encode(entry, run.as_ref(), &client.seal).map_err(ClientError::Journal);
+    let entries: Vec<NewEntry> = vec![encoded(&mut settled)?, encoded(&mut ended)?];
+    // Whose journal cannot be read, of that nobody knows a parent or a child.
+    let relatives = match run {
+        Some(mut run) => {
+            // The descendants also have the pauses that still wait in its inbox. The end lifts those that this copy knows.
+            for cause in client.requested_pauses(row.run).await? {
+                let lifted = Entry::pause_ended(cause, by.to_owned());
+                run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;
+            }
+            family::messages_at_end(&run, &ended, &client.seal).map_err(ClientError::Journal)?
+        }
+        None => Vec::new(),
+    };
+    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
+}
+
+/// What may be left of a run whose entries cannot be read: their kinds and calls stand beside them.
+async fn perhaps_left(store: &dyn Store, run: RunId) -> Result<Vec<CallNumber>, StoreError> {
+    let (mut left, mut after) = (BTreeSet::new(), 0);
+    loop {
+        let page = store.journal(run, after, limits::LONGEST_BATCH).await?;
+        for entry in &page {
+            match (entry.kind.as_str(), entry.call) {
+                ("step_intended", Some(call)) => drop(left.insert(call)),
+                ("step_failed" | "undone", Some(call)) => drop(left.remove(&call)),
+                _ => {}
+            }
+        }
+        match page.last() {
+            Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.sequence,
+            _ => return Ok(left.into_iter().collect()),
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! A start whose key has a run already. Decides whether it is a repetition of the start that created that run.
+//!
+//! It is if the saga and the input are the same. The version does not count: a deploy may come between the two.
+
+use super::Client;
+use super::error::ClientError;
+use super::untyped_handle::UntypedHandle;
+use crate::storage::codec::{self, LoadError};
+use crate::storage::encoding::Seal;
+use saga_model::contract::duration::LONGEST;
+use saga_model::definition::Definition;
+use saga_model::journal::{Delay, Entry};
+use saga_model::payload::Payload;
+use saga_model::run::RunId;
+use saga_store::{Refused, RunRow, StoredEntry};
+
+/// What a start asks for, besides its saga and its key.
+pub(crate) struct Wanted {
+    pub(crate) inputs: Payload,
+    pub(crate) delay: Option<Delay>,
+}
+
+/// The run that has the key of a start.
+pub(crate) struct Existing<'a> {
+    pub(crate) key: &'a str,
+    pub(crate) run: RunId,
+    pub(crate) is_cancelled: bool,
+    /// The first two entries of its journal.
+    pub(crate) entries: &'a [StoredEntry],
+}
+
+impl Wanted {
+    /// Fails unless the start is a repetition. The inputs themselves are compared: with a codec a store has no digest of
+    /// them, because anybody could test guesses against it.
+    pub(crate) fn check(&self, existing: Existing<'_>, seal: &Seal) -> Result<(), ClientError> {
+        let Existing { key, run, is_cancelled, entries } = existing;
+        let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
+        if codec::first_input_digest(run, entries, seal)? != self.inputs.digest() {
+            return taken("input");
+        }
+        if !is_cancelled {
+            return Ok(());
+        }
+        let second = entries.get(1).map(|stored| codec::decode(stored, seal)).transpose().map_err(LoadError::from)?;
+        let is_same_time = match (second, self.delay) {
+            // Only the first turn knows the time of the start.
+            (Some(Entry::TurnBegan { .. }), _) => true,
+            (Some(Entry::StartDelayed { delay: Delay::After(theirs) }), Some(Delay::After(ours))) => {
+                theirs.as_micros() == ours.min(LONGEST).as_micros()
+            }
+            (Some(Entry::StartDelayed { delay }), ours) => Some(delay) == ours,
+            (_, ours) => ours.is_none(),
+        };
+        // The caller tries to move the run by a cancel and a new start, and would wait for a run that never comes.
+        if !is_same_time {
+            return taken("start time");
+        }
+        tracing::warn!(%run, key, "the key of this start belongs to a cancelled run, so nothing starts: use a new key");
+        Ok(())
+    }
+}
+
+impl Client {
+    /// Returns the handle for a start that the store did not create a run for, or the reason why there is none.
+    pub(crate) async fn existing(
+        &self,
+        saga: &'static Definition,
+        answer: Result<Box<RunRow>, Refused>,
+        wanted: &Wanted,
+    ) -> Result<UntypedHandle, ClientError> {
+        let row = match answer {
+            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
+            Ok(row) => *row,
+            // The digests also differ if the other start was before there was a codec.
+            Err(Refused::KeyTaken { run, other, .. })
+                if other == "version" || other == "input" && self.seal.has_codec() =>
+            {
+                self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?
+            }
+            Err(refused) => return Err(refused.into()),
+        };
+        let entries = &self.seal.journal(&*self.store, row.run, 0, 2).await?;
+        wanted
+            .check(Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries }, &self.seal)?;
+        self.handle(saga, row).await
+    }
+}

@@ -1,0 +1,101 @@
+//! A schedule between its read and its write. Decides when a worker has to look at it next.
+
+use crate::client::error::ClientError;
+use saga_model::run::{RunId, Timestamp};
+use saga_model::schedule::Overlap;
+use saga_model::schedule::plan::Plan;
+use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store};
+use std::time::Duration;
+
+/// A worker looks at least this often: the rules of a zone may change before a distant time.
+const LONGEST_REST: Duration = Duration::from_secs(86_400);
+
+pub(crate) fn refusal(name: &str, why: impl ToString) -> ClientError {
+    ClientError::Schedule { name: name.to_owned(), why: why.to_string() }
+}
+
+pub fn table<'a>(store: &'a dyn Store, name: &str) -> Result<&'a dyn ScheduleStore, ClientError> {
+    store
+        .schedules()
+        .ok_or_else(|| refusal(name, "this store keeps no schedules: it has to implement `Store::schedules`"))
+}
+
+pub(crate) async fn find(store: &dyn Store, name: &str) -> Result<Option<ScheduleRow>, ClientError> {
+    Ok(table(store, name)?.schedules_from(name, 1).await?.pop().filter(|row| row.name == name))
+}
+
+pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, ClientError> {
+    find(store, name).await?.ok_or_else(|| refusal(name, "there is none with this name"))
+}
+
+/// The versions of a saga that live workers have.
+pub(crate) async fn running_versions(store: &dyn Store, saga: &str) -> Result<Vec<u32>, ClientError> {
+    let definitions = store.workers().await?.into_iter().flat_map(|worker| worker.definitions);
+    Ok(definitions.filter(|definition| definition.saga == saga).map(|definition| definition.version).collect())
+}
+
+/// A plan that is advanced to the present.
+pub struct Loaded {
+    pub plan: Plan,
+    /// The last run, if it has not ended.
+    pub(crate) open: Option<RunId>,
+    /// Whether advancing has skipped times.
+    pub(crate) has_skipped: bool,
+}
+
+impl Loaded {
+    pub(crate) fn new(plan: Plan) -> Loaded {
+        Loaded { plan, open: None, has_skipped: false }
+    }
+
+    pub(crate) async fn of(store: &dyn Store, row: &ScheduleRow, now: Timestamp) -> Result<Loaded, ClientError> {
+        let unreadable =
+            |why: String| refusal(&row.name, format!("it cannot be read ({why}): delete it, and declare it again"));
+        let mut plan: Plan =
+            serde_json::from_str(&row.plan).map_err(|error| unreadable(saga_model::payload::unreadable(&error)))?;
+        let last = match &plan.last_run {
+            Some((tenant, key)) => store.find(tenant, key).await?,
+            None => None,
+        };
+        let open = last.filter(|last| !last.state.is_terminal()).map(|last| last.run);
+        let skipped = plan.skipped.clone();
+        plan.advance(now, open.is_some()).map_err(|error| unreadable(error.to_string()))?;
+        Ok(Loaded { has_skipped: plan.skipped != skipped, plan, open })
+    }
+
+    pub(crate) fn row(&self, name: &str, now: Timestamp) -> Result<ScheduleRow, ClientError> {
+        let Loaded { plan, open, .. } = self;
+        let waits_for = open.filter(|_| plan.has_work() && plan.declared.overlap != Overlap::SideBySide);
+        let next = plan
+            .upcoming()
+            .next()
+            .filter(|_| plan.paused.is_none())
+            .map(|time| time.instant().min(now.plus(LONGEST_REST)));
+        Ok(ScheduleRow {
+            name: name.to_owned(),
+            saga: plan.declared.saga.clone(),
+            due: if plan.has_work() && waits_for.is_none() { Some(now) } else { next },
+            waits_for,
+            plan: serde_json::to_string(plan).map_err(|error| refusal(name, error))?,
+        })
+    }
+
+    /// Tells the log and the metrics what was skipped, once that is stored.
+    pub(crate) fn report(&self, name: &str) {
+        if self.has_skipped {
+            metrics::counter!("saga_schedule_skips_total", "saga" => self.plan.declared.saga.clone()).increment(1);
+            tracing::warn!(schedule = name, times = self.plan.skipped, "times of a schedule get no run");
+        }
+    }
+}
+
+/// The write that puts `row` in the place of `before`.
+pub(crate) fn replace(name: &str, before: Option<ScheduleRow>, row: Option<ScheduleRow>) -> ScheduleWrite {
+    ScheduleWrite {
+        name: name.to_owned(),
+        expected: before.map(|before| before.plan),
+        row,
+        starts: Vec::new(),
+        record: None,
+    }
+}

@@ -1,0 +1,327 @@
+//! The part of a [`Handle`](crate::Handle) that does not depend on the types of its saga.
+//!
+//! The futures are boxed, so that they are compiled once in this crate, and not for each saga of each program.
+
+use super::Client;
+use super::deduplication::Message;
+use super::error::{ClientError, ClientFuture};
+use super::status::Status;
+use super::step_view::{self, StepView};
+use crate::runtime::completion::Completion;
+use crate::storage::codec;
+use saga_model::decide::State;
+use saga_model::definition::{Definition, StoredDefinition};
+use saga_model::journal::Entry;
+use saga_model::run::RunId;
+use saga_store::{DefinitionRow, InboxPost, NewRun, Refused, RunRow, rules};
+
+/// A handle to one run.
+#[derive(Clone)]
+pub struct UntypedHandle {
+    pub(crate) client: Client,
+    /// This program's version of the saga.
+    pub(crate) saga: &'static Definition,
+    pub run: RunId,
+    /// The run's version of the saga.
+    pub(crate) definition: DefinitionRow,
+    pub(crate) tenant: String,
+    pub(crate) key: String,
+    pub(crate) origin: Origin,
+    /// Identifies an endless saga that was found, not created: its key may pass to another one after it has ended.
+    pub(crate) first_turn: Option<RunId>,
+}
+
+/// What was known of a run when its handle was made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    Created,
+    Existing,
+    Cancelled,
+}
+
+impl Origin {
+    pub(crate) fn of(row: &RunRow) -> Origin {
+        if row.is_cancelled() { Origin::Cancelled } else { Origin::Existing }
+    }
+}
+
+/// The answer to a cancel.
+#[must_use = "a run past its pivot is not cancelled: look at the answer"]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CancelAnswer {
+    /// The run stops, and undoes its effects. It cannot complete any more.
+    Accepted,
+    /// The run was undoing its effects already.
+    AlreadyUnwinding,
+    /// The run goes on: it has, or may have, an effect that cannot be undone. Or it is a child that has completed, and only its parent can
+    /// have it undone.
+    PastPivot,
+    /// The run had ended.
+    AlreadyEnded(State),
+}
+
+impl CancelAnswer {
+    pub(crate) fn of(posted: Result<(), ClientError>) -> Result<CancelAnswer, ClientError> {
+        match posted {
+            Ok(()) => Ok(CancelAnswer::Accepted),
+            Err(ClientError::Refused(Refused::AlreadyUnwinding(_))) => Ok(CancelAnswer::AlreadyUnwinding),
+            Err(ClientError::Refused(Refused::PastPivot(_))) => Ok(CancelAnswer::PastPivot),
+            Err(ClientError::Refused(Refused::AlreadyEnded { state, .. })) => Ok(CancelAnswer::AlreadyEnded(state)),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+impl Client {
+    /// Returns a handle to the run with this ID.
+    #[doc(hidden)]
+    pub fn untyped_run(&self, saga: &'static Definition, run: RunId) -> ClientFuture<'_, UntypedHandle> {
+        Box::pin(async move { self.handle(saga, self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?).await })
+    }
+
+    /// Returns a handle to the run with this key, if there is one.
+    #[doc(hidden)]
+    pub fn untyped_find<'a>(
+        &'a self,
+        saga: &'static Definition,
+        tenant: &'a str,
+        key: &'a str,
+    ) -> ClientFuture<'a, Option<UntypedHandle>> {
+        Box::pin(async move {
+            let Some(row) = self.store.find(tenant, key).await? else { return Ok(None) };
+            self.handle(saga, row).await.map(Some)
+        })
+    }
+
+    pub(crate) async fn handle(&self, saga: &'static Definition, row: RunRow) -> Result<UntypedHandle, ClientError> {
+        let origin = Origin::of(&row);
+        let first_turn = if saga.is_endless() { self.first_turn_of(row.run).await? } else { None };
+        Ok(UntypedHandle { origin, first_turn, ..self.handle_of(saga, row.run, row.definition, row.tenant, row.key)? })
+    }
+
+    /// The first turn of the endless saga that a run belongs to, if its journal tells.
+    #[doc(hidden)]
+    pub async fn first_turn_of(&self, run: RunId) -> Result<Option<RunId>, ClientError> {
+        let seal = self.seal.clone().lenient();
+        let stored = self.store.journal(run, 1, 2).await?;
+        Ok(match &stored[..] {
+            [_, third] if let Ok(Entry::FirstTurn { run: first, .. }) = codec::decode(third, &seal) => Some(first),
+            [second, ..] if second.kind == "turn_began" => None,
+            _ => Some(run),
+        })
+    }
+
+    pub(crate) fn handle_of(
+        &self,
+        saga: &'static Definition,
+        run: RunId,
+        definition: DefinitionRow,
+        tenant: String,
+        key: String,
+    ) -> Result<UntypedHandle, ClientError> {
+        if definition.saga != saga.name {
+            return Err(ClientError::OtherSaga { run, found: definition.saga, expected: saga.name });
+        }
+        let (client, key) = (self.clone(), rules::original_key(&key, run).to_owned());
+        Ok(UntypedHandle { client, saga, run, definition, tenant, key, origin: Origin::Existing, first_turn: None })
+    }
+}
+
+impl UntypedHandle {
+    /// The handle that a start returns if the store creates `new`.
+    pub(crate) fn of_new_run(client: Client, saga: &'static Definition, new: &NewRun) -> UntypedHandle {
+        UntypedHandle {
+            client,
+            saga,
+            run: new.run,
+            definition: new.definition.clone(),
+            tenant: new.tenant.clone(),
+            key: new.key.clone(),
+            origin: Origin::Created,
+            first_turn: None,
+        }
+    }
+
+    /// Waits until the run has ended.
+    pub(crate) fn completion(&self) -> ClientFuture<'_, Completion> {
+        Box::pin(async move {
+            let Client { store, leases, completions, .. } = &self.client;
+            let is_here = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
+            let mut run = self.run;
+            loop {
+                let over = completions.of(run);
+                // Whoever works on the run in this process will tell; others have to look.
+                let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.left(run)) {
+                    tokio::select! {
+                        biased;
+                        over = over => over,
+                        () = left => None,
+                    }
+                } else {
+                    let row = self.row().await?;
+                    if row.state.is_terminal() {
+                        return self.ended(row).await;
+                    }
+                    if std::mem::replace(&mut run, row.run) != row.run {
+                        continue;
+                    }
+                    tokio::select! {
+                        biased;
+                        over = over => over,
+                        error = completions.look(&**store, is_here) => return Err(error.into()),
+                    }
+                };
+                if let Some(completion) = over {
+                    return Ok(completion);
+                }
+            }
+        })
+    }
+
+    async fn ended(&self, row: RunRow) -> Result<Completion, ClientError> {
+        match codec::last_entry(&*self.client.store, &self.client.seal, row.run, row.length).await? {
+            Entry::Ended { end } => Ok(Completion { end, error: row.error }),
+            other => Err(ClientError::Journal(format!("the last entry of an ended run is `{}`", other.kind()))),
+        }
+    }
+
+    /// The row of the run, or of the turn that has its key now.
+    pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
+        let store = &self.client.store;
+        let own = store.run(self.run).await?;
+        // A later version may have made the saga endless. Then this run was the first turn.
+        let needs_proof = own.is_none() && !self.saga.is_endless();
+        let row = match own {
+            Some(row) if row.key == self.key => Some(row),
+            // The turn has handed its key over, and may be purged.
+            _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
+        };
+        let row = row.ok_or(Refused::NoSuchRun(self.run))?;
+        if row.run != self.run
+            && let Some(ours) = self.first_turn.or((needs_proof || self.origin == Origin::Created).then_some(self.run))
+            && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
+        {
+            // The saga has ended and was removed, and a new one has its key.
+            return Err(Refused::NoSuchRun(self.run).into());
+        }
+        Ok(row)
+    }
+
+    /// Posts to a run, and again to the next turn if it has begun meanwhile. Returns that run, and the number in its inbox.
+    async fn post(&self, mut item: InboxPost) -> Result<(RunId, u64), ClientError> {
+        loop {
+            let posted = self.client.post(item.clone()).await.map(|number| (item.run, number));
+            let is_gone =
+                matches!(posted, Err(ClientError::Refused(Refused::AlreadyEnded { .. } | Refused::NoSuchRun(_))));
+            if !is_gone {
+                return posted;
+            }
+            let current = self.row().await?.run;
+            if std::mem::replace(&mut item.run, current) == current {
+                return posted;
+            }
+        }
+    }
+
+    pub(crate) fn status(&self) -> ClientFuture<'_, Status> {
+        Box::pin(async move {
+            let row = self.row().await?;
+            let mut status = Status::of(&*self.client.store, row).await?;
+            if let Some(why) = self.client.leases.as_ref().and_then(|leases| leases.polls.blocked_by(status.run)) {
+                status.why = Some(why);
+            }
+            Ok(status)
+        })
+    }
+
+    pub(crate) fn steps(&self) -> ClientFuture<'_, Vec<StepView>> {
+        Box::pin(async move {
+            let run = self.client.inspect(self.row().await?.run).await?;
+            Ok(step_view::steps(&run, Some(&StoredDefinition::of(self.saga))))
+        })
+    }
+
+    pub(crate) fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, CancelAnswer> {
+        Box::pin(async move {
+            // A head in review does not say what was under way before it; the journal does, and it cannot change its mind.
+            let row = self.row().await?;
+            if let Some(item) = self.client.cancel_of_a_paused_unwind(&row, by, reason).await? {
+                return CancelAnswer::of(self.client.post(item).await.map(drop));
+            }
+            if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {
+                return Ok(CancelAnswer::AlreadyUnwinding);
+            }
+            CancelAnswer::of(self.post(self.client.cancel_item(row.run, by, reason)?).await.map(drop))
+        })
+    }
+
+    /// Returns the turn whose inbox has the message, as far as the store tells, and its number there.
+    pub(crate) fn deliver(&self, message: Message, once: Option<String>) -> ClientFuture<'_, (RunId, u64)> {
+        Box::pin(async move {
+            let client = &self.client;
+            // A later turn may run another version.
+            let turn = if self.saga.is_endless() { Some(self.row().await?) } else { None };
+            let (run, definition) =
+                turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
+            client.expected.check(&*client.store, definition, message.name, &message.payload).await?;
+            self.post_message(run, message, once).await
+        })
+    }
+
+    /// As [`Handle::send_once`](crate::Handle::send_once), for the simulator, which does not know the types of signals.
+    #[cfg(feature = "simulate")]
+    pub async fn send_once(
+        &self,
+        name: &'static str,
+        payload: saga_model::payload::Payload,
+        once: &str,
+    ) -> Result<(), ClientError> {
+        self.post_message(self.run, Message::untyped(name, payload), Some(once.to_owned())).await.map(drop)
+    }
+
+    async fn post_message(
+        &self,
+        run: RunId,
+        message: Message,
+        once: Option<String>,
+    ) -> Result<(RunId, u64), ClientError> {
+        let item = self.client.signal_item(run, message.name, message.payload.clone(), once.clone())?;
+        let mut posted = self.post(item.clone()).await?;
+        let Some(once) = once else { return Ok(posted) };
+        loop {
+            if let Some(turn) = self.confirm(posted, &message, &once).await? {
+                return Ok((turn, posted.1));
+            }
+            // A rewind has freed the ID since the post, which may have counted as a duplicate.
+            let again = self.post(InboxPost { run: posted.0, ..item.clone() }).await?;
+            if std::mem::replace(&mut posted, again) == again {
+                return Ok(posted);
+            }
+        }
+    }
+
+    /// Checks that the item which has the ID `once` is this message, and returns its turn. `None` if the posted item no
+    /// longer has the ID.
+    async fn confirm(&self, posted: (RunId, u64), message: &Message, once: &str) -> Result<Option<RunId>, ClientError> {
+        let (client, (mut run, number)) = (&self.client, posted);
+        let Some(ids) = client.store.deduplication() else { return Ok(Some(run)) };
+        if client.is_about_to_be_rewound(run, number).await? {
+            return Err(Refused::Rejected(format!(
+                "run {run} has received the message with the ID `{once}`, and an accepted rewind is about to take it \
+                 back: send it again when a worker has begun the rewind"
+            ))
+            .into());
+        }
+        loop {
+            if let Some((turn, stored)) = ids.sent_once(run, once).await?.filter(|(_, stored)| stored.number == number)
+            {
+                return message.check(run, once, &stored, &client.seal).map(|()| Some(turn));
+            }
+            // Only the turn that has the key sees the IDs of all turns.
+            let current = self.row().await?.run;
+            if std::mem::replace(&mut run, current) == current {
+                return Ok(None);
+            }
+        }
+    }
+}

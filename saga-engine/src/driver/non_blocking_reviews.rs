@@ -1,0 +1,128 @@
+//! The non-blocking reviews that follow from a journal. A review asks for a signal exactly as long as the run waits for it.
+//!
+//! They are derived again whenever a run is loaded, because other code may have written its journal: an adoption, or a
+//! version in which the signal had no `ask`, or had one. Stores ignore a review that exists, and the end of one that
+//! does not.
+
+use super::RunDriver;
+use crate::authoring::SignalShape;
+use crate::storage::reviews::{answer_wanted, discrepancy};
+use saga_model::contract::Class;
+use saga_model::decide::effect_reports;
+use saga_model::exchange::FailureReport;
+use saga_model::journal::{
+    CallState, Discrepancy, Entry, Reason, ReviewKind, RunPhase, Settlement, StepStatus, WaitKind, WaitName,
+};
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+use saga_store::ReviewChange;
+
+impl RunDriver {
+    /// The signal for which a wait asks a person.
+    fn asked_signal(&self, wait: &str) -> Option<&SignalShape> {
+        self.registered.asked.iter().find(|signal| WaitName(wait).is_for(signal.name))
+    }
+
+    fn wait_name(&self, call: CallNumber) -> Option<&str> {
+        match self.run.calls.get(call.0 as usize)? {
+            CallState::Wait(wait) if let WaitKind::Signal { name, .. } = &wait.kind => Some(name),
+            _ => None,
+        }
+    }
+
+    /// Whether the entry begins a wait that asks a person.
+    pub(super) fn asks_for_a_signal(&self, entry: &Entry) -> bool {
+        match entry {
+            Entry::WaitStarted { wait: WaitKind::Signal { name, .. }, .. }
+            | Entry::WaitStartedUntil { signal: Some(name), .. } => self.asked_signal(name).is_some(),
+            _ => false,
+        }
+    }
+
+    /// The open waits that have a review, or may have one from other code.
+    pub(super) fn asking(&self) -> Vec<CallNumber> {
+        if !self.may_ask() || self.run.phase != RunPhase::Forward {
+            return Vec::new();
+        }
+        let asks = |call: &CallNumber| {
+            self.inherited_waits.contains(call)
+                || self.wait_name(*call).and_then(|name| self.asked_signal(name)).is_some()
+        };
+        self.run.open_waits().map(|(call, _)| call).filter(asks).collect()
+    }
+
+    pub(super) fn may_ask(&self) -> bool {
+        !self.registered.asked.is_empty() || !self.inherited_waits.is_empty()
+    }
+
+    /// After a load: opens the reviews of the open waits that ask a person, with the next commit.
+    pub(super) fn derive_side_reviews(&mut self) {
+        let signals = self.run.open_waits().filter(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
+        self.inherited_waits = signals.map(|(call, _)| call).collect();
+        let reviews: Vec<ReviewChange> = self.asking().into_iter().filter_map(|call| self.ask(call)).collect();
+        self.journal.side_reviews.extend(reviews);
+    }
+
+    /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
+    pub(super) fn side_reviews(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
+        let (settlement, by) = match entry {
+            Entry::SignalReceived { .. } => (Settlement::Answered, "a signal"),
+            Entry::WaitElapsed { .. } => (Settlement::Expired, "the clock"),
+            _ => (Settlement::Withdrawn, "the run"),
+        };
+        let settle = |call: &CallNumber| ReviewChange::Settle {
+            review: ReviewKind::number_for_signal(*call),
+            decision: settlement.name().to_owned(),
+            by: by.to_owned(),
+        };
+        let now = self.asking();
+        let settled = before.iter().filter(|call| !now.contains(call)).map(settle);
+        let opened = now.iter().filter(|call| !before.contains(call)).filter_map(|call| self.ask(*call));
+        settled.chain(opened).chain(self.contradicted(entry)).collect()
+    }
+
+    fn ask(&self, call: CallNumber) -> Option<ReviewChange> {
+        let wait = self.wait_name(call)?;
+        let SignalShape { name, form, .. } = self.asked_signal(wait)?;
+        let about = form.docs.first().map(|(_, doc)| *doc).filter(|doc| !doc.is_empty());
+        let words = match about {
+            Some(about) if wait == *name => about.to_owned(),
+            Some(about) => format!("{about} ({wait})"),
+            None => format!("the run waits for {wait}"),
+        };
+        Some(answer_wanted(
+            &self.run,
+            call,
+            name,
+            form.ask?,
+            FailureReport::seen(Class::Transient, Reason::AnswerWanted.name(), words),
+        ))
+    }
+
+    fn contradicted(&self, entry: &Entry) -> Option<ReviewChange> {
+        let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
+        let (definition, step) = (self.registered.definition, self.run.step(*call)?);
+        let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
+        let message = match (&step.status, step.undone.is_some(), kind) {
+            (StepStatus::Open, false, Discrepancy::OnlyThere) => {
+                effect_reports::news_of_abandoned(&step.step, *kind, by)
+            }
+            _ => effect_reports::contradiction(&step.step, *kind, by),
+        };
+        Some(discrepancy(&self.run, *call, kind.review(*call), owner, message))
+    }
+
+    /// Why a person's answer is not what this wait is for.
+    pub(super) fn misfit_of_answer(&self, call: CallNumber, answer: &Payload) -> Option<String> {
+        let wait = self.wait_name(call)?;
+        // The review may be from a version in which the signal had `ask`.
+        let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {
+            return Some(format!("this worker's saga does not wait for {wait}"));
+        };
+        match signal.reads.0(answer) {
+            Ok(chosen) if wait == signal.name || WaitName::encode(signal.name, chosen.as_deref()) == wait => None,
+            Ok(_) => Some(format!("the run waits for {wait}, and the answer is for another one")),
+            Err(error) => Some(error.to_string()),
+        }
+    }
+}

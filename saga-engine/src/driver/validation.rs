@@ -1,0 +1,98 @@
+//! What may enter the journal: only what this code could read back after a crash.
+
+use super::RunDriver;
+use crate::authoring::InputReader;
+use crate::authoring::step_table::Material;
+use crate::runtime::registry::Registered;
+use crate::runtime::shared::Shared;
+use saga_model::exchange::unpanicked;
+use saga_model::journal::{Amount, Decision, Entry, ReviewKind};
+use saga_model::payload::Payload;
+use saga_model::run::CallNumber;
+use std::sync::Arc;
+
+/// A longer name of a currency is cut.
+const LONGEST_CURRENCY: usize = 32;
+
+impl RunDriver {
+    /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
+    pub(super) fn cannot_be_journaled(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
+        if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
+            let error = shared.seal.seal("all inputs together", inputs).err()?;
+            return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
+        }
+        if let Entry::StateShown { state: told, .. } | Entry::RequestAnswered { answer: told, .. } = entry {
+            return shared.seal.seal("a state or an answer", told).err().map(|error| error.to_string());
+        }
+        let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
+        if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
+            return Some(format!("`{step}` is given the result of a branch that has lost, and whose steps are undone"));
+        }
+        if let Err(error) = shared.seal.seal("all inputs together", inputs) {
+            return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));
+        }
+        if let Some(child) = self.child(shared, step) {
+            let error = child.can_begin(self.id(), inputs).err()?;
+            return Some(format!("the inputs of `{step}` do not survive being journaled: {error}"));
+        }
+        let known = self.registered.steps.get(step)?;
+        let evidence = self.evidence(needs.iter().chain(&*consumes));
+        let material = Material { inputs: inputs.clone(), evidence, made: None };
+        let error = known.can_read(self.id(), &material).err()?;
+        Some(format!("the inputs of `{step}` do not survive being journaled: {error}"))
+    }
+
+    /// A person's text that is no output of the step is refused: the review stays open, and nothing follows from the decision.
+    pub(super) fn checked(&self, shared: &Shared, mut entries: Vec<Entry>) -> Vec<Entry> {
+        let Some(Entry::ReviewSettled { review, request, decision: Decision::MarkApplied { output }, by, .. }) =
+            entries.first_mut()
+        else {
+            return entries;
+        };
+        if let ReviewKind::Signal(call) = ReviewKind::of(*review) {
+            let Some(why) = self.misfit_of_answer(call, output) else { return entries };
+            let why = saga_model::exchange::cut(&why);
+            return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];
+        }
+        let step = self.run.open_review().and_then(|review| review.call).and_then(|call| self.run.step(call));
+        let known = step.and_then(|step| self.registered.steps.get(&step.step));
+        let child = step.and_then(|step| self.child(shared, &step.step));
+        let readable = |output: &Payload| match (child, known) {
+            (Some(child), _) => child.can_be_output(output),
+            (None, known) => known.map_or(Ok(()), |known| known.can_be_output(output)),
+        };
+        let fits = shared.seal.seal("the output", output);
+        match fits.and_then(|()| readable(output)) {
+            Err(error) => {
+                let why = saga_model::exchange::cut(&error.to_string());
+                vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }]
+            }
+            Ok(()) => entries,
+        }
+    }
+
+    /// What the step that has just begun is worth, if it says so.
+    pub(super) fn valued(&self, call: CallNumber) -> Option<Entry> {
+        let step = self.run.step(call)?;
+        let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
+        let evidence = self.evidence(step.needs.iter().chain(&step.consumes));
+        let amount = unpanicked(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
+        if amount.is_none() {
+            tracing::warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
+        }
+        let Amount { units, currency, .. } = amount?;
+        let currency = currency[..currency.floor_char_boundary(LONGEST_CURRENCY)].trim();
+        let currency = if currency.len() == 3 { currency.to_ascii_uppercase() } else { currency.to_owned() };
+        Some(Entry::Valued { call, amount: Amount::new(units, currency) })
+    }
+
+    /// The saga that a call of this name begins, if it begins one.
+    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<Registered>> {
+        let machine = self.registered.definition.child(name)?;
+        shared.registry.get(&crate::storage::new_run::row_of(machine))
+    }
+
+    pub(super) fn evidence<'a>(&self, calls: impl Iterator<Item = &'a CallNumber>) -> Vec<(CallNumber, Payload)> {
+        calls.filter_map(|call| Some((*call, self.run.step(*call)?.output()?.clone()))).collect()
+    }
+}

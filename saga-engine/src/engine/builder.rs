@@ -1,0 +1,365 @@
+//! Configures, validates and starts an engine.
+
+use super::{Engine, UntypedEngine};
+use crate::authoring::RunsOn;
+use crate::authoring::step_table::AnyStep;
+use crate::client::Client;
+use crate::runtime::crash_throttle::Suspects;
+use crate::runtime::leases::StoreClock;
+use crate::runtime::limit_queue::Queue;
+use crate::runtime::random::Random;
+use crate::runtime::registry::Registry;
+use crate::runtime::settings::Settings;
+use crate::runtime::shared::{Paused, Shared};
+use crate::runtime::slots::Slots;
+use crate::storage::encoding::{PayloadCodec, Seal};
+use crate::storage::writer::Writer;
+use crate::telemetry::claim_stats::Claims;
+use crate::worker::notify::{AnyNotifier, Notifier, notify_loop};
+use crate::worker::{
+    Worker, amounts_loop, claim_loop, clean_loop, limit_loop, open_reviews_loop, renew_loop, sweep_loop, wake_continued,
+};
+use saga_store::blobs::Blobs;
+use saga_store::{Store, StoreError, WorkerId, limits, rules};
+use std::fmt;
+use std::pin::Pin;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::{Notify, SetOnce};
+use tokio::task::JoinHandle;
+
+/// Why an engine cannot be built.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum BuildError {
+    /// The store does not answer.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The body of a saga was changed under an unchanged version while runs are open.
+    #[error(
+        "the body of `{saga}` v{version} was changed, and {open} runs of the old body are open: give the new body a higher \
+         version, and register the old one beside it until those runs have ended"
+    )]
+    ChangedDefinition {
+        /// The saga.
+        saga: String,
+        /// Its version.
+        version: u32,
+        /// How many runs are open under another fingerprint.
+        open: u64,
+    },
+    /// Two sagas have the same name and version, and different bodies.
+    #[error("`{saga}` v{version} is registered twice with different bodies")]
+    RegisteredTwice {
+        /// The saga.
+        saga: &'static str,
+        /// Its version.
+        version: u32,
+    },
+    /// A registered saga starts a child whose saga is not registered.
+    #[error(
+        "`{parent}` starts `{child}` v{version} as a child, and that saga is not registered: add `.saga::<{child}>()`"
+    )]
+    ChildMissing {
+        /// The saga.
+        parent: &'static str,
+        /// The child.
+        child: &'static str,
+        /// Its version.
+        version: u32,
+    },
+    /// The version that continues a child breaks what its parent was checked against.
+    #[error(
+        "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
+         `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
+    )]
+    #[non_exhaustive]
+    ChildUnfit {
+        /// The saga that starts an earlier version of the child.
+        parent: &'static str,
+        /// The child.
+        child: &'static str,
+        /// The version that continues the earlier one.
+        version: u32,
+        /// The difference that the parent cannot cope with.
+        why: &'static str,
+    },
+    /// A setting is out of its range.
+    #[error("{setting} must be {range}")]
+    Setting {
+        /// The setting.
+        setting: &'static str,
+        /// The values that it can have.
+        range: &'static str,
+    },
+}
+
+/// Builds an [`Engine`]: register the sagas, change settings, then call [`EngineBuilder::start`].
+#[must_use = "an engine that is not built does not run"]
+pub struct EngineBuilder<P> {
+    store: Arc<dyn Store>,
+    environment: Arc<P>,
+    registry: Registry,
+    twice: Option<(&'static str, u32)>,
+    settings: Settings,
+    notifier: Option<Arc<dyn AnyNotifier>>,
+    seal: Seal,
+    random: Random,
+    /// Whether a simulation plays competing runs, and so keeps to limits.
+    simulates_events: bool,
+}
+
+impl<P> fmt::Debug for EngineBuilder<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EngineBuilder").field("sagas", &self.registry.rows()).finish_non_exhaustive()
+    }
+}
+
+impl<P: Send + Sync + 'static> EngineBuilder<P> {
+    /// Registers a saga, so that this worker can run it. Compiles only if the environment provides what the saga's steps need.
+    pub fn saga<S: RunsOn<P>>(mut self) -> Self {
+        if !self.registry.add::<S, P>(&self.environment) {
+            self.twice = Some((S::DEFINITION.name, S::DEFINITION.version));
+        }
+        self
+    }
+
+    /// Replaces the default settings.
+    pub fn settings(mut self, settings: Settings) -> Self {
+        self.settings = settings;
+        self
+    }
+
+    /// Sets the notifier, which tells the owner of each new review. Without a notifier, the log mentions each review once, and
+    /// [`Client::reviews`] lists the open ones. If only some workers of a store have a notifier, those send all of the notices.
+    pub fn notify(mut self, notifier: impl Notifier) -> Self {
+        self.notifier = Some(Arc::new(notifier));
+        self
+    }
+
+    /// Sets the codec that encodes every payload before it is stored. Every engine and client of the same store needs the same codec.
+    pub fn codec(mut self, codec: impl PayloadCodec) -> Self {
+        self.seal = self.seal.with_codec(codec);
+        self
+    }
+
+    /// Sets the place for large inputs and outputs, and for the blobs that steps write. Every engine and client of the same store needs the same place.
+    pub fn blobs(mut self, blobs: Blobs) -> Self {
+        // A simulation has one store and one blob store, so there is no ownership to record.
+        let blobs = if self.random.is_counted() { blobs } else { blobs.for_store(self.store.clone()) };
+        self.seal = self.seal.with_blobs(blobs);
+        self
+    }
+
+    /// For the simulator: repeatable randomness, and a wrapper around every step. No two values of `worker` draw the same identities.
+    #[cfg(feature = "simulate")]
+    #[doc(hidden)]
+    pub fn simulated(self, worker: u32, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> EngineBuilder<()> {
+        let builder = self.without_environment();
+        // Identities are the same in each replay.
+        EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::counted(worker), ..builder }
+    }
+
+    /// The registered steps keep their environment.
+    fn without_environment(self) -> EngineBuilder<()> {
+        EngineBuilder {
+            store: self.store,
+            environment: Arc::new(()),
+            registry: self.registry,
+            twice: self.twice,
+            settings: self.settings,
+            notifier: self.notifier,
+            seal: self.seal,
+            random: self.random,
+            simulates_events: self.simulates_events,
+        }
+    }
+
+    #[cfg(feature = "simulate")]
+    #[doc(hidden)]
+    pub fn simulating_events(self, simulates_events: bool) -> Self {
+        EngineBuilder { simulates_events, ..self }
+    }
+
+    /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
+    ///
+    /// # Errors
+    /// When a setting is out of range, the store does not answer, the body of a saga changed and its version did not, or a saga starts a
+    /// child whose saga is not registered.
+    pub async fn start(self) -> Result<Engine<P>, BuildError> {
+        let environment = self.environment.clone();
+        let (worker, client, loops) = self.without_environment().start_worker().await?;
+        Ok(Engine { worker, client, loops: Mutex::new(loops), _environment: environment })
+    }
+}
+
+/// A worker, a client in its process, and its background tasks.
+type Started = (Worker, Client, Vec<JoinHandle<()>>);
+
+impl EngineBuilder<()> {
+    /// Boxed, so that the worker is compiled in this crate, and not in each one that awaits it.
+    fn start_worker(self) -> Pin<Box<dyn Future<Output = Result<Started, BuildError>> + Send>> {
+        Box::pin(self.check_and_spawn())
+    }
+
+    async fn check_and_spawn(self) -> Result<Started, BuildError> {
+        check(&self.settings)?;
+        if let Some((saga, version)) = self.twice {
+            return Err(BuildError::RegisteredTwice { saga, version });
+        }
+        if let Some((parent, child)) = self.registry.missing_child() {
+            return Err(BuildError::ChildMissing { parent: parent.name, child: child.name, version: child.version });
+        }
+        if let Some((parent, child, why)) = self.registry.unfit_child() {
+            return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
+        }
+        let wrong = |setting, range| BuildError::Setting { setting, range };
+        let mut limits =
+            self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
+        if self.random.is_counted() && !self.simulates_events {
+            // Its summary lists limits as skipped.
+            limits.clear();
+        } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
+            return Err(wrong("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
+        }
+        if !self.random.is_counted() {
+            crate::worker::register_metrics(&self.registry);
+        }
+        let worker = WorkerId::fresh(&self.settings.name);
+        let rows = self.registry.rows();
+        let changed = self.store.enroll(&worker, rows.clone(), self.settings.lease).await?;
+        if let Some((row, open)) = rows.into_iter().zip(changed).find(|(_, open)| *open > 0) {
+            self.store.leave(&worker).await?;
+            return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
+        }
+        // The simulator describes them itself, from a text that it makes once.
+        if !self.random.is_counted() {
+            crate::runtime::registry::describe(&*self.store, self.registry.described(self.seal.has_codec())).await?;
+        }
+        let now = self.store.now().await?;
+        let paused = Paused::default();
+        paused.see(self.store.paused().await?);
+        let shared = Arc::new(Shared {
+            writer: Writer::start(self.store.clone()),
+            store: self.store,
+            registry: self.registry,
+            worker,
+            clock: StoreClock::new(now),
+            leases: Arc::default(),
+            stopping: SetOnce::new(),
+            due: Arc::default(),
+            completions: Arc::default(),
+            asked: Notify::new(),
+            seal: self.seal,
+            random: self.random,
+            slots: Arc::new(Slots::new(self.settings.concurrency)),
+            suspects: Suspects::new(self.settings.concurrency),
+            unsent: Default::default(),
+            skipping: Default::default(),
+            renews: AtomicBool::new(true),
+            paused,
+            claims: Claims::new(),
+            limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
+            parked_tickets: Arc::default(),
+            key_scans: Default::default(),
+            settings: self.settings,
+        });
+        let client = Client {
+            store: shared.store.clone(),
+            writer: shared.writer.clone(),
+            due: shared.due.clone(),
+            completions: shared.completions.clone(),
+            leases: Some(shared.leases.clone()),
+            expected: Arc::default(),
+            seal: shared.seal.clone(),
+        };
+        let worker = Worker::new(shared.clone());
+        let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
+        loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
+        if !shared.random.is_counted() {
+            shared.leases.polls.watch();
+            loops.push(tokio::spawn(open_reviews_loop(shared.clone())));
+            let sagas = shared.registry.with_amounts().into_iter();
+            loops.extend(sagas.map(|saga| tokio::spawn(amounts_loop(shared.clone(), saga))));
+            loops.extend(shared.seal.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
+            #[cfg(feature = "schedules")]
+            loops.push(tokio::spawn(crate::worker::schedules::schedule_loop(shared.clone())));
+        }
+        // In a simulation, every definition is there.
+        loops.extend((!shared.random.is_counted()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
+        let to_wake = shared.registry.to_wake().into_iter();
+        loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
+        loops.extend(self.notifier.map(|notifier| tokio::spawn(notify_loop(shared.clone(), notifier))));
+        Ok((worker, client, loops))
+    }
+}
+
+fn check(settings: &Settings) -> Result<(), BuildError> {
+    let wrong = |setting, range| Err(BuildError::Setting { setting, range });
+    if limits::name("the worker's name", &settings.name).is_err() || settings.name.len() > 200 {
+        return wrong("the worker's name", "1 to 200 bytes of text without control characters");
+    }
+    if settings.lease < Duration::from_millis(100) || settings.lease > Duration::from_secs(86_400) {
+        return wrong("lease", "100ms to 24h");
+    }
+    if settings.renew.is_zero() || settings.renew > settings.lease / 2 {
+        return wrong("renew", "more than zero and at most half of lease");
+    }
+    if settings.poll.is_zero() || settings.poll > Duration::from_secs(3_600) {
+        return wrong("poll", "more than zero and at most 1h");
+    }
+    if settings.missing_after < Duration::from_millis(100) || settings.missing_after > Duration::from_secs(86_400) {
+        return wrong("missing_after", "100ms to 24h");
+    }
+    if settings.notify_within < Duration::from_millis(100) || settings.notify_within > rules::LONGEST_NOTIFY_WAIT {
+        return wrong("notify_within", "100ms to 1h");
+    }
+    if settings.tenants.named().any(|(tenant, _)| limits::name("a tenant", tenant).is_err()) {
+        return wrong("the name of a tenant with a limit", "1 to 255 bytes of text without control characters");
+    }
+    if settings.concurrency == 0 || settings.concurrency > 100_000 {
+        return wrong("concurrency", "1 to 100000");
+    }
+    Ok(())
+}
+
+impl Engine<()> {
+    /// Begins to build an engine for this store. Steps get the environment from [`StepCx::env`](crate::authoring::StepCx::env); use `()` if they need
+    /// none.
+    pub fn builder<P: Send + Sync + 'static>(store: Arc<dyn Store>, environment: P) -> EngineBuilder<P> {
+        EngineBuilder {
+            store,
+            environment: Arc::new(environment),
+            registry: Registry::new(),
+            twice: None,
+            settings: Settings::default(),
+            notifier: None,
+            seal: Seal::default(),
+            random: Random::default(),
+            simulates_events: false,
+        }
+    }
+}
+
+impl UntypedEngine<'_> {
+    /// Begins an engine with the same sagas on another store, with another hand on each step, so that nothing is done outside.
+    pub(crate) fn elsewhere(
+        &self,
+        store: Arc<dyn Store>,
+        wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
+    ) -> EngineBuilder<()> {
+        EngineBuilder {
+            store,
+            environment: Arc::new(()),
+            registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
+            twice: None,
+            settings: Settings::default(),
+            notifier: None,
+            seal: Seal::default(),
+            // In a simulation, it must not start threads or read the system's clock either.
+            random: if self.worker.shared.random.is_counted() { Random::counted(0) } else { Random::default() },
+            simulates_events: false,
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! The queue of one worker at one limit: the attempts that wait, undos first, and those that were admitted.
+//!
+//! Knows no store. `worker/limits` decides how many attempts the worker may admit.
+
+use super::leases::HeldLease;
+use saga_model::contract::Limit;
+use saga_model::decide::LimitedCall;
+use saga_model::run::{RunId, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+/// The maximum length of [`Usage::expiries`]. Neighbouring attempts share an element if there are more.
+const MOST_EXPIRIES: usize = 32;
+
+/// The part of a limit that a worker uses, and the part that it asks for.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Usage {
+    /// Attempts that were granted and have not ended.
+    pub(crate) under_way: u32,
+    /// Attempts that were granted and count against the rate.
+    pub(crate) recent: u32,
+    /// Attempts that wait: undos, and the others.
+    pub(crate) waiting: [u32; 2],
+    /// The times at which attempts in `recent` stop counting, ascending, each with a number of attempts. Attempts that
+    /// are not sent yet have no time, and neither have those of a worker that runs an earlier release.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) expiries: Vec<(Timestamp, u32)>,
+}
+
+impl Usage {
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.waiting != [0, 0]
+    }
+
+    /// Whether an attempt counts against the rate, and the time at which it was sent is unknown.
+    pub(crate) fn has_unsent(&self) -> bool {
+        self.expiries.iter().map(|(_, count)| *count).fold(0, u32::saturating_add) < self.recent
+    }
+}
+
+pub(crate) struct Queue {
+    pub(crate) limit: Limit,
+    state: Mutex<State>,
+    /// Notified when the usage has changed.
+    pub(crate) changed: Notify,
+}
+
+/// The time since which an attempt waits, and the number of its ticket.
+type Position = (Timestamp, u64);
+
+#[derive(Default)]
+struct State {
+    /// Undos, and the others; each with the lease through which its run is woken.
+    waiting: [BTreeMap<Position, Arc<HeldLease>>; 2],
+    /// The number of the next ticket.
+    next: u64,
+    /// Tickets with a lower number have been compared with the free capacity at least once.
+    answered: u64,
+    under_way: u32,
+    /// Of those, how many are not sent yet.
+    unsent: u32,
+    /// Until when each attempt that was sent counts against the rate, by this process's clock and by the store's.
+    sent: VecDeque<(Instant, Timestamp)>,
+}
+
+/// The place of one attempt: first in the queue, then among those under way. It is free again when this is dropped.
+pub(crate) struct Ticket {
+    queue: Arc<Queue>,
+    line: usize,
+    position: Position,
+    is_sent: AtomicBool,
+}
+
+/// The state of a queue at one moment.
+pub(crate) struct Snapshot {
+    pub(crate) usage: Usage,
+    /// When the usage next changes by itself.
+    pub(crate) expires: Option<Instant>,
+    /// The number of tickets that were issued until then.
+    issued: u64,
+}
+
+impl Queue {
+    pub(crate) fn new(limit: Limit) -> Arc<Queue> {
+        Arc::new(Queue { limit, state: Mutex::default(), changed: Notify::new() })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The most attempts that the limit can admit together.
+    pub(crate) fn burst(&self) -> usize {
+        self.limit.at_once.into_iter().chain(self.limit.rate.map(|(most, _)| most)).min().unwrap_or(1) as usize
+    }
+
+    /// Queues an attempt that has been waiting `since` then.
+    pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Arc<HeldLease>) -> Ticket {
+        let (mut state, line) = (self.state(), usize::from(!is_undo));
+        let position = (since, state.next);
+        state.next += 1;
+        state.waiting[line].insert(position, run);
+        self.changed.notify_one();
+        Ticket { queue: self.clone(), line, position, is_sent: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn snapshot(&self) -> Snapshot {
+        let (mut state, now) = (self.state(), Instant::now());
+        while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
+        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+        let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MOST_EXPIRIES).max(1));
+        let expiry = |first: usize| {
+            let size = group.min(sent - first);
+            (state.sent[first + size - 1].1, count(size))
+        };
+        let usage = Usage {
+            under_way: state.under_way,
+            recent: self.limit.rate.map_or(0, |_| state.unsent + count(sent)),
+            waiting: state.waiting.each_ref().map(|line| count(line.len())),
+            expiries: (0..sent).step_by(group).map(expiry).collect(),
+        };
+        Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
+    }
+
+    /// Admits so many attempts, as far as they still wait. The other attempts of the snapshot learn that they must
+    /// wait.
+    pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
+        let state = &mut *self.state();
+        for _ in 0..attempts {
+            let Some((_, run)) = state.waiting.iter_mut().find_map(BTreeMap::pop_first) else { break };
+            state.under_way += 1;
+            state.unsent += 1;
+            run.changed.notify_one();
+        }
+        let new = state.answered..snapshot.issued;
+        if !new.is_empty() {
+            state.answered = new.end;
+            let refused = state.waiting.iter().flatten().filter(|((_, number), _)| new.contains(number));
+            refused.for_each(|(_, run)| run.changed.notify_one());
+        }
+    }
+}
+
+impl Ticket {
+    pub(crate) fn limit(&self) -> &'static str {
+        self.queue.limit.name
+    }
+
+    pub(crate) fn is_granted(&self) -> bool {
+        !self.queue.state().waiting[self.line].contains_key(&self.position)
+    }
+
+    /// Whether the limit has been asked for this attempt at least once.
+    pub(crate) fn is_answered(&self) -> bool {
+        self.position.1 < self.queue.state().answered
+    }
+
+    /// Whether it is no undo, and at least so many wait before it.
+    pub(crate) fn is_behind(&self, others: usize) -> bool {
+        let line = &self.queue.state().waiting[1];
+        self.line == 1 && line.len() > others && line.range(..self.position).take(others).count() == others
+    }
+
+    /// From now on, a grant wakes the run through this lease.
+    fn wakes(&self, run: &Arc<HeldLease>) {
+        if let Some(before) = self.queue.state().waiting[self.line].get_mut(&self.position) {
+            *before = run.clone();
+        }
+    }
+
+    /// Records that the attempt is sent. `now` is the time by the store's clock.
+    pub(crate) fn send(&self, now: Timestamp) {
+        let mut state = self.queue.state();
+        state.unsent -= u32::from(!self.is_sent.swap(true, Ordering::Relaxed));
+        if let Some((_, period)) = self.queue.limit.rate {
+            state.sent.push_back((Instant::now() + period, now.plus(period)));
+            self.queue.changed.notify_one();
+        }
+    }
+}
+
+impl Drop for Ticket {
+    fn drop(&mut self) {
+        let mut state = self.queue.state();
+        if state.waiting[self.line].remove(&self.position).is_none() {
+            state.under_way -= 1;
+            state.unsent -= u32::from(!*self.is_sent.get_mut());
+        }
+        self.queue.changed.notify_one();
+    }
+}
+
+/// The tickets of one run whose attempts have not begun.
+pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
+
+/// The tickets of runs that have released their leases to wait, each with the fence of that lease.
+#[derive(Default)]
+pub(crate) struct ParkedTickets(Mutex<BTreeMap<RunId, (u64, RunTickets)>>);
+
+impl ParkedTickets {
+    fn runs(&self) -> MutexGuard<'_, BTreeMap<RunId, (u64, RunTickets)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn park(&self, run: RunId, fence: u64, tickets: RunTickets) {
+        self.runs().insert(run, (fence, tickets));
+    }
+
+    /// Returns the tickets of a run that this worker has claimed again.
+    pub(crate) fn resume(&self, run: RunId, lease: &Arc<HeldLease>) -> Option<RunTickets> {
+        let (_, tickets) = self.runs().remove(&run)?;
+        tickets.values().for_each(|ticket| ticket.wakes(lease));
+        Some(tickets)
+    }
+
+    /// Whether one of the tickets that were parked under this fence is granted; `None` if they are gone.
+    pub(crate) fn is_granted(&self, run: RunId, fence: u64) -> Option<bool> {
+        let runs = self.runs();
+        let (_, tickets) = runs.get(&run).filter(|(parked, _)| *parked == fence)?;
+        Some(tickets.values().any(Ticket::is_granted))
+    }
+
+    /// Drops the tickets that were parked under this fence.
+    pub(crate) fn discard(&self, run: RunId, fence: u64) {
+        let mut runs = self.runs();
+        if runs.get(&run).is_some_and(|(parked, _)| *parked == fence) {
+            runs.remove(&run);
+        }
+    }
+
+    pub(crate) fn clear(&self) {
+        self.runs().clear();
+    }
+}

@@ -1,0 +1,18 @@
+//! The in-process state that a worker's tasks, its drivers and its client share: registered sagas, leases, slots and
+//! queues. `shared::Shared` bundles it.
+
+pub mod body;
+pub(crate) mod completion;
+pub(crate) mod crash_throttle;
+pub(crate) mod key_scans;
+pub(crate) mod leases;
+pub(crate) mod limit_queue;
+pub(crate) mod paused_time;
+pub(crate) mod polling;
+pub(crate) mod random;
+pub mod registry;
+pub(crate) mod run_waker;
+pub(crate) mod settings;
+pub(crate) mod shared;
+pub(crate) mod slots;
+pub(crate) mod unsent;

@@ -1,0 +1,361 @@
+//! The sagas an engine knows: several versions of one side by side.
+
+use super::body::Body;
+use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
+use crate::authoring::{self, AfterUndo, Alone, Extras, Labels, RunsOn, SagaType, SignalShape, can_begin};
+use saga_model::contract::{KeyMemory, Limit};
+use saga_model::definition::{Definition, SignalNotes, StepNotes, StoredDefinition, Values};
+use saga_model::exchange::DecodeError;
+use saga_model::journal::{Entry, Run};
+use saga_model::journaled::Journaled;
+use saga_model::payload::{Payload, PayloadError};
+use saga_model::run::RunId;
+use saga_model::shape::JsonShape;
+use saga_store::{DefinitionRow, Store, StoreError};
+use std::any::TypeId;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+/// One registered saga.
+pub(crate) struct Registered {
+    pub(crate) definition: &'static Definition,
+    pub(crate) row: DefinitionRow,
+    pub(crate) steps: BoundSteps,
+    pub(crate) after_undo: Option<AfterUndo>,
+    pub(crate) labels: Option<Labels>,
+    label_names: &'static [&'static str],
+    pub(crate) alone: Option<Alone>,
+    /// Whether `alone` is that of a later version of the saga.
+    pub(crate) inherits_alone: bool,
+    /// The names of its steps that have a limit.
+    pub(crate) limited: Vec<&'static str>,
+    /// The signals for which it asks people.
+    pub(crate) asked: Vec<SignalShape>,
+    build: fn(RunId, Payload) -> Body,
+    begins: fn(RunId, &Payload) -> Result<(), DecodeError>,
+    output: fn(&Payload) -> Result<(), PayloadError>,
+    /// The shapes of its inputs, by name.
+    input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
+    output_shape: fn() -> JsonShape,
+    /// The signals for which it waits.
+    pub(crate) signals: Vec<SignalShape>,
+    /// Two sagas may have one name, one version and one shape, and still be two.
+    saga: TypeId,
+}
+
+impl Registered {
+    pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> Registered {
+        let mut steps = StepTable::new();
+        S::register(&mut steps);
+        let steps = steps.bind(environment);
+        let signals = signals_of::<S>();
+        Registered {
+            definition: definition_of::<S>(),
+            row: row_of::<S>(),
+            limited: steps.limited(),
+            steps,
+            after_undo: S::AFTER_UNDO,
+            labels: S::LABELS,
+            build: Body::of::<S>,
+            begins: can_begin::<S>,
+            output: |output| output.read::<S::Output>().map(drop),
+            input_shapes: authoring::shapes::<S>,
+            output_shape: S::Output::shape,
+            asked: asked(&signals),
+            signals,
+            label_names: S::LABEL_NAMES,
+            alone: S::ALONE,
+            inherits_alone: false,
+            saga: TypeId::of::<S>(),
+        }
+    }
+
+    /// Whether the saga can end with this.
+    pub(crate) fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
+        (self.output)(output)
+    }
+
+    /// Whether the saga can begin with these inputs.
+    pub(crate) fn can_begin(&self, run: RunId, inputs: &Payload) -> Result<(), DecodeError> {
+        (self.begins)(run, inputs)
+    }
+
+    pub(crate) fn body(&self, run: &Run) -> Body {
+        let body = (self.build)(run.id, run.inputs.clone());
+        if run.version != self.definition.version || !run.withdrawn().is_empty() {
+            body.recall(run);
+        }
+        body
+    }
+
+    /// Whether it stands for an earlier version that its saga continues.
+    fn is_continued(&self) -> bool {
+        self.row.version != self.definition.version
+    }
+}
+
+/// Stores the texts of `Registry::described`.
+pub async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, String)>) -> Result<(), StoreError> {
+    for (row, text) in &mut texts {
+        if let Some(merged) = store.described(row).await?.and_then(|stored| Values::merge(text, &stored)) {
+            *text = merged;
+        }
+    }
+    store.describe(texts).await
+}
+
+/// The signals for which a saga or one of its parts waits.
+pub fn signals_of<S: SagaType>() -> Vec<SignalShape> {
+    [S::SIGNALS, &S::signals_of_parts()].concat()
+}
+
+/// The signals for which a review asks a person.
+pub fn asked(signals: &[SignalShape]) -> Vec<SignalShape> {
+    signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect()
+}
+
+pub fn definition_of<S: SagaType>() -> &'static Definition {
+    const { &S::DEFINITION }
+}
+
+pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
+    DefinitionRow {
+        saga: S::DEFINITION.name.to_owned(),
+        version: S::DEFINITION.version,
+        fingerprint: const { S::DEFINITION.fingerprint() },
+    }
+}
+
+/// All registered sagas.
+pub(crate) struct Registry {
+    sagas: HashMap<DefinitionRow, Arc<Registered>>,
+}
+
+impl Registry {
+    pub(crate) fn new() -> Self {
+        Registry { sagas: HashMap::new() }
+    }
+
+    /// Adds a saga; `false` if its name and version are taken by another saga.
+    pub(crate) fn add<S: RunsOn<P>, P>(&mut self, environment: &Arc<P>) -> bool {
+        self.insert(&S::continued(), &|| Registered::of::<S, P>(environment))
+    }
+
+    fn insert(&mut self, continued: &[&'static Definition], saga: &dyn Fn() -> Registered) -> bool {
+        let registered = saga();
+        let definition = registered.definition;
+        for old in continued {
+            let row = crate::storage::new_run::row_of(old);
+            // An earlier version that is registered itself keeps its runs; otherwise the newest one has them.
+            if self
+                .sagas
+                .get(&row)
+                .is_none_or(|known| known.is_continued() && known.definition.version < definition.version)
+            {
+                self.sagas.insert(row.clone(), Arc::new(Registered { row, ..saga() }));
+            }
+        }
+        let clashes = self.sagas.keys().any(|known| {
+            (&known.saga, known.version) == (&registered.row.saga, registered.row.version) && *known != registered.row
+        }) || self
+            .sagas
+            .get(&registered.row)
+            .is_some_and(|known| known.saga != registered.saga && !known.is_continued());
+        self.sagas.insert(registered.row.clone(), Arc::new(registered));
+        self.inherit_alone(definition.name);
+        !clashes
+    }
+
+    /// Gives the versions of a saga from before it had `alone` the key of a later version, so that their open runs
+    /// count.
+    fn inherit_alone(&mut self, name: &str) {
+        let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
+        for row in rows {
+            let later = self.later_alone(&row);
+            // No engine shares the sagas while they are being added.
+            if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
+                && (saga.alone.is_none() || saga.inherits_alone)
+            {
+                (saga.alone, saga.inherits_alone) = (later, later.is_some());
+            }
+        }
+    }
+
+    /// The `alone` of the first version of this saga, from this one on, that declares it.
+    fn later_alone(&self, row: &DefinitionRow) -> Option<Alone> {
+        let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
+        let declaring = later.filter(|saga| saga.alone.is_some() && !saga.inherits_alone);
+        declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.alone
+    }
+
+    /// The `alone` that holds for the runs of a definition, also if this worker does not have that version.
+    pub(crate) fn alone_of(&self, row: &DefinitionRow) -> Option<Alone> {
+        self.get(row).map_or_else(|| self.later_alone(row), |saga| saga.alone)
+    }
+
+    /// The names of the sagas whose `alone` has this name.
+    pub(crate) fn with_key(&self, name: &str) -> BTreeSet<&'static str> {
+        let sagas = self.sagas.values().filter(|saga| saga.alone.is_some_and(|(key, _)| key == name));
+        sagas.map(|saga| saga.definition.name).collect()
+    }
+
+    /// The same sagas for an engine that sends nothing, so that no step has to wait at a limit.
+    pub(crate) fn without_limits(mut self) -> Self {
+        self.sagas.values_mut().filter_map(Arc::get_mut).for_each(|saga| saga.limited.clear());
+        self
+    }
+
+    /// The same sagas with another hand on each step.
+    pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
+        let wrapped = |saga: &Registered| {
+            Arc::new(Registered {
+                definition: saga.definition,
+                row: saga.row.clone(),
+                steps: saga.steps.wrapped(wrap),
+                after_undo: saga.after_undo,
+                labels: saga.labels,
+                build: saga.build,
+                begins: saga.begins,
+                output: saga.output,
+                input_shapes: saga.input_shapes,
+                output_shape: saga.output_shape,
+                signals: saga.signals.clone(),
+                asked: saga.asked.clone(),
+                label_names: saga.label_names,
+                alone: saga.alone,
+                inherits_alone: saga.inherits_alone,
+                limited: saga.limited.clone(),
+                saga: saga.saga,
+            })
+        };
+        Registry { sagas: self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect() }
+    }
+
+    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<Registered>> {
+        self.sagas.get(row)
+    }
+
+    /// The highest version of a saga, from `least` on, that can read these inputs.
+    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered, String> {
+        let mut versions: Vec<_> = self
+            .sagas
+            .values()
+            .filter(|saga| saga.row.saga == name && saga.row.version >= least && !saga.is_continued())
+            .collect();
+        versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
+        let mut why = format!("a worker has only versions of `{name}` before v{least}");
+        for saga in versions {
+            match saga.can_begin(RunId(uuid::Uuid::nil()), inputs) {
+                Ok(()) => return Ok(saga),
+                Err(error) => why = format!("`{name}` v{} cannot read the input: {error}", saga.row.version),
+            }
+        }
+        Err(why)
+    }
+
+    /// A child that its parent, here first, will begin and that is not registered.
+    pub(crate) fn missing_child(&self) -> Option<(&'static Definition, &'static Definition)> {
+        let mut parents: Vec<&'static Definition> = self.sagas.values().map(|saga| saga.definition).collect();
+        parents.sort_by_key(|parent| (parent.name, parent.version));
+        parents.into_iter().find_map(|parent| {
+            let missing =
+                |child: &&'static Definition| !self.sagas.contains_key(&crate::storage::new_run::row_of(child));
+            parent.children().find(missing).map(|child| (parent, child))
+        })
+    }
+
+    /// A parent whose child is run by a later version that the parent cannot rely on: both, and the reason.
+    pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
+        let serving =
+            |child| self.sagas.get(&crate::storage::new_run::row_of(child)).filter(|saga| saga.is_continued());
+        self.rows().iter().filter_map(|row| self.sagas.get(row)).find_map(|parent| {
+            let (child, why) = parent.definition.broken_by_a_child(|child| Some(serving(child)?.definition))?;
+            Some((parent.definition, child, why))
+        })
+    }
+
+    /// The earlier versions whose waiting runs need to be loaded after a deploy, each with the version that continues it.
+    pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
+        let is_affected = |saga: &&Arc<Registered>| {
+            saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
+        };
+        let rows = self.rows();
+        let affected = rows.iter().filter_map(|row| self.sagas.get(row)).filter(is_affected);
+        affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
+    }
+
+    /// The machines, for people and programs that do not have this code.
+    pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
+        let text = |saga: &Registered| {
+            let blueprint = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
+            Values { is_coded, ..self.values(saga) }.beside(&blueprint)
+        };
+        self.sagas.iter().filter_map(|(row, saga)| Some((row.clone(), text(saga)?))).collect()
+    }
+
+    /// The shapes of what a saga reads from outside.
+    fn values(&self, saga: &Registered) -> Values {
+        let input: Vec<(String, JsonShape)> =
+            (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
+        let child = |child: &'static Definition| {
+            let known = self.sagas.get(&crate::storage::new_run::row_of(child))?;
+            Some((child.name.to_owned(), (known.output_shape)()))
+        };
+        let children = saga.definition.children().filter_map(child);
+        let signals = saga.signals.iter().map(|signal| (signal.name.to_owned(), (signal.shape)()));
+        let signal_notes = |SignalShape { name, form, .. }: &SignalShape| {
+            let docs = form.docs.iter().map(|&(path, doc)| (path.to_owned(), doc.to_owned())).collect();
+            let matching = form.matching.map(str::to_owned);
+            ((*name).to_owned(), SignalNotes { remind: form.remind, two_people: form.two_people, matching, docs })
+        };
+        let step_notes = |(name, extras): (&&str, &Extras)| {
+            let (has_worth, link) = (extras.worth.is_some(), extras.link.map(str::to_owned));
+            ((*name).to_owned(), StepNotes { has_worth, two_people_above: extras.two_people_above, link })
+        };
+        let approvals = saga.definition.calls().filter(|(_, family)| family.has_approval);
+        Values {
+            parameters: input.iter().map(|(name, _)| name.clone()).collect(),
+            labels: saga.label_names.iter().map(|&name| name.to_owned()).collect(),
+            is_coded: false,
+            continued_by: saga.is_continued().then_some(saga.definition.version),
+            signal_notes: saga.signals.iter().map(signal_notes).collect(),
+            step_notes: saga.steps.extras.iter().map(step_notes).collect(),
+            lasting: saga.definition.lasting_by_call(),
+            staying_in_children: saga.definition.staying_in_children(),
+            approvals: approvals.map(|(name, _)| name.to_owned()).collect(),
+            input: JsonShape::parameters(input),
+            outputs: saga.steps.shapes().chain(children).collect(),
+            signals: Some(signals.collect()),
+            started: Entry::started_template(saga.definition, saga.row.version, saga.row.fingerprint),
+            keys: saga
+                .definition
+                .steps()
+                .into_iter()
+                .filter_map(|step| Some((step.name.to_owned(), KeyMemory::of(step)?)))
+                .collect(),
+        }
+    }
+
+    /// The limits of all steps, by name; `None` if two differ and have one name.
+    pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Limit>> {
+        let mut limits = BTreeMap::new();
+        let mut all = self.sagas.values().flat_map(|saga| saga.steps.extras.values()).filter_map(|extras| extras.limit);
+        all.all(|limit| *limits.entry(limit.name).or_insert(limit) == limit).then_some(limits)
+    }
+
+    pub(crate) fn has_alone(&self) -> bool {
+        self.sagas.values().any(|saga| saga.alone.is_some())
+    }
+
+    /// The names of the sagas with a step that says what it is worth.
+    pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
+        let has_amounts = |saga: &&Arc<Registered>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
+        self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
+    }
+
+    pub(crate) fn rows(&self) -> Vec<DefinitionRow> {
+        let mut rows: Vec<DefinitionRow> = self.sagas.keys().cloned().collect();
+        rows.sort_by(|left, right| (&left.saga, left.version).cmp(&(&right.saga, right.version)));
+        rows
+    }
+}

@@ -1,0 +1,38 @@
+//! Makes a run due that waits in the store for a permit or a key, by posting a directive to its inbox.
+
+use super::shared::Shared;
+use crate::storage::codec;
+use crate::storage::encoding::Seal;
+use crate::storage::writer::Writer;
+use saga_model::decide::directive::Directive;
+use saga_model::run::RunId;
+use saga_store::{InboxPost, StoreError, Write};
+use std::sync::Arc;
+use tokio::sync::Notify;
+
+/// The services that waking a run needs. A task can own them.
+pub(crate) struct RunWaker {
+    writer: Writer,
+    seal: Seal,
+    due: Arc<Notify>,
+    worker: String,
+}
+
+impl RunWaker {
+    pub(crate) fn of(shared: &Shared) -> RunWaker {
+        let (writer, seal, due) = (shared.writer.clone(), shared.seal.clone(), shared.due.clone());
+        RunWaker { writer, seal, due, worker: shared.worker.0.clone() }
+    }
+
+    pub(crate) async fn wake(&self, run: RunId, directive: Directive) -> Result<(), StoreError> {
+        let post = codec::directive_post(run, &directive, &self.worker, &self.seal);
+        self.post(post.map_err(|error| StoreError::Unavailable(error.to_string()))?).await
+    }
+
+    pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {
+        // The store refuses it only if the run has ended, and then the run waits for nothing.
+        drop(self.writer.write(Write::Post(post)).await?);
+        self.due.notify_one();
+        Ok(())
+    }
+}

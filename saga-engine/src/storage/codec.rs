@@ -1,0 +1,232 @@
+//! Between entries and what a store keeps of them; and from a stored journal back to a run.
+
+use super::encoding::Seal;
+use saga_model::decide::directive::Directive;
+use saga_model::decide::{Command, Item};
+use saga_model::exchange::cut;
+use saga_model::journal::{Broken, Entry, RulesVersion, Run};
+use saga_model::payload::{self, PayloadError, unwritable};
+use saga_model::run::RunId;
+use saga_store::{InboxItem, InboxKind, InboxPost, NewEntry, RunRow, Store, StoreError, StoredEntry, limits};
+
+/// Why a run could not be read from its store.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum LoadError {
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    Broken(#[from] Broken),
+    #[error("item {0} of the inbox cannot be read: {1}")]
+    Inbox(u64, String),
+}
+
+/// As a store takes it. `run`, if it is known, tells the step that a call is of.
+pub fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Result<NewEntry, String> {
+    let step = match entry {
+        Entry::StepIntended { step, .. } => Some(step.clone()),
+        Entry::Labelled { name, value } => Some(value.term(name)),
+        _ => entry.call().and_then(|call| run?.step(call)).map(|step| step.step.clone()),
+    };
+    if let Some(payload) = entry.payload_mut() {
+        seal.seal("a payload", payload).map_err(|error| error.to_string())?;
+    }
+    let body = entry.to_stored().map_err(|error| unwritable(&error))?;
+    Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
+}
+
+pub fn decode(stored: &StoredEntry, seal: &Seal) -> Result<Entry, Broken> {
+    let unreadable =
+        |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
+    let mut entry = Entry::from_stored(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
+    let kind = entry.kind();
+    if kind != stored.kind {
+        return Err(unreadable(format!("its body is a `{kind}`")));
+    }
+    if let Some(payload) = entry.payload_mut() {
+        seal.open(payload).map_err(|source| Broken::Undecodable { sequence: stored.sequence, kind, source })?;
+    }
+    Ok(entry)
+}
+
+/// The run after the next entries of its journal, in the order in which the store has them.
+pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], seal: &Seal) -> Result<Option<Run>, Broken> {
+    for stored in page {
+        let expected = run.as_ref().map_or(0, |run| run.length) + 1;
+        if stored.sequence != expected {
+            return Err(Broken::Gap { expected, found: stored.sequence });
+        }
+        let entry = decode(stored, seal)?;
+        match &mut run {
+            Some(run) => run.apply(&entry, stored.at)?,
+            None => {
+                let mut begun = Run::begin(id, &entry, stored.at)?;
+                begun.rules = RulesVersion::from_stored(&stored.body);
+                run = Some(begun);
+            }
+        }
+    }
+    Ok(run)
+}
+
+/// Reads a whole journal, a page at a time, and folds it.
+pub(crate) async fn load(store: &dyn Store, seal: &Seal, id: RunId) -> Result<Run, LoadError> {
+    load_behind(None, store, seal, id).await
+}
+
+/// The same where its first entries have been read, and are folded in `run`.
+pub async fn load_behind(mut run: Option<Run>, store: &dyn Store, seal: &Seal, id: RunId) -> Result<Run, LoadError> {
+    loop {
+        let after = run.as_ref().map_or(0, |run| run.length);
+        let page = seal.journal(store, id, after, limits::LONGEST_BATCH).await?;
+        let last = page.len() < limits::LONGEST_BATCH as usize;
+        run = fold(run, id, &page, seal)?;
+        if last {
+            return run.ok_or(LoadError::Broken(Broken::NoBeginning));
+        }
+    }
+}
+
+/// All entries of these runs as they are stored, in their order.
+pub async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<StoredEntry>>, StoreError> {
+    /// So many entries of each are read together with those of the others.
+    const BEGINNING: u32 = 64;
+    let mut journals = store.journals(rows.iter().map(|row| row.run).collect(), BEGINNING).await?;
+    journals.resize(rows.len(), Vec::new());
+    for (journal, row) in journals.iter_mut().zip(rows) {
+        while let after = journal.last().map_or(0, |last| last.sequence)
+            && after < row.length
+        {
+            let page = store.journal(row.run, after, limits::LONGEST_BATCH).await?;
+            if page.is_empty() {
+                break;
+            }
+            journal.extend(page);
+        }
+    }
+    Ok(journals)
+}
+
+/// So many runs are folded together by whoever reads many.
+pub const TOGETHER: usize = 100;
+
+/// These runs, for whoever only looks. None for one that cannot be read, or is gone.
+pub async fn load_many(store: &dyn Store, seal: &Seal, rows: &[RunRow]) -> Result<Vec<Option<Run>>, StoreError> {
+    let (journals, seal) = (journals(store, rows).await?, seal.clone().lenient());
+    Ok(rows.iter().zip(journals).map(|(row, journal)| fold(None, row.run, &journal, &seal).ok().flatten()).collect())
+}
+
+/// The last entry of a journal of this length.
+pub(crate) async fn last_entry(store: &dyn Store, seal: &Seal, id: RunId, length: u64) -> Result<Entry, LoadError> {
+    let stored = seal.journal(store, id, length.saturating_sub(1), 1).await?;
+    Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, seal)?)
+}
+
+/// The digest of the input with which a caller started a run's key, from the first two entries of its journal.
+pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], seal: &Seal) -> Result<String, LoadError> {
+    Ok(fold(None, id, entries, seal)?.ok_or(Broken::NoBeginning)?.first_input_digest())
+}
+
+/// As an inbox takes it.
+pub fn post(command: &mut Command, seal: &Seal) -> Result<Vec<u8>, PayloadError> {
+    // Only the output of a child may be large: a signal can move on to another run.
+    let seal = if matches!(command, Command::ChildReported { .. }) { seal } else { &seal.without_blobs() };
+    if let Some(payload) = command.payload_mut() {
+        seal.seal("a message", payload)?;
+    }
+    serde_json::to_vec(command).map_err(|error| PayloadError::Encode { what: "a command", why: unwritable(&error) })
+}
+
+/// Returns the inbox post that delivers a directive to `run`.
+pub(crate) fn directive_post(
+    run: RunId,
+    directive: &Directive,
+    by: &str,
+    seal: &Seal,
+) -> Result<InboxPost, PayloadError> {
+    let mut command = directive.to_command()?;
+    let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
+    Ok(InboxPost { run, kind, body: post(&mut command, seal)?, by: by.to_owned(), note: String::new(), once: None })
+}
+
+pub fn item(stored: &InboxItem, seal: &Seal) -> Result<Item, LoadError> {
+    let mut command: Command = serde_json::from_slice(&stored.body)
+        .map_err(|error| LoadError::Inbox(stored.number, payload::unreadable(&error)))?;
+    if let Some(payload) = command.payload_mut() {
+        seal.open(payload).map_err(|error| LoadError::Inbox(stored.number, error.to_string()))?;
+    }
+    Ok(Item { number: stored.number, command })
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use saga_model::run::Timestamp;
+
+    const ENTRIES: [&str; 6] = [
+        r#"{"started":{"saga":"s","version":1,"fingerprint":7,"inputs":"{}","deadline":5}}"#,
+        r#"{"step_intended":{"call":0,"step":"a","inputs":"{}","pivot":true}}"#,
+        r#"{"attempt_failed":{"call":0,"phase":"forward","report":{"class":"unknown","message":"m"},"again_in":18446744073709551615}}"#,
+        r#"{"wait_started":{"call":1,"wait":{"signal":{"name":"n","within":9}}}}"#,
+        r#"{"review_opened":{"review":1,"reason":"undo_failed","owner":"o","last":{"class":"refused","message":""},"actions":["retry"]}}"#,
+        r#"{"ended":{"end":{"abandoned":{"by":"b","left":[4294967295]}}}}"#,
+    ];
+
+    fn stored(kind: &str, body: Vec<u8>) -> StoredEntry {
+        StoredEntry { sequence: 1, at: Timestamp(0), kind: kind.to_owned(), call: None, step: None, body }
+    }
+
+    #[test]
+    fn what_was_written_is_read_and_its_kind_must_fit() {
+        for text in ENTRIES {
+            let entry: Entry = serde_json::from_str(text).unwrap();
+            let body = serde_json::to_vec(&entry).unwrap();
+            assert_eq!(decode(&stored(entry.kind(), body.clone()), &Seal::default()).unwrap(), entry);
+            assert!(matches!(decode(&stored("kept", body), &Seal::default()), Err(Broken::Unreadable { .. })));
+        }
+    }
+
+    #[test]
+    fn a_run_says_under_which_rules_it_began() {
+        let mut entry: Entry = serde_json::from_str(ENTRIES[0]).unwrap();
+        let written = encode(&mut entry, None, &Seal::default()).unwrap().body;
+        for (body, rules) in
+            [(written, RulesVersion::CURRENT), (ENTRIES[0].as_bytes().to_vec(), RulesVersion::ORIGINAL)]
+        {
+            let begun = fold(None, RunId::fresh(), &[stored("started", body)], &Seal::default()).unwrap().unwrap();
+            assert_eq!(begun.rules, rules);
+        }
+    }
+
+    #[test]
+    fn an_attempt_that_was_put_off_is_read_as_one_and_by_earlier_releases_as_failed() {
+        let text = r#"{"attempt_deferred":{"call":0,"phase":"forward","report":{"class":"transient","message":"m"},"again_in":9}}"#;
+        let mut entry: Entry = serde_json::from_str(text).unwrap();
+        let written = encode(&mut entry, None, &Seal::default()).unwrap();
+        assert!(matches!(
+            serde_json::from_slice(&written.body).unwrap(),
+            Entry::AttemptFailed { again_in: Some(_), .. }
+        ));
+        assert_eq!(decode(&stored(written.kind, written.body), &Seal::default()).unwrap(), entry);
+    }
+
+    proptest! {
+        #[test]
+        fn a_damaged_entry_is_an_error_or_an_entry_never_a_panic(
+            which in 0..ENTRIES.len(), changes in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 0..8),
+        ) {
+            let mut body = ENTRIES[which].as_bytes().to_vec();
+            for (at, byte) in changes {
+                *at.get_mut(&mut body) = byte;
+            }
+            if let Ok(entry) = decode(&stored("started", body), &Seal::default()) {
+                prop_assert_eq!(entry.kind(), "started");
+                let mut run = Run::begin(RunId::fresh(), &entry, Timestamp(i64::MAX)).unwrap();
+                for text in ENTRIES {
+                    let _ = run.apply(&serde_json::from_str(text).unwrap(), Timestamp::LATEST);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The engine's side of the store: encodes entries, messages and payloads, loads journals, and groups writes into
+//! commits.
+
+pub mod codec;
+pub mod encoding;
+pub(crate) mod family;
+mod large_payloads;
+pub(crate) mod metadata;
+pub mod new_run;
+pub mod reviews;
+pub(crate) mod writer;

@@ -1,0 +1,48 @@
+//! The names and descriptions of all metrics.
+
+use metrics::{counter, describe_counter, describe_gauge, describe_histogram};
+use saga_model::journal::Reason;
+
+const COUNTERS: &[(&str, &str)] = &[
+    ("saga_attempts_total", "Attempts of steps, checks and undos."),
+    ("saga_blob_store_failures_total", "Attempts that failed because the blob store was unavailable or the wrong one."),
+    ("saga_commits_total", "Commits to the store."),
+    ("saga_effects_reported_total", "Reports of effects by the other side."),
+    ("saga_journals_nearly_full_total", "Runs whose journal reached 80% of its limit."),
+    ("saga_leases_lost_total", "Runs that this worker left because their lease had expired."),
+    ("saga_notifications_total", "Attempts to notify the owner of a review."),
+    ("saga_quarantined_total", "Times that a run was quarantined."),
+    ("saga_review_counts_total", "Times that a worker counted the open reviews."),
+    ("saga_reviews_opened_total", "Reviews that this process opened, other than those of quarantined runs."),
+    ("saga_runs_ended_total", "Runs that ended."),
+    ("saga_runs_started_total", "Runs that started."),
+    ("saga_runs_taken_over_total", "Runs taken over from a worker whose lease had expired."),
+    ("saga_schedule_skips_total", "Times that a schedule left out one or more runs."),
+    ("saga_signals_skipped_total", "Signals that their saga could not deserialize."),
+    ("saga_threads_blocked_total", "Times that a step blocked its thread."),
+];
+
+const GAUGES: &[(&str, &str)] = &[
+    ("saga_amount", "Money that is held, in doubt or left behind in the store, in the smallest unit of its currency."),
+    ("saga_limit_waiting", "Attempts that wait at a limit in this worker."),
+    ("saga_reviews_open", "Open reviews in the store."),
+];
+
+const HISTOGRAMS: &[(&str, &str)] = &[
+    ("saga_attempt_seconds", "Duration of attempts, in seconds."),
+    ("saga_claim_wait_seconds", "Time for which runs were due before a worker claimed them, in seconds."),
+    ("saga_commit_writes", "Writes in one commit."),
+];
+
+/// Any program with a client may open reviews about discrepancies.
+pub(crate) fn register_client() {
+    COUNTERS.iter().for_each(|&(name, text)| describe_counter!(name, text));
+    GAUGES.iter().for_each(|&(name, text)| describe_gauge!(name, text));
+    HISTOGRAMS.iter().for_each(|&(name, text)| describe_histogram!(name, text));
+    count_reviews(Reason::Discrepancy, 0);
+}
+
+/// Counts newly opened reviews. A count of 0 only registers the series.
+pub fn count_reviews(reason: Reason, opened: u64) {
+    counter!("saga_reviews_opened_total", "reason" => reason.name()).increment(opened);
+}

@@ -1,0 +1,11 @@
+//! Metrics, spans, trace propagation and diagnostics. Nothing here affects what a run does.
+
+pub(crate) mod blocked_threads;
+pub(crate) mod claim_stats;
+pub mod metrics;
+pub(crate) mod spans;
+pub mod terminal;
+pub mod trace;
+
+// Remove together with `transitional`.
+pub use self::metrics::count_reviews;

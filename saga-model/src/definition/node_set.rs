@@ -1,0 +1,191 @@
+//! A set of the nodes of one definition. With it, one pass over a definition answers a question for all steps at once.
+
+use super::{Definition, NodeKind, On};
+
+/// The largest number of states in one saga body. Larger bodies do not compile: split them.
+pub const LONGEST_BODY: usize = 256;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct States(u128, u128);
+
+impl States {
+    pub(super) const NONE: States = States(0, 0);
+    pub(super) const ALL: States = States(u128::MAX, u128::MAX);
+
+    pub(super) const fn one(node: usize) -> States {
+        if node < 128 { States(1 << node, 0) } else { States(0, 1 << (node - 128)) }
+    }
+
+    /// The nodes from `first` to `last`, both included.
+    pub(super) const fn range(first: usize, last: usize) -> States {
+        States::below(last + 1).without(States::below(first))
+    }
+
+    const fn below(node: usize) -> States {
+        match node {
+            ..128 => States((1 << node) - 1, 0),
+            128..256 => States(u128::MAX, (1 << (node - 128)) - 1),
+            _ => States::ALL,
+        }
+    }
+
+    pub(super) const fn with(self, node: usize) -> States {
+        if node < 128 { States(self.0 | 1 << node, self.1) } else { States(self.0, self.1 | 1 << (node - 128)) }
+    }
+
+    pub(super) const fn or(self, other: States) -> States {
+        States(self.0 | other.0, self.1 | other.1)
+    }
+
+    pub(super) const fn and(self, other: States) -> States {
+        States(self.0 & other.0, self.1 & other.1)
+    }
+
+    pub(super) const fn without(self, other: States) -> States {
+        States(self.0 & !other.0, self.1 & !other.1)
+    }
+
+    pub(super) const fn has(self, node: usize) -> bool {
+        (if node < 128 { self.0 >> node } else { self.1 >> (node - 128) }) & 1 == 1
+    }
+
+    pub(super) const fn is(self, other: States) -> bool {
+        self.0 == other.0 && self.1 == other.1
+    }
+
+    pub(super) const fn is_empty(self) -> bool {
+        self.0 | self.1 == 0
+    }
+
+    pub(super) const fn meets(self, other: States) -> bool {
+        self.0 & other.0 | self.1 & other.1 != 0
+    }
+
+    pub(super) const fn covers(self, other: States) -> bool {
+        other.0 & !self.0 | other.1 & !self.1 == 0
+    }
+
+    pub(super) const fn len(self) -> u32 {
+        self.0.count_ones() + self.1.count_ones()
+    }
+
+    pub(super) const fn first(mut self) -> Option<usize> {
+        self.pop()
+    }
+
+    /// Takes the first node out.
+    pub(super) const fn pop(&mut self) -> Option<usize> {
+        if self.0 != 0 {
+            let node = self.0.trailing_zeros() as usize;
+            self.0 &= self.0 - 1;
+            Some(node)
+        } else if self.1 != 0 {
+            let node = self.1.trailing_zeros() as usize;
+            self.1 &= self.1 - 1;
+            Some(128 + node)
+        } else {
+            None
+        }
+    }
+}
+
+/// Which transitions a search follows.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Follow {
+    /// All that a run can take.
+    Possible,
+    /// Those that can be taken if the call completes.
+    Done,
+    /// Those that can be taken if the call is refused.
+    Refused,
+}
+
+impl NodeKind {
+    /// A `retriable` step is never refused, and neither is an undo.
+    pub(super) const fn can_be_refused(&self) -> bool {
+        matches!(self, NodeKind::Step(contract) | NodeKind::Child { contract, .. } if !contract.retriable)
+    }
+}
+
+impl Definition {
+    pub(super) const fn successors(&self, node: usize, follow: Follow) -> States {
+        let node = &self.nodes[node];
+        let (mut edge, mut next) = (node.first as usize, States::NONE);
+        while edge < (node.first + node.edges) as usize {
+            let is_followed = match (follow, self.edges[edge].on) {
+                (Follow::Done, On::Refused) | (Follow::Refused, On::Done) => false,
+                (Follow::Possible, On::Refused) => node.kind.can_be_refused(),
+                _ => true,
+            };
+            if is_followed {
+                next = next.with(self.edges[edge].to as usize);
+            }
+            edge += 1;
+        }
+        next
+    }
+
+    /// `from`, and all nodes that it leads to. The search does not go on from the nodes of `stop`.
+    pub(super) const fn reach(&self, from: States, stop: States, follow: Follow) -> States {
+        let (mut reached, mut open) = (from, from.without(stop));
+        while let Some(node) = open.pop() {
+            let new = self.successors(node, follow).without(reached);
+            (reached, open) = (reached.or(new), open.or(new.without(stop)));
+        }
+        reached
+    }
+
+    /// `to`, and all nodes of `within` that lead there without leaving `within`.
+    pub(super) const fn leading_to(&self, to: States, within: States, follow: Follow) -> States {
+        let (mut leading, mut has_grown) = (to, true);
+        while has_grown {
+            has_grown = false;
+            let mut node = self.nodes.len();
+            while node > 0 {
+                node -= 1;
+                if within.has(node) && !leading.has(node) && self.successors(node, follow).meets(leading) {
+                    (leading, has_grown) = (leading.with(node), true);
+                }
+            }
+        }
+        leading
+    }
+
+    /// The nodes that follow one of these.
+    pub(super) const fn after(&self, mut nodes: States, follow: Follow) -> States {
+        let mut next = States::NONE;
+        while let Some(node) = nodes.pop() {
+            next = next.or(self.successors(node, follow));
+        }
+        self.reach(next, States::NONE, Follow::Possible)
+    }
+}
+
+/// The nodes of a definition whose kind matches a pattern.
+macro_rules! nodes_where {
+    ($definition:expr, $kind:pat $(if $guard:expr)?) => {{
+        let (mut found, mut node, count) = ($crate::definition::node_set::States::NONE, 0, $definition.nodes.len());
+        while node < count {
+            if matches!(&$definition.nodes[node].kind, $kind $(if $guard)?) {
+                found = found.with(node);
+            }
+            node += 1;
+        }
+        found
+    }};
+}
+pub(super) use nodes_where;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_range_has_its_ends_in_both_halves() {
+        for (first, last) in [(0, 0), (0, 255), (127, 128), (128, 128), (5, 127), (200, 255)] {
+            let mut range = States::range(first, last);
+            let nodes: Vec<usize> = std::iter::from_fn(|| range.pop()).collect();
+            assert_eq!(nodes, (first..=last).collect::<Vec<_>>());
+        }
+    }
+}
