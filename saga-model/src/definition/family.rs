@@ -4,7 +4,6 @@
 //! moving a step into a child never removes a check. Detached runs count as one lasting effect of the run that starts
 //! them, and their own steps are not part of the summary.
 
-use super::check::Layout;
 use super::{Definition, NodeKind};
 use crate::contract::Reversibility;
 use serde::{Deserialize, Serialize};
@@ -134,24 +133,5 @@ impl Definition {
             own.map(|step| step.name.to_owned()).chain(child.staying_in_children())
         };
         children.flat_map(of_child).collect()
-    }
-
-    /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that
-    /// continues the one with which this saga was compiled and checked.
-    #[doc(hidden)]
-    pub fn broken_by_a_child(
-        &self,
-        serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
-    ) -> Option<(&'static Definition, &'static str)> {
-        self.nodes.iter().enumerate().find_map(|(index, node)| {
-            let NodeKind::Child { definition, .. } = node.kind else { return None };
-            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
-            let (before, after) = (definition.family(), new.family());
-            if after.has_pivot && !before.has_pivot {
-                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
-            }
-            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
-            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
-        })
     }
 }

@@ -6,6 +6,7 @@
 
 mod check;
 pub(crate) mod const_str;
+mod continued_child;
 mod continues;
 mod family;
 mod fingerprint;

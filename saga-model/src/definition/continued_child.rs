@@ -1,0 +1,25 @@
+//! Checks that a parent can rely on the version that continues one of its children.
+
+use super::check::Layout;
+use super::{Definition, NodeKind};
+
+impl Definition {
+    /// Describes how this saga would be broken if one of its children were run by `serving(child)`, a version that
+    /// continues the one with which this saga was compiled and checked.
+    #[doc(hidden)]
+    pub fn broken_by_a_child(
+        &self,
+        serving: impl Fn(&'static Definition) -> Option<&'static Definition>,
+    ) -> Option<(&'static Definition, &'static str)> {
+        self.nodes.iter().enumerate().find_map(|(index, node)| {
+            let NodeKind::Child { definition, .. } = node.kind else { return None };
+            let new = serving(definition).filter(|_| !node.kind.is_detached())?;
+            let (before, after) = (definition.family(), new.family());
+            if after.has_pivot && !before.has_pivot {
+                return Some((new, "has an irreversible step, and the parent counts on undoing its child"));
+            }
+            let outlives = after.lasting.is_some() && Layout::of(self).revoking_scope(self, index).is_some();
+            outlives.then_some((new, "has an effect without an undo, and the parent's branch may lose a race"))
+        })
+    }
+}
