@@ -37,18 +37,16 @@ pub use client::start::{StartOptions, StartRun, UntypedStart};
 pub use client::status::Status;
 pub use client::step_view::StepView;
 pub use client::untyped_handle::CancelAnswer;
+pub use driver::CreateResult;
 pub use driver::execution::key_of;
-pub use engine::adoption::{Adopted, Adopter, Adoption};
+pub use engine::adoption::{Adopted, Adopter, Adoption, UntypedAdoption};
 pub use engine::builder::{BuildError, EngineBuilder};
 pub use engine::local_start::EngineStart;
 pub use engine::{Engine, UntypedEngine};
+pub use runtime::completion::Completion;
 pub use runtime::settings::Settings;
 pub use storage::encoding::{CodecError, PayloadCodec};
+pub use storage::new_run::Beginning;
 pub use transitional::*;
 pub use worker::alerts::Resolution;
 pub use worker::notify::{Notifier, NotifyError};
-#[cfg(feature = "simulate")]
-pub use {
-    driver::CreateResult, engine::adoption::UntypedAdoption, runtime::completion::Completion,
-    storage::new_run::Beginning,
-};

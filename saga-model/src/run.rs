@@ -97,10 +97,12 @@ pub mod text {
     use super::Timestamp;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
+    /// Serializes a timestamp in RFC 3339.
     pub fn serialize<S: Serializer>(at: &Timestamp, serializer: S) -> Result<S::Ok, S::Error> {
         super::as_text(at, serializer)
     }
 
+    /// Deserializes exactly the format that [`serialize`] writes.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Timestamp, D::Error> {
         let text = String::deserialize(deserializer)?;
         text.parse().map_err(|()| D::Error::custom("it is no instant like 2026-03-12T03:11:13.000000Z"))

@@ -121,17 +121,24 @@ pub(crate) trait EnvironmentOf<E>: Send + Sync {
 /// The part of the context that does not depend on the environment.
 #[derive(Debug, Clone)]
 pub struct AttemptCx {
+    /// The run that makes the call.
     pub run: RunId,
     pub(crate) tenant: Arc<str>,
+    /// The call that is attempted.
     pub call: CallNumber,
+    /// The idempotency key of this attempt. An undo has its own.
     pub key: Arc<str>,
+    /// The key under which the step sent its effect.
     pub effect_key: Arc<str>,
+    /// The number of the attempt within its phase, starting at 1.
     pub attempt: u32,
+    /// The lease under which the attempt is made.
     pub fence: Fence,
     pub(crate) deadline: Instant,
     pub(crate) cancelled: Arc<Cancelled>,
     pub(crate) span: tracing::Span,
     pub(crate) home: Home,
+    /// The run's access to the blob store, if the engine has one.
     pub blobs: Option<Arc<BlobAccess>>,
 }
 

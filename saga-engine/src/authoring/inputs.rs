@@ -125,6 +125,7 @@ impl Shapes {
 }
 
 impl<'a> InputReader<'a> {
+    /// Parses the inputs of a call. `evidence` has the outputs of the calls that they refer to.
     pub fn new(run: RunId, payload: &'a Payload, evidence: &'a [(CallNumber, Payload)]) -> Result<Self, DecodeError> {
         let text = payload.plain().map_err(|source| DecodeError::Input { name: "the inputs", source })?;
         let Members(members) =

@@ -43,14 +43,18 @@ pub(crate) struct BoundSteps {
 pub struct Material {
     pub(crate) inputs: Payload,
     pub(crate) evidence: Vec<(CallNumber, Payload)>,
+    /// The recorded output of the step, which an undo receives.
     pub made: Option<Payload>,
 }
 
+/// An attempt in flight. It fails if the journaled inputs cannot be deserialized.
 pub type AttemptFuture = Pin<Box<dyn Future<Output = Result<Attempted, DecodeError>> + Send>>;
 
 /// What an attempt brought, and, where its effect is in a transaction, what commits that.
 pub struct Attempted {
+    /// The result of the step, check or undo.
     pub outcome: Outcome,
+    /// Commits the open transaction of a transactional step. Dropping it rolls back.
     pub commit: Option<Commit>,
     /// Where the store failed, and not the step.
     pub store_failed: Option<StoreFailure>,
@@ -64,18 +68,19 @@ impl From<Outcome> for Attempted {
 
 /// A step whose types are hidden.
 pub trait AnyStep: Send + Sync {
+    /// Returns the step's declaration.
     fn contract(&self) -> &'static StepContract;
     /// Whether the inputs can be read back: asked before they are journaled.
     fn can_read(&self, run: saga_model::run::RunId, material: &Material) -> Result<(), DecodeError>;
     /// Whether a person's text is an output of this step.
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
+    /// Prepares one attempt of the step, its check or its undo.
     fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture;
     /// The shape of its output, for people who type one.
     fn shape(&self) -> JsonShape {
         JsonShape::Any
     }
     /// Where it is declared.
-    #[cfg_attr(not(feature = "simulate"), expect(dead_code, reason = "only the simulator says where a step is"))]
     fn place(&self) -> Option<&'static Location<'static>> {
         None
     }

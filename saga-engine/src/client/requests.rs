@@ -58,6 +58,7 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl UntypedHandle {
+    /// Reads the state that the run, or an earlier turn, showed last.
     pub fn shown_state(&self) -> ClientFuture<'_, Option<Payload>> {
         Box::pin(async move {
             let mut turn = self.client.inspect(self.row().await?.run).await?;

@@ -38,8 +38,11 @@ pub struct StartRun<S> {
 /// What a caller says about a start besides its saga.
 #[derive(Debug, Clone, Default)]
 pub struct StartOptions {
+    /// The tenant; `None` for a run without one.
     pub tenant: Option<String>,
+    /// The idempotency key. It defaults to the run's ID.
     pub key: Option<String>,
+    /// The delay of the body; `None` to start at once.
     pub delay: Option<Delay>,
 }
 
@@ -101,6 +104,7 @@ pub struct UntypedStart {
 }
 
 impl UntypedStart {
+    /// Serializes the inputs, and erases the saga's type.
     pub fn of<S: SagaType>(start: Start<S>) -> UntypedStart {
         UntypedStart {
             saga: definition_of::<S>(),

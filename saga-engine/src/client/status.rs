@@ -61,6 +61,7 @@ pub struct Around {
 }
 
 impl Around {
+    /// Reads the store's clock, its health, its workers and its paused sagas.
     pub async fn of(store: &dyn Store) -> Result<Around, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
         if trouble.is_some() {

@@ -21,6 +21,7 @@ pub struct UntypedHandle {
     pub(crate) client: Client,
     /// This program's version of the saga.
     pub(crate) saga: &'static Definition,
+    /// The ID of the run. For an endless saga, the turn in which the handle was created.
     pub run: RunId,
     /// The run's version of the saga.
     pub(crate) definition: DefinitionRow,

@@ -75,8 +75,11 @@ pub(crate) struct PendingCreate {
 /// What became of it.
 #[derive(Debug)]
 pub enum CreateResult {
+    /// The run is stored.
     Created,
+    /// Another run already has the key.
     Existing(Box<RunRow>),
+    /// The store or the driver rejected the run.
     Refused(Refused),
 }
 

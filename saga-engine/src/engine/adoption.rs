@@ -178,10 +178,12 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
 }
 
 impl UntypedAdoption {
+    /// Creates an adoption without any evidence.
     pub fn new(start: UntypedStart, options: StartOptions) -> Self {
         UntypedAdoption { start, options, known: Ok(Vec::new()), signals: Vec::new() }
     }
 
+    /// Adds the evidence for the next step. `output` is `None` if the step's outcome is unknown.
     pub fn with(
         mut self,
         step: &'static str,
@@ -217,6 +219,7 @@ impl UntypedAdoption {
         })
     }
 
+    /// Replays the evidence, and stores the run on behalf of `operator`.
     pub fn by<'a, O: Adopter>(
         self,
         engine: UntypedEngine<'a>,

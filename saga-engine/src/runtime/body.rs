@@ -38,6 +38,7 @@ fn refused<E: Journaled + Display>(error: &E) -> (Payload, String) {
     (Payload::from_bytes(NO_ERROR), cut(&format!("{words} (the error itself cannot be journaled: {why})")))
 }
 
+/// The future of a saga's body, with its unanswered requests.
 pub struct Body {
     future: Option<Pin<Box<dyn Future<Output = Returned> + Send>>>,
     exchange: Exchange,
@@ -77,6 +78,7 @@ impl Body {
         self.exchange.take_failed()
     }
 
+    /// Answers one request. The body sees the answer at its next poll.
     pub fn answer(&mut self, call: CallNumber, answer: Answer) {
         let answered = self.unanswered.iter().find(|request| request.call == call);
         let lost = answered.map_or(&[][..], lost_by);

@@ -114,6 +114,7 @@ pub fn asked(signals: &[SignalShape]) -> Vec<SignalShape> {
     signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect()
 }
 
+/// Returns the definition of the saga `S`.
 pub fn definition_of<S: SagaType>() -> &'static Definition {
     const { &S::DEFINITION }
 }

@@ -12,10 +12,13 @@ use saga_store::{InboxItem, InboxKind, InboxPost, NewEntry, RunRow, Store, Store
 /// Why a run could not be read from its store.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum LoadError {
+    /// The store or the blob store is unavailable. A retry may succeed.
     #[error(transparent)]
     Store(#[from] StoreError),
+    /// The journal is corrupt, or cannot be decoded.
     #[error(transparent)]
     Broken(#[from] Broken),
+    /// The inbox item with this number cannot be decoded.
     #[error("item {0} of the inbox cannot be read: {1}")]
     Inbox(u64, String),
 }
@@ -34,6 +37,7 @@ pub fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Result<NewEn
     Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
 }
 
+/// Deserializes a stored entry, and decodes its payload.
 pub fn decode(stored: &StoredEntry, seal: &Seal) -> Result<Entry, Broken> {
     let unreadable =
         |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
@@ -148,6 +152,7 @@ pub(crate) fn directive_post(
     Ok(InboxPost { run, kind, body: post(&mut command, seal)?, by: by.to_owned(), note: String::new(), once: None })
 }
 
+/// Deserializes an inbox item, and decodes its payload.
 pub fn item(stored: &InboxItem, seal: &Seal) -> Result<Item, LoadError> {
     let mut command: Command = serde_json::from_slice(&stored.body)
         .map_err(|error| LoadError::Inbox(stored.number, payload::unreadable(&error)))?;

@@ -31,6 +31,7 @@ impl Seal {
         Seal { codec: Some(Arc::new(codec)), ..self }
     }
 
+    /// Sets the blob store that takes large payloads.
     pub fn with_blobs(self, blobs: Blobs) -> Seal {
         Seal { blobs: Some(blobs), ..self }
     }
@@ -40,6 +41,7 @@ impl Seal {
         Seal { blobs: None, ..self.clone() }
     }
 
+    /// Returns the blob store, if one is set.
     pub fn blobs(&self) -> Option<&Blobs> {
         self.blobs.as_ref()
     }
@@ -49,6 +51,7 @@ impl Seal {
         Some(Arc::new(BlobAccess::new(self.blobs.clone()?, self.codec.clone(), run).in_transaction(in_transaction)))
     }
 
+    /// Returns whether the user has set a [`PayloadCodec`].
     pub fn has_codec(&self) -> bool {
         self.codec.is_some()
     }

@@ -41,6 +41,7 @@ pub struct Beginning {
     pub new: NewRun,
     /// Its first entry, and the run behind it.
     pub(crate) first: Entry,
+    /// The state after the run's first entries.
     pub run: Run,
 }
 

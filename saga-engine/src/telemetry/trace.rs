@@ -37,6 +37,7 @@ pub(crate) fn current() -> Option<Entry> {
     Some(Entry::Traced { context: PROPAGATOR.get()?.current()? })
 }
 
+/// Makes `span` a child of `parent`. Does nothing without a parent or a propagator.
 pub fn join(span: &Span, parent: Option<&TraceContext>) {
     if let Some((propagator, parent)) = PROPAGATOR.get().zip(parent) {
         propagator.set_parent(span, parent);

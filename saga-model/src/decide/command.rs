@@ -58,7 +58,18 @@ pub enum Command {
 #[derive(Debug, Clone, PartialEq)]
 pub enum ChildEffect {
     /// This run begins: as a child, or without a parent if it is detached.
-    Begin { child: RunId, key: String, saga: String, inputs: Payload, parent: Option<Parent> },
+    Begin {
+        /// The ID of the new run.
+        child: RunId,
+        /// Its idempotency key, derived from the call that starts it.
+        key: String,
+        /// The name of its saga.
+        saga: String,
+        /// Its parameters.
+        inputs: Payload,
+        /// Its parent; `None` for a detached run.
+        parent: Option<Parent>,
+    },
     /// A child is told something.
     TellChild(RunId, Command),
     /// The parent is told something.

@@ -9,41 +9,61 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Directive {
+    /// Pauses the run and its descendants.
     Pause {
+        /// The operator who asks.
         by: String,
+        /// The operator's reason.
         why: String,
     },
     /// Ends the pauses that operators requested for this very run.
     Resume {
+        /// The operator who asks.
         by: String,
     },
-    /// `from` is the relative that has this pause already.
+    /// Applies a pause that a related run already has.
     PauseWithFamily {
+        /// Identifies the pause in every run of the family.
         cause: PauseCause,
+        /// The operator or program that caused the pause.
         by: String,
+        /// The reason, as operators see it.
         why: String,
+        /// The parent or child that forwarded the pause.
         from: Option<RunId>,
     },
+    /// Ends specific pauses.
     EndPauses {
+        /// The pauses to end.
         causes: Vec<PauseCause>,
+        /// The operator or event that ends them.
         by: String,
+        /// The parent or child that forwarded the request.
         from: Option<RunId>,
     },
     /// A cancel of a paused run that is unwinding. Stores refuse an ordinary cancel then.
     CancelPaused {
+        /// The caller who cancels.
         by: String,
+        /// The caller's reason.
         reason: String,
     },
-    /// `calls` is how many calls the run had in the preview.
+    /// Rewinds the run to a step.
     GoBack {
+        /// The first call to undo and repeat.
         to: CallNumber,
+        /// The number of calls in the preview. The rewind is dismissed if the run has made more.
         calls: u32,
+        /// The operator who asks.
         by: String,
+        /// The operator's reason.
         why: String,
     },
+    /// Delivers a remote service's report about an effect.
     Report(EffectReport),
     /// A version that continues the run's own was deployed. Its worker has to load the run once.
     Continued {
+        /// The version that continues the run.
         version: u32,
     },
     /// The key of `alone` may be free.
@@ -55,6 +75,7 @@ pub enum Directive {
 /// The other side's report of an effect.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EffectReport {
+    /// The step whose effect is reported.
     pub call: CallNumber,
     /// The output of the step, if the effect is there. A list, because an output may be `null`.
     pub applied: Option<[Payload; 1]>,
@@ -63,8 +84,10 @@ pub struct EffectReport {
     /// The latest instant, if the provider's time is less exact than ours.
     #[serde(default)]
     pub at_latest: Option<Timestamp>,
+    /// Identifies the report at the service, for example by an event ID. May be empty.
     #[serde(default)]
     pub evidence: String,
+    /// The operator or program that forwarded the report.
     pub by: String,
 }
 

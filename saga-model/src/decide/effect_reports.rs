@@ -20,14 +20,18 @@ impl EffectReport {
     }
 }
 
+/// The meaning of a report for a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
+    /// The report confirms the journal.
     Agrees,
+    /// The report supplies the outcome of an open step.
     Settles,
     /// A failure of an earlier attempt of an open step. It says nothing about the latest one.
     Outdated,
     /// A failure that may belong to any attempt of a step in doubt.
     Inconclusive,
+    /// The report contradicts the journal, so a person must review it.
     Contradicts(Discrepancy),
 }
 

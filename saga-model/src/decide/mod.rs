@@ -128,9 +128,17 @@ pub enum Next {
     /// Give the body this answer, then poll it.
     Answer(CallNumber, Answer),
     /// Nothing to do before `until`, or before something arrives or an attempt that is under way ends.
-    Rest { until: Option<Timestamp> },
+    Rest {
+        /// The time at which to decide again; `None` if only an event can wake the run.
+        until: Option<Timestamp>,
+    },
     /// The same, and work is due as soon as the run gets a permit or its key.
-    Blocked { on: Blocker, until: Option<Timestamp> },
+    Blocked {
+        /// The permits or the key that the run lacks.
+        on: Blocker,
+        /// The time at which to decide again even without them.
+        until: Option<Timestamp>,
+    },
     /// The body asks for something else than the journal has: its code changed, or it is not deterministic.
     Diverged(String),
     /// The run is over.
@@ -183,8 +191,11 @@ fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -
 /// An attempt that is to be performed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Perform {
+    /// The call that is attempted.
     pub call: CallNumber,
+    /// Whether the step, its check or its undo is attempted.
     pub phase: Phase,
+    /// The number of the attempt within its phase, starting at 1.
     pub attempt: u32,
 }
 

@@ -25,8 +25,11 @@ pub struct Permits<'a> {
 /// The next attempt of a call whose step has a limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LimitedCall {
+    /// The call that needs the permit.
     pub call: CallNumber,
+    /// The name of its step.
     pub step: &'static str,
+    /// Whether the attempt is an undo. Undos get permits first.
     pub is_undo: bool,
 }
 

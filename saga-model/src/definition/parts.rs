@@ -60,6 +60,7 @@ pub struct Spliced {
 }
 
 impl Spliced {
+    /// Replaces each call of a part in `written` with the nodes of that part.
     pub const fn of(written: &Definition) -> Spliced {
         let mut spliced = Spliced {
             nodes: [Node { kind: NodeKind::Start, first: 0, edges: 0 }; LONGEST_BODY],
@@ -220,6 +221,7 @@ impl SplicedNotes {
         spliced
     }
 
+    /// Returns the notes of the body and of all its parts.
     pub const fn notes(&'static self) -> &'static [Note] {
         self.notes.split_at(self.count).0
     }

@@ -59,7 +59,9 @@ pub struct Values {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SignalNotes {
+    /// The interval between reminders of a review that asks for the signal.
     pub remind: Option<Duration>,
+    /// Whether an answer needs a second person.
     pub two_people: bool,
     /// The field by which waits choose.
     pub matching: Option<String>,
@@ -71,8 +73,11 @@ pub struct SignalNotes {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StepNotes {
+    /// Whether the step declares `worth(..)`.
     pub has_worth: bool,
+    /// The amount above which a decision needs a second person.
     pub two_people_above: Option<u64>,
+    /// The URL template of the effect at the remote service.
     pub link: Option<String>,
 }
 

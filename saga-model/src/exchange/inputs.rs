@@ -64,7 +64,10 @@ pub enum DecodeError {
 /// The inputs of one call, ready to be journaled.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WrittenInputs {
+    /// A JSON object, keyed by parameter name.
     pub payload: Payload,
+    /// The calls whose evidence is borrowed.
     pub needs: Vec<CallNumber>,
+    /// The calls whose evidence is consumed.
     pub consumes: Vec<CallNumber>,
 }

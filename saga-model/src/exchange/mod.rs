@@ -40,53 +40,80 @@ pub struct Request {
     pub kind: RequestKind,
 }
 
+/// The operation that a body requests.
 #[derive(Debug, Clone, PartialEq)]
 pub enum RequestKind {
+    /// Calls a step or a child.
     Step {
+        /// The name of the step, or of the child's saga.
         name: &'static str,
+        /// The serialized arguments.
         inputs: WrittenInputs,
     },
+    /// Waits for a signal.
     Signal {
+        /// The name of the signal.
         name: &'static str,
+        /// The JSON value that the signal must match, if any.
         matching: Option<String>,
+        /// The end of the wait; `None` to wait forever.
         limit: Option<Limit>,
+        /// Deserializes a candidate signal.
         reads: Reads,
     },
+    /// Sleeps.
     Sleep {
+        /// The end of the sleep.
         limit: Limit,
     },
+    /// Undoes one step, and continues.
     Undo {
+        /// The step to undo.
         undone: CallNumber,
     },
+    /// Ends this turn, and starts the next.
     Again {
+        /// The parameters of the next turn.
         inputs: Payload,
     },
+    /// Starts a detached run.
     Detach {
+        /// The name of its saga.
         saga: &'static str,
+        /// Its parameters.
         inputs: Payload,
     },
+    /// Publishes a state for clients to read.
     Show {
+        /// The serialized state.
         state: Payload,
     },
     /// Answers the request that the wait `to` has received.
     Reply {
+        /// The wait that received the request.
         to: CallNumber,
+        /// The serialized answer.
         answer: Payload,
     },
     /// The branches that made these calls have lost a race.
     Withdraw {
+        /// The calls to end and undo, in ascending order.
         calls: Vec<CallNumber>,
     },
     /// Stands for an unanswered request of such a branch. It gets no answer, but its number needs an entry.
     Withdrawn,
+    /// Reads the store's clock.
     Now,
+    /// Generates a random UUID.
     Uuid,
 }
 
 /// When a wait ends by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Limit {
+    /// After this duration, counted from the entry that starts the wait.
     After(Duration),
+    /// At this time.
     At(Timestamp),
 }
 
@@ -110,26 +137,51 @@ impl PartialEq for Reads {
 /// What it is answered.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
+    /// The step completed with this output.
     Done(Payload),
+    /// The step failed, and left no effect.
     Failed(StepErrorRecord),
+    /// The signal's payload, or `None` if the wait timed out.
     Signal(Option<Payload>),
+    /// The sleep is over.
     Slept,
     /// What was asked for is done, and has no value.
     Nothing,
+    /// A time, a UUID, or the ID of a detached run.
     Value(Payload),
 }
 
 /// Why a body cannot go on although nothing is wrong with the world.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum BodyFault {
+    /// The arguments of a call cannot be serialized.
     #[error("call {call} (`{step}`) cannot be journaled: {source}")]
-    Inputs { call: CallNumber, step: &'static str, source: EncodeError },
+    Inputs {
+        /// The number that the call would have had.
+        call: CallNumber,
+        /// The name of the step or function.
+        step: &'static str,
+        /// The serialization error.
+        source: EncodeError,
+    },
+    /// A recorded result cannot be deserialized.
     #[error("what call {call} recorded cannot be read by this code: {source}")]
-    Recorded { call: CallNumber, source: PayloadError },
+    Recorded {
+        /// The call that recorded it.
+        call: CallNumber,
+        /// The deserialization error.
+        source: PayloadError,
+    },
+    /// An answer is of another kind than its request.
     #[error("the body asked for a step and was answered with something else at call {call}")]
-    Mismatch { call: CallNumber },
+    Mismatch {
+        /// The call that was answered.
+        call: CallNumber,
+    },
+    /// The body awaited a future that is neither a step nor a wait.
     #[error("the body awaits something that is not journaled")]
     NotJournaled,
+    /// The body panicked with this message.
     #[error("the body panicked: {0}")]
     Panicked(String),
 }
@@ -137,7 +189,9 @@ pub enum BodyFault {
 /// The version under which a run began, and the numbers of the calls that it has taken back.
 #[derive(Debug)]
 pub struct Past {
+    /// The version of the saga that started the run.
     pub version: u32,
+    /// The ranges of call numbers that rewinds took back.
     pub withdrawn: Vec<Range<u32>>,
 }
 
@@ -171,6 +225,7 @@ impl Saga {
     }
 }
 
+/// The channel between a body and its driver. Each branch has a clone.
 #[derive(Debug, Clone)]
 pub struct Exchange {
     run: RunId,
@@ -193,12 +248,14 @@ impl Scope {
         self.is_closed.store(true, Ordering::Relaxed);
     }
 
+    /// Removes and returns the calls collected so far.
     pub fn take_calls(&self) -> Vec<CallNumber> {
         std::mem::take(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 impl Exchange {
+    /// Creates the exchange of a body that has made no call yet.
     pub fn new(run: RunId) -> Self {
         Exchange { run, state: Arc::default(), scope: None }
     }
@@ -220,6 +277,7 @@ impl Exchange {
         scope
     }
 
+    /// Records the calls of a failed part or branch whose error the body handled.
     pub fn note_failed(&self, calls: Vec<CallNumber>) {
         self.with(|state| state.failed.extend(calls));
     }
@@ -229,6 +287,7 @@ impl Exchange {
         self.with(|state| std::mem::take(&mut state.failed))
     }
 
+    /// Returns the ID of the run.
     pub fn run(&self) -> RunId {
         self.run
     }
@@ -238,6 +297,7 @@ impl Exchange {
         act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// Queues a request, and returns the call number assigned to it.
     pub fn ask(&self, kind: RequestKind) -> CallNumber {
         self.with(|state| {
             let call = CallNumber(state.next);
@@ -268,20 +328,24 @@ impl Exchange {
         self.with(|state| state.past.as_ref().is_none_or(|past| past.version >= version))
     }
 
+    /// Returns the number that the next request will get.
     pub fn next_call(&self) -> CallNumber {
         self.with(|state| CallNumber(state.next))
     }
 
+    /// Removes and returns the answer to a call, if it has arrived.
     pub fn take_answer(&self, call: CallNumber) -> Option<Answer> {
         self.with(|state| state.answers.remove(&call))
     }
 
+    /// Records that the body cannot continue. Only the first fault is kept.
     pub fn fail(&self, fault: BodyFault) {
         self.with(|state| {
             state.fault.get_or_insert_with(|| Box::new(fault));
         });
     }
 
+    /// Stores the answer to a call until the body is polled.
     pub fn answer(&self, call: CallNumber, answer: Answer) {
         self.with(|state| state.answers.insert(call, answer));
     }

@@ -55,12 +55,16 @@ impl KeyForm {
 /// The request that a key identifies: a call, or its undo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyTarget {
+    /// The run that sends the request.
     pub run: RunId,
+    /// The call within that run.
     pub call: CallNumber,
+    /// Whether the request is the call's undo.
     pub is_undo: bool,
 }
 
 impl KeyTarget {
+    /// Returns the target of the call's effect, as opposed to its undo.
     pub fn effect(run: RunId, call: CallNumber) -> KeyTarget {
         KeyTarget { run, call, is_undo: false }
     }

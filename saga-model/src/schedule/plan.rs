@@ -90,19 +90,30 @@ const MICROSECOND: Duration = Duration::from_micros(1);
 /// What the author declares.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Declaration {
+    /// The name of the saga to start.
     pub saga: String,
+    /// The oldest version of the saga that may run.
     pub version: u32,
+    /// The tenant of the runs; empty if they have none.
     pub tenant: String,
+    /// The parameters, with a placeholder for the scheduled time.
     pub inputs: Payload,
+    /// The times at which runs start.
     pub cron: Cron,
+    /// The policy for missed times.
     pub missed: Missed,
+    /// The delay after which a time counts as missed.
     pub missed_after: Duration,
+    /// The policy for a time at which the previous run is still open.
     pub overlap: Overlap,
+    /// The earliest time that gets a run.
     pub from: Timestamp,
+    /// The latest time that gets a run.
     pub until: Timestamp,
 }
 
 impl Declaration {
+    /// Creates a declaration with the default policies and no time bounds.
     pub fn new(saga: &str, version: u32, inputs: Payload, cron: Cron) -> Declaration {
         Declaration {
             saga: saga.to_owned(),
@@ -141,6 +152,7 @@ impl Period {
     }
 }
 
+/// The stored state of a schedule: its declaration, its backlog and its pause.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     #[doc(hidden)]

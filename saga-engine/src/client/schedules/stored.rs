@@ -14,6 +14,7 @@ pub(crate) fn refusal(name: &str, why: impl ToString) -> ClientError {
     ClientError::Schedule { name: name.to_owned(), why: why.to_string() }
 }
 
+/// Returns the store's schedule operations, or an error about the schedule `name` if it has none.
 pub fn table<'a>(store: &'a dyn Store, name: &str) -> Result<&'a dyn ScheduleStore, ClientError> {
     store
         .schedules()
@@ -24,6 +25,7 @@ pub(crate) async fn find(store: &dyn Store, name: &str) -> Result<Option<Schedul
     Ok(table(store, name)?.schedules_from(name, 1).await?.pop().filter(|row| row.name == name))
 }
 
+/// Reads a schedule, and fails if it does not exist.
 pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, ClientError> {
     find(store, name).await?.ok_or_else(|| refusal(name, "there is none with this name"))
 }
@@ -36,6 +38,7 @@ pub(crate) async fn running_versions(store: &dyn Store, saga: &str) -> Result<Ve
 
 /// A plan that is advanced to the present.
 pub struct Loaded {
+    /// The declaration and the backlog.
     pub plan: Plan,
     /// The last run, if it has not ended.
     pub(crate) open: Option<RunId>,
