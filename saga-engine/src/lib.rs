@@ -46,7 +46,7 @@ pub use engine::{Engine, UntypedEngine};
 pub use runtime::completion::Completion;
 pub use runtime::settings::Settings;
 pub use storage::encoding::{CodecError, PayloadCodec};
-pub use storage::new_run::Beginning;
+pub use storage::new_run::PreparedRun;
 pub use transitional::*;
 pub use worker::alerts::Resolution;
 pub use worker::notify::{Notifier, NotifyError};

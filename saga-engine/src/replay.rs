@@ -3,8 +3,8 @@
 use crate::authoring::SagaType;
 use crate::runtime::body::Body;
 use crate::storage::codec;
-use crate::storage::encoding::{PayloadCodec, Seal};
-use saga_model::decide::{BodyState, Next, answered, fits_open};
+use crate::storage::encoding::{Encoding, PayloadCodec};
+use saga_model::decide::{BodyState, Next, check_open_call, recorded_answer};
 use saga_store::ExportedRun;
 use std::fmt;
 use std::marker::PhantomData;
@@ -13,7 +13,7 @@ use std::marker::PhantomData;
 ///
 /// `journals` is what `saga run journal --open` has printed. Runs of other sagas are passed over.
 pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
-    Replay { journals, seal: Seal::default(), saga: PhantomData }
+    Replay { journals, encoding: Encoding::default(), saga: PhantomData }
 }
 
 /// See [`replay`].
@@ -21,7 +21,7 @@ pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
 #[must_use = "nothing is replayed until you call `run`"]
 pub struct Replay<'a, S> {
     journals: &'a str,
-    seal: Seal,
+    encoding: Encoding,
     saga: PhantomData<fn() -> S>,
 }
 
@@ -44,7 +44,7 @@ impl fmt::Debug for ReplayError {
 impl<S: SagaType> Replay<'_, S> {
     /// Sets the codec with which the payloads were stored.
     pub fn codec(self, codec: impl PayloadCodec) -> Self {
-        Replay { seal: self.seal.with_codec(codec), ..self }
+        Replay { encoding: self.encoding.with_codec(codec), ..self }
     }
 
     /// Replays each run as far as its journal goes, and returns how many there are.
@@ -73,24 +73,24 @@ impl<S: SagaType> Replay<'_, S> {
     }
 
     fn one(&self, exported: &ExportedRun) -> Result<(), String> {
-        let run =
-            codec::fold(None, exported.row.run, &exported.journal, &self.seal).map_err(|broken| broken.to_string())?;
+        let run = codec::fold(None, exported.row.run, &exported.journal, &self.encoding)
+            .map_err(|broken| broken.to_string())?;
         let run = run.ok_or("its journal is empty")?;
         let mut body = Body::of::<S>(run.id, run.inputs.clone());
-        body.recall(&run);
+        body.set_history(&run);
         loop {
             let requests = match body.poll() {
                 BodyState::Asks(requests) => requests,
                 BodyState::Stuck(why) | BodyState::Unfit(why) => return Err(why),
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
-            match answered(&run, &requests) {
+            match recorded_answer(&run, &requests) {
                 Some(Next::Answer(call, answer)) => body.answer(call, answer),
                 Some(Next::Diverged(why)) => return Err(why),
                 _ => {
                     let open =
                         requests.iter().filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
-                    open.into_iter().try_for_each(|(request, known)| fits_open(request, known))?;
+                    open.into_iter().try_for_each(|(request, known)| check_open_call(request, known))?;
                     break;
                 }
             }

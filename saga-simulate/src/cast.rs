@@ -6,9 +6,9 @@ use super::world::{KEY, World};
 use saga_engine::UntypedAdoption;
 use saga_engine::authoring::step_table::AnyStep;
 use saga_engine::authoring::{RunsOn, SagaType, Start};
-use saga_engine::storage::encoding::Seal;
+use saga_engine::storage::encoding::Encoding;
 use saga_engine::{
-    Beginning, Client, ClientError, ClientFuture, Completion, Engine, EngineBuilder, StartOptions, UntypedStart,
+    Client, ClientError, ClientFuture, Completion, Engine, EngineBuilder, PreparedRun, StartOptions, UntypedStart,
 };
 use saga_model::definition::Definition;
 use saga_model::journal::Delay;
@@ -56,7 +56,7 @@ pub(crate) trait Cast: Send + Sync {
         generation: Generation,
         now: Timestamp,
         delay: Option<Duration>,
-    ) -> Result<Beginning, ClientError>;
+    ) -> Result<PreparedRun, ClientError>;
     /// Starts the new version under this key, as a program does.
     fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId>;
     /// What a program reads through the handle of the explored run: its shown state. Fails if the handle cannot be
@@ -211,9 +211,9 @@ impl<P: Send + Sync + 'static> Cast for Troupe<P> {
         generation: Generation,
         now: Timestamp,
         delay: Option<Duration>,
-    ) -> Result<Beginning, ClientError> {
+    ) -> Result<PreparedRun, ClientError> {
         let start = self.old_start.as_ref().filter(|_| generation == Generation::Old).unwrap_or(&self.start);
-        start().prepare(options(KEY, delay), &Seal::default(), now)
+        start().prepare(options(KEY, delay), &Encoding::default(), now)
     }
 
     fn start<'a>(&self, client: &'a Client, key: &str, delay: Option<Duration>) -> ClientFuture<'a, RunId> {

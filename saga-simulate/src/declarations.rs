@@ -6,7 +6,7 @@ use saga_engine::runtime::body::Body;
 use saga_engine::runtime::registry::{asked, definition_of, signals_of};
 use saga_model::contract::Limit;
 use saga_model::definition::Definition;
-use saga_model::exchange::unpanicked;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::Run;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
@@ -70,7 +70,7 @@ impl Declarations {
     /// The name and the value of the run's `alone` key.
     pub(crate) fn key_of(&self, run: &Run) -> Option<(&'static str, String)> {
         let (name, value) = self.alone?;
-        let value = unpanicked(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;
+        let value = catch_panic(|| value(&InputReader::new(run.id, &run.inputs, &[])?))?.ok()?;
         Some((name, value))
     }
 }

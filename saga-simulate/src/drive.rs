@@ -19,7 +19,7 @@ use super::stage::Stage;
 use super::verdict::{self, End};
 use super::walk::{Known, Visited};
 use super::world::World;
-use saga_engine::storage::encoding::Seal;
+use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_model::journal::{Run, WaitKind, WaitName};
@@ -149,10 +149,10 @@ impl<'a> Play<'a> {
             // A child runs the version that is registered, which may be a later one than its parent names.
             definitions.extend(cast.declarations().iter().rev().map(|saga| (saga.definition.name, saga.definition)));
         }
-        let blobs = |above| Seal::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
-        let seal = setup.blobs_above.map_or_else(Seal::default, blobs);
+        let blobs = |above| Encoding::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
+        let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
         let mut operators = OperatorClient::new(store.clone());
-        operators.client.seal = seal.clone().lenient();
+        operators.client.seal = encoding.clone().lenient();
         let stage = Arc::new(Stage {
             cast: cast.clone(),
             director,
@@ -166,7 +166,7 @@ impl<'a> Play<'a> {
             definitions,
             lease: setup.lease,
             turns: setup.turns,
-            seal,
+            encoding,
             has_events: setup.events.is_some(),
             is_scheduled: !setup.starter.is_a_program(),
             delay: if let Starter::Caller(delay) = setup.starter { delay } else { None },
@@ -203,7 +203,7 @@ impl<'a> Play<'a> {
                 Ok(Next::Sleep(at_most)) if !director.is_cut() => tokio::select! {
                     biased;
                     () = director.happened.notified() => {}
-                    () = tokio::time::sleep(at_most) => self.fleet.poke(),
+                    () = tokio::time::sleep(at_most) => self.fleet.poll_now(),
                 },
                 Ok(_) => {}
             }
@@ -275,7 +275,7 @@ impl<'a> Play<'a> {
         let runs = stage.runs().await;
         let due = self.first_due(runs.iter().map(|run| &run.row)).await;
         if due.is_some_and(|due| due <= stage.now()) {
-            self.fleet.poke();
+            self.fleet.poll_now();
             return Ok(Next::Again);
         }
         if !self.fleet.has_started() {
@@ -374,7 +374,7 @@ impl<'a> Play<'a> {
             let place = format!("the run waits for {name}");
             if let Some(Choice::Receive(message)) = self.stage.choose(Some(row.run), place, options).await {
                 self.stage.send(row.run, message).await;
-                self.fleet.poke();
+                self.fleet.poll_now();
             }
             return None;
         }

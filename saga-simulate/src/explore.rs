@@ -12,7 +12,7 @@ use super::verdict::End;
 use super::world::World;
 use saga_engine::authoring::{Awaits, RunsOn, SagaType, Signal, Start, Step};
 use saga_engine::storage::codec::post;
-use saga_engine::storage::encoding::Seal;
+use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_store::{ManualClock, OperatorStore, StoreFuture};
@@ -173,7 +173,7 @@ impl<S: SagaType, P> Explore<S, P> {
     fn arrives<M: Signal>(&mut self, message: &M) {
         let encoded = |payload: Payload| {
             let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
-            Ok(Message { name: M::NAME, payload, body: post(&mut command, &Seal::default())?, times: None })
+            Ok(Message { name: M::NAME, payload, body: post(&mut command, &Encoding::default())?, times: None })
         };
         match Payload::proven(message).and_then(encoded) {
             Ok(message) => self.setup.messages.push(message),

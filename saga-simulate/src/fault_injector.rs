@@ -12,9 +12,9 @@ use super::stage::Stage;
 use super::store::SimulatedStore;
 use super::verdict;
 use saga_engine::authoring::step::Commit;
-use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, Attempted, Material, UNRECORDABLE};
+use saga_engine::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult, UNRECORDABLE};
 use saga_engine::authoring::{AttemptCx, DecodeError, FailureReport, Found};
-use saga_engine::runtime::body::caught;
+use saga_engine::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, Idempotency, Reversibility, StepContract};
 use saga_model::decide::Outcome;
@@ -51,7 +51,7 @@ impl AnyStep for FaultInjector {
         self.step.contract()
     }
 
-    fn can_read(&self, run: RunId, material: &Material) -> Result<(), DecodeError> {
+    fn can_read(&self, run: RunId, material: &AttemptInput) -> Result<(), DecodeError> {
         self.step.can_read(run, material)
     }
 
@@ -59,7 +59,7 @@ impl AnyStep for FaultInjector {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture {
         let injector = FaultInjector {
             step: self.step.clone(),
             stage: self.stage.clone(),
@@ -78,7 +78,7 @@ impl AnyStep for FaultInjector {
 }
 
 impl FaultInjector {
-    async fn perform(self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
+    async fn perform(self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let (stage, worker, contract) = (self.stage.clone(), self.worker, self.contract());
         stage.director.gate(worker).await;
         let what = match phase {
@@ -214,7 +214,7 @@ impl FaultInjector {
     }
 
     /// Lets the request arrive, and has the provider remember it.
-    async fn act(&self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
+    async fn act(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> Result<AttemptResult, DecodeError> {
         let (call, key) = ((cx.run, cx.call), cx.effect_key.clone());
         let attempted = self.take_effect(phase, cx, material).await?;
         self.note_request(phase, call, &key, Some(&attempted.outcome));
@@ -222,7 +222,12 @@ impl FaultInjector {
     }
 
     /// What really happens out there.
-    async fn take_effect(&self, phase: Phase, cx: AttemptCx, material: Material) -> Result<Attempted, DecodeError> {
+    async fn take_effect(
+        &self,
+        phase: Phase,
+        cx: AttemptCx,
+        material: AttemptInput,
+    ) -> Result<AttemptResult, DecodeError> {
         let contract = self.contract();
         if contract.is_transactional() {
             return self.act_in_a_transaction(phase, self.stage.world.sent_as(&cx.effect_key).into());
@@ -252,7 +257,7 @@ impl FaultInjector {
         let may_lag = self.may_lag(phase, &cx).await;
         world.begins(&key);
         let (place, blobs) = (format!("{} ({})", contract.name, cx.call), cx.blobs.clone());
-        let mut own = std::pin::pin!(caught(self.step.attempt(phase, cx, material)));
+        let mut own = std::pin::pin!(catch_async_panic(self.step.attempt(phase, cx, material)));
         // Counted only while its own code runs: others use the world whenever it waits.
         let mut has_spoken = false;
         let own = std::future::poll_fn(|context| {
@@ -353,7 +358,7 @@ impl FaultInjector {
 
     /// An effect that takes place when its outcome is committed, or not at all. There is no database here in which the step's own code
     /// could work.
-    fn act_in_a_transaction(&self, phase: Phase, key: Arc<str>) -> Result<Attempted, DecodeError> {
+    fn act_in_a_transaction(&self, phase: Phase, key: Arc<str>) -> Result<AttemptResult, DecodeError> {
         let Some(declared) = &self.declared else {
             let name = self.contract().name;
             self.stage.director.fault(format!(
@@ -371,7 +376,7 @@ impl FaultInjector {
             _ => world.add(&key),
         };
         let commit: Commit = Box::new(move |append| Box::pin(async move { store.commit_with(append, &effect).await }));
-        Ok(Attempted { commit: Some(commit), ..outcome.into() })
+        Ok(AttemptResult { commit: Some(commit), ..outcome.into() })
     }
 }
 

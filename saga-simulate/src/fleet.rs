@@ -33,8 +33,8 @@ impl<'a> Fleet<'a> {
     }
 
     /// Has the workers look for due runs.
-    pub(crate) fn poke(&self) {
-        self.workers.iter().for_each(|(worker, _)| worker.poke());
+    pub(crate) fn poll_now(&self) {
+        self.workers.iter().for_each(|(worker, _)| worker.poll_now());
     }
 
     fn of(&self, generation: Generation) -> impl Iterator<Item = (u32, &Arc<Engine<()>>)> {
@@ -104,7 +104,7 @@ impl<'a> Fleet<'a> {
             Arc::new(FaultInjector { step, stage: stage.clone(), worker, generation, declared })
         };
         let builder = stage.cast.worker(worker, generation, store, &stage.world, &injector).settings(settings);
-        let builder = stage.seal.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
+        let builder = stage.encoding.blobs().cloned().into_iter().fold(builder, EngineBuilder::blobs);
         let engine = builder.simulating_events(stage.has_events).start().await;
         let engine = Arc::new(engine.map_err(|error| format!("the simulated worker cannot start: {error}"))?);
         if stage.has_events {

@@ -10,8 +10,8 @@ use super::record::Record;
 use super::runs::{Runs, Stored, effect_key};
 use super::world::{KEY, World};
 use saga_engine::Engine;
-use saga_engine::storage::codec::{LoadError, decode, load_behind, post};
-use saga_engine::storage::encoding::Seal;
+use saga_engine::storage::codec::{LoadError, decode, load_remaining, post};
+use saga_engine::storage::encoding::Encoding;
 use saga_model::contract::{Limit, StepContract};
 use saga_model::decide::Command;
 use saga_model::definition::Definition;
@@ -54,7 +54,7 @@ pub(crate) struct Stage {
     pub(crate) lease: Duration,
     pub(crate) turns: u64,
     /// It has the blob store, if there is one.
-    pub(crate) seal: Seal,
+    pub(crate) encoding: Encoding,
     /// Whether events are played, and their invariants checked.
     pub(crate) has_events: bool,
     /// Whether a schedule starts the runs.
@@ -191,8 +191,8 @@ impl Stage {
 
     /// The entries of a journal after the first `after`.
     pub(crate) async fn entries(&self, id: RunId, after: u64) -> Vec<Entry> {
-        let stored = self.seal.journal(&*self.store, id, after, LONGEST_BATCH).await.unwrap_or_default();
-        stored.iter().filter_map(|stored| decode(stored, &self.seal).ok()).collect()
+        let stored = self.encoding.read_journal(&*self.store, id, after, LONGEST_BATCH).await.unwrap_or_default();
+        stored.iter().filter_map(|stored| decode(stored, &self.encoding).ok()).collect()
     }
 
     /// When a worker has to look at the schedule next, if there is one.
@@ -207,7 +207,7 @@ impl Stage {
             return Ok(archived.run.clone());
         }
         let known = locked(&self.folded).remove(&id).map(Arc::unwrap_or_clone);
-        let run = Arc::new(load_behind(known, &*self.store, &self.seal, id).await?);
+        let run = Arc::new(load_remaining(known, &*self.store, &self.encoding, id).await?);
         locked(&self.folded).insert(id, run.clone());
         Ok(run)
     }
@@ -271,7 +271,7 @@ impl Stage {
         let (kind, body) = match choice {
             Choice::Cancel => (
                 InboxKind::Cancel,
-                post(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Seal::default()).ok()?,
+                post(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Encoding::default()).ok()?,
             ),
             Choice::Post(message) | Choice::Receive(message) => {
                 let Message { name, body, .. } = self.messages.get(message)?.clone();

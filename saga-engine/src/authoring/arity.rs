@@ -41,7 +41,7 @@ macro_rules! offer {
             let offered = self.declared_at(std::panic::Location::caller());
             match offered.act {
                 $act => offered.found(|_inputs| Ok($prepare(function($cx $(, $input.read(_inputs)?)* $(, $made)?)))),
-                Act::Read => offered.found(|_inputs| {
+                Operation::Read => offered.found(|_inputs| {
                     $($input.read(_inputs)?;)*
                     Ok(None)
                 }),
@@ -67,7 +67,7 @@ macro_rules! undo {
         {
             match self.act {
                 $act => self.found(|_inputs| Ok(undone(function(Cx::of($cx) $(, $input.read(_inputs)?)*, $made)))),
-                Act::Read => self.found(|_inputs| {
+                Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*
                     Ok(None)
                 }),
@@ -91,10 +91,10 @@ macro_rules! check {
             Function: Future<Output = Result<Found<S::Output>, Error>> + Send + 'a,
         {
             match self.act {
-                Act::Check(cx) => {
+                Operation::Check(cx) => {
                     self.found(|_inputs| Ok(checked::<S, _>(function(Cx::of(cx) $(, $input.read(_inputs)?)*))))
                 }
-                Act::Read => self.found(|_inputs| {
+                Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*
                     Ok(None)
                 }),

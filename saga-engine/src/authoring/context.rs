@@ -135,9 +135,9 @@ pub struct AttemptCx {
     /// The lease under which the attempt is made.
     pub fence: Fence,
     pub(crate) deadline: Instant,
-    pub(crate) cancelled: Arc<Cancelled>,
+    pub(crate) cancelled: Arc<CancelFlag>,
     pub(crate) span: tracing::Span,
-    pub(crate) home: Home,
+    pub(crate) store: StoreRef,
     /// The run's access to the blob store, if the engine has one.
     pub blobs: Option<Arc<BlobAccess>>,
 }
@@ -156,29 +156,29 @@ impl AttemptCx {
 
 /// Whether a cancel of the run was accepted while an attempt goes on. Most never hear of one: it is small.
 #[derive(Debug, Default)]
-pub(crate) struct Cancelled {
+pub(crate) struct CancelFlag {
     is: AtomicBool,
-    said: Notify,
+    notify: Notify,
 }
 
-impl Cancelled {
-    pub(crate) fn say(&self) {
+impl CancelFlag {
+    pub(crate) fn set(&self) {
         self.is.store(true, Ordering::Release);
-        self.said.notify_waiters();
+        self.notify.notify_waiters();
     }
 }
 
 /// Where the run is kept, for a step that works in the same place. What that is, only the engine knows.
 #[derive(Clone)]
-pub(crate) struct Home(pub(crate) Arc<dyn Any + Send + Sync>);
+pub(crate) struct StoreRef(pub(crate) Arc<dyn Any + Send + Sync>);
 
-impl Home {
+impl StoreRef {
     pub(crate) fn get(&self) -> &(dyn Any + Send + Sync) {
         &*self.0
     }
 }
 
-impl fmt::Debug for Home {
+impl fmt::Debug for StoreRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Home")
     }
@@ -295,8 +295,8 @@ impl<E> StepCx<E> {
     }
 
     /// Where the run is kept.
-    pub(crate) fn home(&self) -> &Home {
-        &self.undo.attempt.home
+    pub(crate) fn store(&self) -> &StoreRef {
+        &self.undo.attempt.store
     }
 
     /// The environment of the step: your clients, pools and settings.
@@ -367,9 +367,9 @@ impl<E> StepCx<E> {
     /// Waits until somebody cancels the run. If nobody does, it never returns.
     pub async fn cancelled(&self) {
         // Listens before it looks: what is said in between is heard.
-        let said = self.undo.attempt.cancelled.said.notified();
+        let notify = self.undo.attempt.cancelled.notify.notified();
         if !self.is_cancelled() {
-            said.await;
+            notify.await;
         }
     }
 

@@ -40,7 +40,7 @@ pub use await_point::{
 pub use call::Call;
 pub use compound::Compound;
 pub use context::AttemptCx;
-pub(crate) use context::{Cancelled, EnvironmentOf, Home};
+pub(crate) use context::{CancelFlag, EnvironmentOf, StoreRef};
 pub use context::{CheckContext, Fence, Made, StepCx, UndoContext, UndoCx, UndoOutput};
 pub use definition::{Machine, More, Order, Reading, Steps, StepsOn, nodes};
 pub use environment::{FindsEnvironment, NoEnvironment, ProvidedEnvironment, Provides};
@@ -59,8 +59,8 @@ pub use saga_type::{Awaits, Begun, Body, BodyFuture, RunsOn, SagaType, SentTo, S
 pub(crate) use saga_type::{can_begin, shapes};
 pub use signals::{Matching, Signal, SignalForm, compared};
 pub use step::StoreFailure;
-pub(crate) use step::{Act, Acted, Acting, Answered};
 pub use step::{Attempt, Step};
+pub(crate) use step::{Operation, OperationFuture, OperationResult, StepReply};
 pub use step_table::StepTable;
 pub use waits::{SignalWait, again, child, new_uuid, now, signal, since, sleep, sleep_until, start_detached, undo};
 

@@ -7,7 +7,7 @@ use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
 use super::inputs::{Input, InputReader};
 use saga_model::contract::StepContract;
 use saga_model::definition::notes::Evidence;
-use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, unpanicked};
+use saga_model::exchange::{DecodeError, Failure, FailureReport, Found, catch_panic};
 use saga_model::journaled::Journaled;
 use saga_model::payload::{Payload, PayloadError};
 use saga_store::{Append, Refused, StoreFuture, Written};
@@ -57,23 +57,23 @@ pub trait Step: Sized + 'static {
 pub type Commit = Box<dyn FnOnce(Append) -> StoreFuture<'static, Result<Written, Refused>> + Send>;
 
 /// An attempt that was prepared; `None` if the step has no such function, or if its undo needs an output that is not known.
-pub(crate) type Acting<'a> = Option<Pin<Box<dyn Future<Output = Acted> + Send + 'a>>>;
+pub(crate) type OperationFuture<'a> = Option<Pin<Box<dyn Future<Output = OperationResult> + Send + 'a>>>;
 
 /// How an attempt ended, as it can be journaled. Made by the functions below only.
-pub(crate) struct Acted {
-    pub(crate) answered: Answered,
+pub(crate) struct OperationResult {
+    pub(crate) answered: StepReply,
     /// Where the effect is in a transaction: what commits it with the entry that says so.
     pub(crate) commit: Option<Commit>,
 }
 
-impl fmt::Debug for Acted {
+impl fmt::Debug for OperationResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Acted").field("answered", &self.answered).finish_non_exhaustive()
     }
 }
 
 #[derive(Debug)]
-pub(crate) enum Answered {
+pub(crate) enum StepReply {
     Done(Payload),
     Undone,
     Found(Found<Payload>),
@@ -97,11 +97,13 @@ pub enum StoreFailure {
 }
 
 /// An attempt of the effect.
-pub(crate) fn ran<'a, S: Step>(attempt: impl Future<Output = Result<S::Output, S::Error>> + Send + 'a) -> Acting<'a> {
+pub(crate) fn ran<'a, S: Step>(
+    attempt: impl Future<Output = Result<S::Output, S::Error>> + Send + 'a,
+) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Acted::of(match attempt.await {
-            Ok(output) => recorded(&output, Answered::Done),
-            Err(error) => Answered::failed(&error),
+        OperationResult::of(match attempt.await {
+            Ok(output) => recorded(&output, StepReply::Done),
+            Err(error) => StepReply::failed(&error),
         })
     }))
 }
@@ -109,54 +111,54 @@ pub(crate) fn ran<'a, S: Step>(attempt: impl Future<Output = Result<S::Output, S
 /// A lookup, likewise.
 pub(crate) fn checked<'a, S: Step, E: Failure>(
     attempt: impl Future<Output = Result<Found<S::Output>, E>> + Send + 'a,
-) -> Acting<'a> {
+) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Acted::of(match attempt.await {
-            Ok(Found::Applied(output)) => recorded(&output, |output| Answered::Found(Found::Applied(output))),
-            Ok(Found::NotApplied) => Answered::Found(Found::NotApplied),
-            Ok(Found::Pending) => Answered::Found(Found::Pending),
-            Ok(Found::CannotTell) => Answered::Found(Found::CannotTell),
-            Err(error) => Answered::without_value(&error),
+        OperationResult::of(match attempt.await {
+            Ok(Found::Applied(output)) => recorded(&output, |output| StepReply::Found(Found::Applied(output))),
+            Ok(Found::NotApplied) => StepReply::Found(Found::NotApplied),
+            Ok(Found::Pending) => StepReply::Found(Found::Pending),
+            Ok(Found::CannotTell) => StepReply::Found(Found::CannotTell),
+            Err(error) => StepReply::without_value(&error),
         })
     }))
 }
 
 /// An undo, likewise.
-pub(crate) fn undone<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>> + Send + 'a) -> Acting<'a> {
+pub(crate) fn undone<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>> + Send + 'a) -> OperationFuture<'a> {
     Some(Box::pin(async move {
-        Acted::of(match attempt.await {
-            Ok(()) => Answered::Undone,
-            Err(error) => Answered::without_value(&error),
+        OperationResult::of(match attempt.await {
+            Ok(()) => StepReply::Undone,
+            Err(error) => StepReply::without_value(&error),
         })
     }))
 }
 
-fn recorded<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> Answered) -> Answered {
-    Payload::proven(output).map_or_else(Answered::Unrecordable, answer)
+fn recorded<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> StepReply) -> StepReply {
+    Payload::proven(output).map_or_else(StepReply::Unrecordable, answer)
 }
 
-impl Answered {
+impl StepReply {
     /// A failed attempt of the effect, with the step's own error where that can be kept.
-    pub(crate) fn failed<E: Failure>(error: &E) -> Answered {
-        let value = unpanicked(|| Payload::proven(error).ok()).flatten();
-        Answered::Failed(FailureReport::of(error), value, error.retry_after())
+    pub(crate) fn failed<E: Failure>(error: &E) -> StepReply {
+        let value = catch_panic(|| Payload::proven(error).ok()).flatten();
+        StepReply::Failed(FailureReport::of(error), value, error.retry_after())
     }
 
     /// The same where nobody reads the error itself.
-    pub(crate) fn without_value<E: Failure>(error: &E) -> Answered {
-        Answered::Failed(FailureReport::of(error), None, error.retry_after())
+    pub(crate) fn without_value<E: Failure>(error: &E) -> StepReply {
+        StepReply::Failed(FailureReport::of(error), None, error.retry_after())
     }
 }
 
-impl Acted {
+impl OperationResult {
     /// Nothing is left to be committed.
-    pub(crate) fn of(answered: Answered) -> Acted {
-        Acted { answered, commit: None }
+    pub(crate) fn of(answered: StepReply) -> OperationResult {
+        OperationResult { answered, commit: None }
     }
 }
 
 /// What is to be done with a step.
-pub(crate) enum Act<'a, S: Step> {
+pub(crate) enum Operation<'a, S: Step> {
     /// Nothing: only the inputs are read.
     Read,
     /// One attempt of the effect.
@@ -172,8 +174,8 @@ pub(crate) enum Act<'a, S: Step> {
 /// An attempt that looks for its function. Used by generated code.
 pub struct Attempt<'a, S: Step> {
     inputs: &'a InputReader<'a>,
-    pub(crate) act: Act<'a, S>,
-    found: Result<Acting<'a>, DecodeError>,
+    pub(crate) act: Operation<'a, S>,
+    found: Result<OperationFuture<'a>, DecodeError>,
     /// Where the step is declared.
     place: Option<&'static Location<'static>>,
 }
@@ -189,13 +191,16 @@ impl<'a, S: Step> Attempt<'a, S> {
     ///
     /// # Errors
     /// When the journal was written by other code.
-    pub(crate) fn prepared(inputs: &'a InputReader<'a>, act: Act<'a, S>) -> Result<Acting<'a>, DecodeError> {
+    pub(crate) fn prepared(
+        inputs: &'a InputReader<'a>,
+        act: Operation<'a, S>,
+    ) -> Result<OperationFuture<'a>, DecodeError> {
         S::act(Attempt { inputs, act, found: Ok(None), place: None }).found
     }
 
     /// Where the step is declared.
     pub(crate) fn place(inputs: &'a InputReader<'a>) -> Option<&'static Location<'static>> {
-        S::act(Attempt { inputs, act: Act::Found, found: Ok(None), place: None }).place
+        S::act(Attempt { inputs, act: Operation::Found, found: Ok(None), place: None }).place
     }
 
     /// Remembers where the step is declared.
@@ -206,10 +211,10 @@ impl<'a, S: Step> Attempt<'a, S> {
     /// This function is the one.
     pub(crate) fn found(
         mut self,
-        prepare: impl FnOnce(&'a InputReader<'a>) -> Result<Acting<'a>, DecodeError>,
+        prepare: impl FnOnce(&'a InputReader<'a>) -> Result<OperationFuture<'a>, DecodeError>,
     ) -> Self {
         self.found = prepare(self.inputs);
-        self.act = Act::Found;
+        self.act = Operation::Found;
         self
     }
 }
@@ -218,18 +223,18 @@ impl<'a, S: Step> Attempt<'a, S> {
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! run0 run1 run2 run3 run4 run5 run6 run7 run8 run9 run10 run11 run12
-        for Act::Run(cx) => cx, answers<> Result<S::Output, S::Error>, ran::<S>
+        for Operation::Run(cx) => cx, answers<> Result<S::Output, S::Error>, ran::<S>
     }
     by_number_of_inputs! {
         check! check0 check1 check2 check3 check4 check5 check6 check7 check8 check9 check10 check11 check12
     }
     by_number_of_inputs! {
         undo! undo0 undo1 undo2 undo3 undo4 undo5 undo6 undo7 undo8 undo9 undo10 undo11 undo12
-        for Act::Undo(cx, made) => cx, Made = Made::of(made), Made: UndoOutput<'a, S::Output>
+        for Operation::Undo(cx, made) => cx, Made = Made::of(made), Made: UndoOutput<'a, S::Output>
     }
     by_number_of_inputs! {
         undo! undo_made0 undo_made1 undo_made2 undo_made3 undo_made4 undo_made5 undo_made6 undo_made7 undo_made8 undo_made9 undo_made10
         undo_made11 undo_made12
-        for Act::Undo(cx, Some(made)) => cx, &'a S::Output = made
+        for Operation::Undo(cx, Some(made)) => cx, &'a S::Output = made
     }
 }

@@ -2,8 +2,8 @@
 
 use super::step::Commit;
 use super::{
-    Act, Acted, Answered, Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader,
-    Step, StepCx, StoreFailure,
+    Attempt, AttemptCx, DecodeError, EnvironmentOf, FailureReport, FindsEnvironment, InputReader, Operation,
+    OperationResult, Step, StepCx, StepReply, StoreFailure,
 };
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
@@ -40,7 +40,7 @@ pub(crate) struct BoundSteps {
 
 /// What one attempt works on.
 #[derive(Debug)]
-pub struct Material {
+pub struct AttemptInput {
     pub(crate) inputs: Payload,
     pub(crate) evidence: Vec<(CallNumber, Payload)>,
     /// The recorded output of the step, which an undo receives.
@@ -48,10 +48,10 @@ pub struct Material {
 }
 
 /// An attempt in flight. It fails if the journaled inputs cannot be deserialized.
-pub type AttemptFuture = Pin<Box<dyn Future<Output = Result<Attempted, DecodeError>> + Send>>;
+pub type AttemptFuture = Pin<Box<dyn Future<Output = Result<AttemptResult, DecodeError>> + Send>>;
 
 /// What an attempt brought, and, where its effect is in a transaction, what commits that.
-pub struct Attempted {
+pub struct AttemptResult {
     /// The result of the step, check or undo.
     pub outcome: Outcome,
     /// Commits the open transaction of a transactional step. Dropping it rolls back.
@@ -60,9 +60,9 @@ pub struct Attempted {
     pub store_failed: Option<StoreFailure>,
 }
 
-impl From<Outcome> for Attempted {
+impl From<Outcome> for AttemptResult {
     fn from(outcome: Outcome) -> Self {
-        Attempted { outcome, commit: None, store_failed: None }
+        AttemptResult { outcome, commit: None, store_failed: None }
     }
 }
 
@@ -71,11 +71,11 @@ pub trait AnyStep: Send + Sync {
     /// Returns the step's declaration.
     fn contract(&self) -> &'static StepContract;
     /// Whether the inputs can be read back: asked before they are journaled.
-    fn can_read(&self, run: saga_model::run::RunId, material: &Material) -> Result<(), DecodeError>;
+    fn can_read(&self, run: saga_model::run::RunId, material: &AttemptInput) -> Result<(), DecodeError>;
     /// Whether a person's text is an output of this step.
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
     /// Prepares one attempt of the step, its check or its undo.
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture;
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture;
     /// The shape of its output, for people who type one.
     fn shape(&self) -> JsonShape {
         JsonShape::Any
@@ -157,8 +157,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         const { &S::CONTRACT }
     }
 
-    fn can_read(&self, run: saga_model::run::RunId, material: &Material) -> Result<(), DecodeError> {
-        Attempt::<S>::prepared(&InputReader::new(run, &material.inputs, &material.evidence)?, Act::Read).map(drop)
+    fn can_read(&self, run: saga_model::run::RunId, material: &AttemptInput) -> Result<(), DecodeError> {
+        Attempt::<S>::prepared(&InputReader::new(run, &material.inputs, &material.evidence)?, Operation::Read).map(drop)
     }
 
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
@@ -175,7 +175,7 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         inputs.ok().and_then(|inputs| Attempt::<S>::place(&inputs))
     }
 
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: Material) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture {
         let cx = StepCx::new(Arc::new(Whole(self.0.clone(), S::Lookup::find)), cx);
         Box::pin(async move {
             let inputs = InputReader::new(cx.run(), &material.inputs, &material.evidence)?;
@@ -187,9 +187,9 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                 _ => None,
             };
             let act = match phase {
-                Phase::Forward => Act::Run(&cx),
-                Phase::Check => Act::Check(&cx),
-                Phase::Undo => Act::Undo(&cx, made.as_ref()),
+                Phase::Forward => Operation::Run(&cx),
+                Phase::Check => Operation::Check(&cx),
+                Phase::Undo => Operation::Undo(&cx, made.as_ref()),
             };
             match Attempt::<S>::prepared(&inputs, act)? {
                 Some(attempt) => attempted(attempt.await),
@@ -199,23 +199,25 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 }
 
-fn attempted(Acted { answered, commit }: Acted) -> Result<Attempted, DecodeError> {
+fn attempted(OperationResult { answered, commit }: OperationResult) -> Result<AttemptResult, DecodeError> {
     let store_failed = match &answered {
-        Answered::StoreFailed(when, ..) => Some(*when),
+        StepReply::StoreFailed(when, ..) => Some(*when),
         _ => None,
     };
     let outcome = match answered {
-        Answered::Done(output) => Outcome::Done(output),
-        Answered::Undone => Outcome::Undone,
-        Answered::Found(found) => Outcome::Found(found),
-        Answered::Failed(report, error, Some(wait)) if report.class != Class::Refused => {
+        StepReply::Done(output) => Outcome::Done(output),
+        StepReply::Undone => Outcome::Undone,
+        StepReply::Found(found) => Outcome::Found(found),
+        StepReply::Failed(report, error, Some(wait)) if report.class != Class::Refused => {
             Outcome::Deferred(report, error, wait)
         }
-        Answered::Failed(report, error, _) | Answered::StoreFailed(_, report, error) => Outcome::Failed(report, error),
-        Answered::Unrecordable(error) => unrecordable(&error),
-        Answered::OtherStore => return Err(DecodeError::OtherStore),
+        StepReply::Failed(report, error, _) | StepReply::StoreFailed(_, report, error) => {
+            Outcome::Failed(report, error)
+        }
+        StepReply::Unrecordable(error) => unrecordable(&error),
+        StepReply::OtherStore => return Err(DecodeError::OtherStore),
     };
-    Ok(Attempted { outcome, commit, store_failed })
+    Ok(AttemptResult { outcome, commit, store_failed })
 }
 
 /// The code of an output that cannot be journaled.

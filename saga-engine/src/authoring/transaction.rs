@@ -4,8 +4,8 @@
 
 use super::step::Commit;
 use super::{
-    Act, Acted, Acting, Answered, Attempt, Failure, FailureReport, Input, Step, StepCx, StoreFailure,
-    by_number_of_inputs, offer,
+    Attempt, Failure, FailureReport, Input, Operation, OperationFuture, OperationResult, Step, StepCx, StepReply,
+    StoreFailure, by_number_of_inputs, offer,
 };
 use saga_model::contract::Class;
 use saga_model::payload::Payload;
@@ -63,7 +63,7 @@ where
     T: Send + 'static,
 {
     Box::pin(async move {
-        if !cx.home().get().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
+        if !cx.store().get().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
             return Err(NoTransaction::OtherStore);
         }
         // Whoever waits for the store does not use up the time of the step.
@@ -86,18 +86,18 @@ pub type Worked<T, R> = Result<(Open<T>, R), NoTransaction>;
 /// An attempt of the effect, in a transaction; one that failed drops it, and it rolls back.
 fn ran_in_a_transaction<'a, S: Step, T: Send + 'static>(
     attempt: impl Future<Output = Worked<T, Result<S::Output, S::Error>>> + Send + 'a,
-) -> Acting<'a> {
+) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
             Ok((open, Ok(output))) => match Payload::proven(&output) {
-                Ok(output) => committed(open, Answered::Done(output)),
+                Ok(output) => committed(open, StepReply::Done(output)),
                 Err(error) => {
                     let words = format!("the step answered, but {error}");
                     let report = FailureReport::seen(Class::Refused, "unrecordable_output", words);
-                    Acted::of(Answered::Failed(report, None, None))
+                    OperationResult::of(StepReply::Failed(report, None, None))
                 }
             },
-            Ok((open, Err(error))) => failed(open, Answered::failed(&error)).await,
+            Ok((open, Err(error))) => failed(open, StepReply::failed(&error)).await,
             Err(none) => without(none),
         }
     }))
@@ -106,43 +106,43 @@ fn ran_in_a_transaction<'a, S: Step, T: Send + 'static>(
 /// An undo in a transaction, likewise.
 fn undone_in_a_transaction<'a, T: Send + 'static, E: Failure>(
     attempt: impl Future<Output = Worked<T, Result<(), E>>> + Send + 'a,
-) -> Acting<'a> {
+) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
-            Ok((open, Ok(()))) => committed(open, Answered::Undone),
-            Ok((open, Err(error))) => failed(open, Answered::without_value(&error)).await,
+            Ok((open, Ok(()))) => committed(open, StepReply::Undone),
+            Ok((open, Err(error))) => failed(open, StepReply::without_value(&error)).await,
             Err(none) => without(none),
         }
     }))
 }
 
 /// What a step's own code says is its failure, unless the store had failed under it.
-async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, answered: Answered) -> Acted {
-    Acted::of(match (roll_back(transaction).await, answered) {
-        (Err(error), Answered::Failed(report, own, _)) => {
+async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, answered: StepReply) -> OperationResult {
+    OperationResult::of(match (roll_back(transaction).await, answered) {
+        (Err(error), StepReply::Failed(report, own, _)) => {
             tracing::debug!(%error, "the store failed in the middle of a step");
-            Answered::StoreFailed(StoreFailure::Within, report, own)
+            StepReply::StoreFailed(StoreFailure::Within, report, own)
         }
         (_, answered) => answered,
     })
 }
 
-fn committed<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, answered: Answered) -> Acted {
+fn committed<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, answered: StepReply) -> OperationResult {
     let commit: Commit = Box::new(move |append: Append| finish(transaction, append));
-    Acted { answered, commit: Some(commit) }
+    OperationResult { answered, commit: Some(commit) }
 }
 
-fn without(none: NoTransaction) -> Acted {
-    Acted::of(match none {
-        NoTransaction::OtherStore => Answered::OtherStore,
+fn without(none: NoTransaction) -> OperationResult {
+    OperationResult::of(match none {
+        NoTransaction::OtherStore => StepReply::OtherStore,
         NoTransaction::Store(error) => {
             let report = FailureReport::seen(Class::Transient, "no_transaction", error.to_string());
             match error {
                 StoreError::Unavailable(_) | StoreError::Replaced(_) => {
-                    Answered::StoreFailed(StoreFailure::Before, report, None)
+                    StepReply::StoreFailed(StoreFailure::Before, report, None)
                 }
                 // Waiting does not help.
-                _ => Answered::Failed(report, None, None),
+                _ => StepReply::Failed(report, None, None),
             }
         }
     })
@@ -155,18 +155,18 @@ impl<T: Send + 'static> Transaction for T {}
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! work0 work1 work2 work3 work4 work5 work6 work7 work8 work9 work10 work11 work12
-        for Act::Run(cx) => cx, answers<T: Transaction> Worked<T, Result<S::Output, S::Error>>, ran_in_a_transaction::<S, _>
+        for Operation::Run(cx) => cx, answers<T: Transaction> Worked<T, Result<S::Output, S::Error>>, ran_in_a_transaction::<S, _>
     }
     by_number_of_inputs! {
         offer! undo_work0 undo_work1 undo_work2 undo_work3 undo_work4 undo_work5 undo_work6 undo_work7 undo_work8 undo_work9 undo_work10
         undo_work11 undo_work12
-        for Act::Undo(cx, made) => cx made: Option<&'a S::Output>,
+        for Operation::Undo(cx, made) => cx made: Option<&'a S::Output>,
         answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, undone_in_a_transaction
     }
     by_number_of_inputs! {
         offer! undo_made_work0 undo_made_work1 undo_made_work2 undo_made_work3 undo_made_work4 undo_made_work5 undo_made_work6 undo_made_work7
         undo_made_work8 undo_made_work9 undo_made_work10 undo_made_work11 undo_made_work12
-        for Act::Undo(cx, Some(made)) => cx made: &'a S::Output,
+        for Operation::Undo(cx, Some(made)) => cx made: &'a S::Output,
         answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, undone_in_a_transaction
     }
 }

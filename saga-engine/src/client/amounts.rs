@@ -2,7 +2,7 @@
 //! disagree with them.
 
 use crate::storage::codec;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use saga_model::decide::State;
 use saga_model::journal::{Amount, End, Run, StepStatus};
 use saga_store::{RunFilter, RunWalk, Store, StoreError};
@@ -69,7 +69,7 @@ impl fmt::Display for Amounts {
 }
 
 /// The amounts of the runs of a list. It reads the journal of each that is open or abandoned.
-pub async fn total(store: &dyn Store, seal: &Seal, filter: &RunFilter) -> Result<Amounts, StoreError> {
+pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -> Result<Amounts, StoreError> {
     let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
     let wanted = all.filter(|state| filter.states.is_empty() || filter.states.contains(state));
     // Apart, so that each list can use its index.
@@ -82,7 +82,7 @@ pub async fn total(store: &dyn Store, seal: &Seal, filter: &RunFilter) -> Result
             && !rows.is_empty()
         {
             for rows in rows.chunks(codec::TOGETHER) {
-                codec::load_many(store, seal, rows).await?.iter().flatten().for_each(|run| total.add(run));
+                codec::load_many(store, encoding, rows).await?.iter().flatten().for_each(|run| total.add(run));
             }
         }
     }

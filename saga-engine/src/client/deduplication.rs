@@ -5,7 +5,7 @@
 use super::error::ClientError;
 use crate::authoring::Signal;
 use crate::storage::codec;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
@@ -31,12 +31,18 @@ impl Message {
     }
 
     /// Fails unless `stored`, the item that has the ID `once`, is this message.
-    pub(crate) fn check(&self, run: RunId, once: &str, stored: &InboxItem, seal: &Seal) -> Result<(), ClientError> {
+    pub(crate) fn check(
+        &self,
+        run: RunId,
+        once: &str,
+        stored: &InboxItem,
+        encoding: &Encoding,
+    ) -> Result<(), ClientError> {
         let is_same = |theirs: &Payload| {
             theirs.same_value(&self.payload)
                 || (self.normalize)(theirs).is_some_and(|theirs| theirs.same_value(&self.payload))
         };
-        match codec::item(stored, seal)?.command {
+        match codec::decode_item(stored, encoding)?.command {
             Command::Signal { name, payload } if name == self.name && is_same(&payload) => Ok(()),
             _ => Err(Refused::DeduplicationIdTaken { id: once.to_owned(), run }.into()),
         }

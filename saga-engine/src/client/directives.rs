@@ -13,7 +13,7 @@ impl Client {
     /// Returns the inbox post that delivers a directive to `run`.
     #[doc(hidden)]
     pub fn directive_item(&self, run: RunId, directive: &Directive, by: &str) -> Result<InboxPost, ClientError> {
-        Ok(codec::directive_post(run, directive, by, &self.seal)?)
+        Ok(codec::directive_post(run, directive, by, self.encoding())?)
     }
 
     /// The directives in a run's inbox, with their numbers.
@@ -21,7 +21,7 @@ impl Client {
         let (mut directives, mut after) = (Vec::new(), 0);
         loop {
             let page = self.store.inbox(id, after, limits::LONGEST_BATCH).await?;
-            let items = page.iter().filter_map(|stored| codec::item(stored, &self.seal).ok());
+            let items = page.iter().filter_map(|stored| codec::decode_item(stored, self.encoding()).ok());
             directives.extend(items.filter_map(|item| Some((item.number, item.directive()?))));
             match page.last() {
                 Some(last) if page.len() >= limits::LONGEST_BATCH as usize => after = last.number,
@@ -71,17 +71,18 @@ impl Client {
     /// Whether the run has received this item of its inbox, and a rewind that waits there will take that back.
     pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
-        let rewinds = later.iter().filter_map(|stored| match codec::item(stored, &self.seal).ok()?.directive()? {
-            Directive::GoBack { to, .. } => Some(to),
-            _ => None,
-        });
+        let rewinds =
+            later.iter().filter_map(|stored| match codec::decode_item(stored, self.encoding()).ok()?.directive()? {
+                Directive::GoBack { to, .. } => Some(to),
+                _ => None,
+            });
         let Some(to) = rewinds.min() else { return Ok(false) };
         let rows = Vec::from_iter(self.store.run(run).await?);
         let journal = codec::journals(&*self.store, &rows).await?.pop().unwrap_or_default();
         let mut later_entries = journal.iter().filter(|stored| stored.call >= Some(to));
-        let seal = self.seal.clone().lenient();
+        let encoding = self.encoding().clone().lenient();
         Ok(later_entries.any(
-            |stored| matches!(codec::decode(stored, &seal), Ok(Entry::SignalReceived { signal, .. }) if signal == item),
+            |stored| matches!(codec::decode(stored, &encoding), Ok(Entry::SignalReceived { signal, .. }) if signal == item),
         ))
     }
 

@@ -21,11 +21,11 @@ pub mod step_view;
 pub mod untyped_handle;
 
 use self::error::ClientError;
-use self::signal_shapes::Expected;
+use self::signal_shapes::SignalShapeCache;
 use crate::runtime::completion::CompletionWaiters;
 use crate::runtime::leases::HeldLeases;
 use crate::storage::codec;
-use crate::storage::encoding::{PayloadCodec, Seal};
+use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::Writer;
 use saga_model::decide::Command;
 use saga_model::journal::Run;
@@ -48,9 +48,9 @@ pub struct Client {
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
-    pub(crate) expected: Arc<Expected>,
+    pub(crate) signal_shapes: Arc<SignalShapeCache>,
     #[doc(hidden)]
-    pub seal: Seal,
+    pub seal: Encoding,
 }
 
 impl fmt::Debug for Client {
@@ -70,8 +70,8 @@ impl Client {
             due: Arc::default(),
             completions: Arc::default(),
             leases: None,
-            expected: Arc::default(),
-            seal: Seal::default(),
+            signal_shapes: Arc::default(),
+            seal: Encoding::default(),
         }
     }
 
@@ -100,6 +100,12 @@ impl Client {
     #[doc(hidden)]
     pub fn reading_what_it_can(self) -> Client {
         Client { seal: self.seal.lenient(), ..self }
+    }
+
+    /// Returns the codec and the blob store that payloads pass through.
+    #[doc(hidden)]
+    pub fn encoding(&self) -> &Encoding {
+        &self.seal
     }
 
     /// The store.
@@ -145,7 +151,7 @@ impl Client {
     }
 
     /// Puts a signal into a run's inbox whose type is known to whoever calls.
-    pub(crate) async fn hand(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
+    pub(crate) async fn send_untyped(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
         self.post(self.signal_item(run, name, payload, None)?).await.map(drop)
     }
 
@@ -183,7 +189,7 @@ impl Client {
         match self.writer.write(Write::Post(post)).await?? {
             Written::Posted { number, .. } => {
                 if let Some(leases) = &self.leases {
-                    leases.arrived(run, number);
+                    leases.notify_inbox(run, number);
                 }
                 self.due.notify_one();
                 Ok(number)

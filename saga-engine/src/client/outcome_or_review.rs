@@ -9,7 +9,7 @@ use super::status::Status;
 use super::untyped_handle::UntypedHandle;
 use crate::authoring::SagaType;
 use crate::runtime::completion::Completion;
-use crate::runtime::polling::Looks;
+use crate::runtime::polling::StorePoller;
 use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_store::RunRow;
@@ -51,7 +51,7 @@ impl UntypedHandle {
     }
 
     async fn review(&self) -> Result<Status, ClientError> {
-        let (definition, mut looks) = (self.saga, Looks::at(&*self.client.store));
+        let (definition, mut poller) = (self.saga, StorePoller::new(&*self.client.store));
         // The review may be of a child.
         let has_children = definition.children().next().is_some();
         loop {
@@ -60,7 +60,7 @@ impl UntypedHandle {
             if let Some(row) = self.client.needs_a_person(row, definition).await? {
                 return Status::of(&*self.client.store, row).await;
             }
-            looks.wait(|heard| has_children || heard.concerns(run)).await;
+            poller.wait(|heard| has_children || heard.concerns(run)).await;
         }
     }
 }

@@ -67,7 +67,7 @@ pub async fn prepare(
 }
 
 async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
-    let (run, left) = match codec::load(&*client.store, &client.seal, row.run).await {
+    let (run, left) = match codec::load(&*client.store, client.encoding(), row.run).await {
         Ok(run) => {
             let left = left(&run);
             (Some(run), left)
@@ -84,7 +84,8 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
     };
     let head = RunSummary::abandoned(by, left.len(), row.past_pivot);
     let mut ended = Entry::Ended { end: End::Abandoned { by: by.to_owned(), left } };
-    let encoded = |entry: &mut Entry| codec::encode(entry, run.as_ref(), &client.seal).map_err(ClientError::Journal);
+    let encoded =
+        |entry: &mut Entry| codec::encode(entry, run.as_ref(), client.encoding()).map_err(ClientError::Journal);
     let entries: Vec<NewEntry> = vec![encoded(&mut settled)?, encoded(&mut ended)?];
     // Whose journal cannot be read, of that nobody knows a parent or a child.
     let relatives = match run {
@@ -94,7 +95,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
                 let lifted = Entry::pause_ended(cause, by.to_owned());
                 run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;
             }
-            family::messages_at_end(&run, &ended, &client.seal).map_err(ClientError::Journal)?
+            family::messages_at_end(&run, &ended, client.encoding()).map_err(ClientError::Journal)?
         }
         None => Vec::new(),
     };

@@ -6,7 +6,7 @@ use super::Client;
 use super::error::ClientError;
 use super::untyped_handle::UntypedHandle;
 use crate::storage::codec::{self, LoadError};
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use saga_model::contract::duration::LONGEST;
 use saga_model::definition::Definition;
 use saga_model::journal::{Delay, Entry};
@@ -15,7 +15,7 @@ use saga_model::run::RunId;
 use saga_store::{Refused, RunRow, StoredEntry};
 
 /// What a start asks for, besides its saga and its key.
-pub(crate) struct Wanted {
+pub(crate) struct StartRequest {
     pub(crate) inputs: Payload,
     pub(crate) delay: Option<Delay>,
 }
@@ -29,19 +29,20 @@ pub(crate) struct Existing<'a> {
     pub(crate) entries: &'a [StoredEntry],
 }
 
-impl Wanted {
+impl StartRequest {
     /// Fails unless the start is a repetition. The inputs themselves are compared: with a codec a store has no digest of
     /// them, because anybody could test guesses against it.
-    pub(crate) fn check(&self, existing: Existing<'_>, seal: &Seal) -> Result<(), ClientError> {
+    pub(crate) fn check(&self, existing: Existing<'_>, encoding: &Encoding) -> Result<(), ClientError> {
         let Existing { key, run, is_cancelled, entries } = existing;
         let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
-        if codec::first_input_digest(run, entries, seal)? != self.inputs.digest() {
+        if codec::first_input_digest(run, entries, encoding)? != self.inputs.digest() {
             return taken("input");
         }
         if !is_cancelled {
             return Ok(());
         }
-        let second = entries.get(1).map(|stored| codec::decode(stored, seal)).transpose().map_err(LoadError::from)?;
+        let second =
+            entries.get(1).map(|stored| codec::decode(stored, encoding)).transpose().map_err(LoadError::from)?;
         let is_same_time = match (second, self.delay) {
             // Only the first turn knows the time of the start.
             (Some(Entry::TurnBegan { .. }), _) => true,
@@ -66,22 +67,24 @@ impl Client {
         &self,
         saga: &'static Definition,
         answer: Result<Box<RunRow>, Refused>,
-        wanted: &Wanted,
+        wanted: &StartRequest,
     ) -> Result<UntypedHandle, ClientError> {
         let row = match answer {
-            Ok(row) if !self.seal.has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
+            Ok(row) if !self.encoding().has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
             // The digests also differ if the other start was before there was a codec.
             Err(Refused::KeyTaken { run, other, .. })
-                if other == "version" || other == "input" && self.seal.has_codec() =>
+                if other == "version" || other == "input" && self.encoding().has_codec() =>
             {
                 self.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?
             }
             Err(refused) => return Err(refused.into()),
         };
-        let entries = &self.seal.journal(&*self.store, row.run, 0, 2).await?;
-        wanted
-            .check(Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries }, &self.seal)?;
+        let entries = &self.encoding().read_journal(&*self.store, row.run, 0, 2).await?;
+        wanted.check(
+            Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries },
+            self.encoding(),
+        )?;
         self.handle(saga, row).await
     }
 }

@@ -7,7 +7,7 @@ use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
 use super::untyped_handle::UntypedHandle;
 use crate::authoring::{AskedOf, SagaType, Shows};
-use crate::runtime::polling::Looks;
+use crate::runtime::polling::StorePoller;
 use crate::storage::codec::{self, LoadError};
 use saga_model::journal::Entry;
 use saga_model::journaled::Journaled;
@@ -82,7 +82,7 @@ impl UntypedHandle {
         mut may_be_old: bool,
     ) -> ClientFuture<'_, Payload> {
         Box::pin(async move {
-            let (client, mut looks) = (&self.client, Looks::at(&*self.client.store));
+            let (client, mut poller) = (&self.client, StorePoller::new(&*self.client.store));
             if may_be_old && client.store.deduplication().is_none() {
                 run = client.turn_that_has(run, number).await?;
             }
@@ -96,7 +96,7 @@ impl UntypedHandle {
                         may_be_old = true;
                         trail = Trail::at(client.turn_that_has(self.row().await?.run, number).await?, number, true);
                     }
-                    None => looks.wait(|heard| heard.concerns(trail.run)).await,
+                    None => poller.wait(|heard| heard.concerns(trail.run)).await,
                 }
             }
         })
@@ -173,9 +173,9 @@ impl Trail {
             self.read = last.sequence;
             // The entries about steps are the most and the largest.
             page.retain(|stored| stored.step.is_none() && stored.sequence > known.max(1));
-            client.seal.fill(self.run, &mut page).await?;
+            client.encoding().restore_entries(self.run, &mut page).await?;
             for stored in &page {
-                self.follow(codec::decode(stored, &client.seal).map_err(LoadError::from)?);
+                self.follow(codec::decode(stored, client.encoding()).map_err(LoadError::from)?);
             }
             if is_last {
                 let is_lost = was_taken && self.received.is_none();

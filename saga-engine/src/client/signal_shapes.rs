@@ -20,9 +20,9 @@ type Signals = Option<Arc<BTreeMap<String, JsonShape>>>;
 
 /// What the definitions say that this client sent signals to.
 #[derive(Debug, Default)]
-pub(crate) struct Expected(Mutex<HashMap<DefinitionRow, (Instant, Signals)>>);
+pub(crate) struct SignalShapeCache(Mutex<HashMap<DefinitionRow, (Instant, Signals)>>);
 
-impl Expected {
+impl SignalShapeCache {
     /// Whether the workers can read a signal of this name.
     pub(crate) async fn check(
         &self,

@@ -3,12 +3,12 @@
 use super::Client;
 use super::error::{ClientError, ClientFuture};
 use super::handle::Handle;
-use super::repeated_start::Wanted;
+use super::repeated_start::StartRequest;
 use super::untyped_handle::UntypedHandle;
 use crate::authoring::{Labels, SagaType, Start, can_begin};
 use crate::runtime::registry::{definition_of, row_of};
-use crate::storage::encoding::Seal;
-use crate::storage::new_run::{self, Beginning, Known};
+use crate::storage::encoding::Encoding;
+use crate::storage::new_run::{self, PreparedRun, RunNames};
 use saga_model::definition::Definition;
 use saga_model::exchange::{DecodeError, EncodeError};
 use saga_model::journal::Delay;
@@ -116,18 +116,23 @@ impl UntypedStart {
     }
 
     /// The run that is to be written; see `new_run::beginning` about `now`.
-    pub fn prepare(self, options: StartOptions, seal: &Seal, now: Timestamp) -> Result<Beginning, ClientError> {
+    pub fn prepare(
+        self,
+        options: StartOptions,
+        encoding: &Encoding,
+        now: Timestamp,
+    ) -> Result<PreparedRun, ClientError> {
         let StartOptions { tenant, key, delay } = options;
         // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = self.inputs?;
-        seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
+        encoding.encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
         let run = RunId::fresh();
         (self.can_begin)(run, &inputs)?;
         let key = key.unwrap_or_else(|| run.to_string());
-        let known = Known { run, tenant: tenant.unwrap_or_default(), key };
-        new_run::beginning(self.saga, self.row, known, &inputs, None, seal, now)
-            .and_then(|beginning| beginning.delayed(delay, seal)?.with_notes(self.labels, seal))
+        let known = RunNames { run, tenant: tenant.unwrap_or_default(), key };
+        new_run::prepare_run(self.saga, self.row, known, &inputs, None, encoding, now)
+            .and_then(|prepared| prepared.delayed(delay, encoding)?.with_metadata(self.labels, encoding))
             .map_err(ClientError::Journal)
     }
 }
@@ -137,11 +142,11 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let (saga, delay) = (start.saga, options.delay);
-        let prepared = start.prepare(options, &self.seal, Timestamp(0));
-        let prepared = prepared.map(|Beginning { new, run, .. }| (new, Wanted { inputs: run.inputs, delay }));
+        let prepared = start.prepare(options, self.encoding(), Timestamp(0));
+        let prepared = prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay }));
         Box::pin(async move {
             let (mut new, wanted) = prepared?;
-            self.seal.slim_run(&mut new).await?;
+            self.encoding().offload_run(&mut new).await?;
             let handle = UntypedHandle::of_new_run(self, saga, &new);
             let client = &handle.client;
             match client.writer.write(Write::Create(new)).await? {

@@ -103,10 +103,10 @@ impl Client {
     /// The first turn of the endless saga that a run belongs to, if its journal tells.
     #[doc(hidden)]
     pub async fn first_turn_of(&self, run: RunId) -> Result<Option<RunId>, ClientError> {
-        let seal = self.seal.clone().lenient();
+        let encoding = self.encoding().clone().lenient();
         let stored = self.store.journal(run, 1, 2).await?;
         Ok(match &stored[..] {
-            [_, third] if let Ok(Entry::FirstTurn { run: first, .. }) = codec::decode(third, &seal) => Some(first),
+            [_, third] if let Ok(Entry::FirstTurn { run: first, .. }) = codec::decode(third, &encoding) => Some(first),
             [second, ..] if second.kind == "turn_began" => None,
             _ => Some(run),
         })
@@ -150,9 +150,9 @@ impl UntypedHandle {
             let is_here = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
             let mut run = self.run;
             loop {
-                let over = completions.of(run);
+                let over = completions.subscribe(run);
                 // Whoever works on the run in this process will tell; others have to look.
-                let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.left(run)) {
+                let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.released(run)) {
                     tokio::select! {
                         biased;
                         over = over => over,
@@ -169,7 +169,7 @@ impl UntypedHandle {
                     tokio::select! {
                         biased;
                         over = over => over,
-                        error = completions.look(&**store, is_here) => return Err(error.into()),
+                        error = completions.poll_store(&**store, is_here) => return Err(error.into()),
                     }
                 };
                 if let Some(completion) = over {
@@ -180,7 +180,7 @@ impl UntypedHandle {
     }
 
     async fn ended(&self, row: RunRow) -> Result<Completion, ClientError> {
-        match codec::last_entry(&*self.client.store, &self.client.seal, row.run, row.length).await? {
+        match codec::last_entry(&*self.client.store, self.client.encoding(), row.run, row.length).await? {
             Entry::Ended { end } => Ok(Completion { end, error: row.error }),
             other => Err(ClientError::Journal(format!("the last entry of an ended run is `{}`", other.kind()))),
         }
@@ -264,7 +264,7 @@ impl UntypedHandle {
             let turn = if self.saga.is_endless() { Some(self.row().await?) } else { None };
             let (run, definition) =
                 turn.as_ref().map_or((self.run, &self.definition), |row| (row.run, &row.definition));
-            client.expected.check(&*client.store, definition, message.name, &message.payload).await?;
+            client.signal_shapes.check(&*client.store, definition, message.name, &message.payload).await?;
             self.post_message(run, message, once).await
         })
     }
@@ -316,7 +316,7 @@ impl UntypedHandle {
         loop {
             if let Some((turn, stored)) = ids.sent_once(run, once).await?.filter(|(_, stored)| stored.number == number)
             {
-                return message.check(run, once, &stored, &client.seal).map(|()| Some(turn));
+                return message.check(run, once, &stored, client.encoding()).map(|()| Some(turn));
             }
             // Only the turn that has the key sees the IDs of all turns.
             let current = self.row().await?.run;

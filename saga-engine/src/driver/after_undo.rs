@@ -3,7 +3,7 @@
 use super::{RunDriver, Stop};
 use crate::authoring::{InputReader, UndoReason};
 use crate::runtime::shared::Shared;
-use saga_model::exchange::unpanicked;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::{End, Entry, Reason};
 use saga_model::run::RunId;
 
@@ -17,10 +17,10 @@ impl RunDriver {
         };
         let entry = || -> Result<Entry, Box<dyn std::error::Error>> {
             let inputs = InputReader::new(self.run.id, &self.run.inputs, &[])?;
-            let next = unpanicked(|| start(&inputs, UndoReason::of(cause))).ok_or("its call panicked")??;
+            let next = catch_panic(|| start(&inputs, UndoReason::of(cause))).ok_or("its call panicked")??;
             let mut inputs = next.inputs?;
-            shared.seal.seal("its input", &mut inputs)?;
-            Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.identity()), inputs })
+            shared.encoding.encode("its input", &mut inputs)?;
+            Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.uuid()), inputs })
         };
         let broken = |why| {
             Stop::Broken(

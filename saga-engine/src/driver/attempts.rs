@@ -2,13 +2,13 @@
 //!
 //! Decides in which order what they brought is recorded. Knows no journal.
 
-use crate::authoring::step_table::Attempted;
-use crate::authoring::{Cancelled, StoreFailure};
+use crate::authoring::step_table::AttemptResult;
+use crate::authoring::{CancelFlag, StoreFailure};
 use crate::runtime::leases::HeldLease;
-use crate::telemetry::blocked_threads::Polls;
+use crate::telemetry::blocked_threads::StepPolls;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::StepContract;
-use saga_model::decide::{CRASH_LIMIT, Perform};
+use saga_model::decide::{AttemptStart, CRASH_LIMIT};
 use saga_model::exchange::DecodeError;
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -22,20 +22,20 @@ use std::time::Duration;
 const MOST_AT_ONCE: usize = 128;
 
 /// What an attempt brought, or why its inputs could not be read.
-pub(super) type Brought = Result<Attempted, DecodeError>;
+pub(super) type AttemptEnd = Result<AttemptResult, DecodeError>;
 
 /// The attempts of one run.
 #[derive(Default)]
 pub(super) struct Attempts {
     /// Their start is written: they begin when nothing more is to be written, all behind one commit.
-    due: Vec<Perform>,
-    under_way: Vec<UnderWay>,
+    due: Vec<AttemptStart>,
+    in_flight: Vec<InFlight>,
     /// The calls of both, in order, as the core is told.
     busy: Vec<CallNumber>,
 }
 
 /// Which attempt it is.
-pub(super) struct Began {
+pub(super) struct AttemptInfo {
     pub(super) call: CallNumber,
     pub(super) phase: Phase,
     pub(super) contract: &'static StepContract,
@@ -46,41 +46,41 @@ pub(super) struct Began {
 }
 
 /// An attempt that goes on.
-pub(super) struct UnderWay {
-    pub(super) began: Began,
-    pub(super) cancelled: Arc<Cancelled>,
-    pub(super) performing: Pin<Box<dyn Future<Output = Brought> + Send>>,
+pub(super) struct InFlight {
+    pub(super) began: AttemptInfo,
+    pub(super) cancelled: Arc<CancelFlag>,
+    pub(super) performing: Pin<Box<dyn Future<Output = AttemptEnd> + Send>>,
 }
 
 impl Attempts {
     /// The start of this one is written.
-    pub(super) fn will_begin(&mut self, start: Perform) {
+    pub(super) fn schedule(&mut self, start: AttemptStart) {
         self.due.push(start);
     }
 
     /// Whether any is to begin.
-    pub(super) fn are_due(&self) -> bool {
+    pub(super) fn has_due(&self) -> bool {
         !self.due.is_empty()
     }
 
     /// Whether there are any, under way or to begin.
-    pub(super) fn are_there(&self) -> bool {
-        self.are_due() || !self.under_way.is_empty()
+    pub(super) fn has_any(&self) -> bool {
+        self.has_due() || !self.in_flight.is_empty()
     }
 
     pub(super) fn is_due(&self, call: CallNumber) -> bool {
         self.due.iter().any(|start| start.call == call)
     }
 
-    pub(super) fn is_under_way(&self, call: CallNumber) -> bool {
-        self.under_way.iter().any(|attempt| attempt.began.call == call)
+    pub(super) fn is_in_flight(&self, call: CallNumber) -> bool {
+        self.in_flight.iter().any(|attempt| attempt.began.call == call)
     }
 
     pub(super) fn has_a_transaction(&self) -> bool {
-        self.under_way.iter().any(|attempt| attempt.began.contract.is_transactional())
+        self.in_flight.iter().any(|attempt| attempt.began.contract.is_transactional())
     }
 
-    pub(super) fn take_due(&mut self) -> Vec<Perform> {
+    pub(super) fn take_due(&mut self) -> Vec<AttemptStart> {
         std::mem::take(&mut self.due)
     }
 
@@ -92,37 +92,37 @@ impl Attempts {
     /// The calls that have an attempt, in order.
     pub(super) fn busy(&mut self) -> &[CallNumber] {
         self.busy.clear();
-        let begun = self.under_way.iter().map(|attempt| attempt.began.call);
+        let begun = self.in_flight.iter().map(|attempt| attempt.began.call);
         self.busy.extend(self.due.iter().map(|start| start.call).chain(begun));
         self.busy.sort_unstable();
         &self.busy
     }
 
-    pub(super) fn began(&mut self, attempt: UnderWay) {
+    pub(super) fn began(&mut self, attempt: InFlight) {
         // Most runs have one at a time.
-        if self.under_way.is_empty() {
-            self.under_way.reserve_exact(1);
+        if self.in_flight.is_empty() {
+            self.in_flight.reserve_exact(1);
         }
-        self.under_way.push(attempt);
+        self.in_flight.push(attempt);
     }
 
     /// Tells steps and checks that the run is being cancelled. An undo goes on.
-    pub(super) fn say_cancelled(&self) {
-        let forward = self.under_way.iter().filter(|attempt| attempt.began.phase != Phase::Undo);
-        forward.for_each(|attempt| attempt.cancelled.say());
+    pub(super) fn signal_cancel(&self) {
+        let forward = self.in_flight.iter().filter(|attempt| attempt.began.phase != Phase::Undo);
+        forward.for_each(|attempt| attempt.cancelled.set());
     }
 
     /// Tells the steps of these calls that nobody wants their outcome any more. Returns those that were not sent yet, and never will be.
-    pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<Perform> {
+    pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<AttemptStart> {
         let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.contains(&call);
-        let under_way = self.under_way.iter().filter(|attempt| is_lost(attempt.began.call, attempt.began.phase));
-        under_way.for_each(|attempt| attempt.cancelled.say());
+        let in_flight = self.in_flight.iter().filter(|attempt| is_lost(attempt.began.call, attempt.began.phase));
+        in_flight.for_each(|attempt| attempt.cancelled.set());
         self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect()
     }
 
     /// Gives up all that goes on.
-    pub(super) fn interrupt(&mut self) -> Vec<Began> {
-        self.under_way.drain(..).map(|attempt| attempt.began).collect()
+    pub(super) fn interrupt(&mut self) -> Vec<AttemptInfo> {
+        self.in_flight.drain(..).map(|attempt| attempt.began).collect()
     }
 
     /// Waits until one of them ends: that one and others that have ended by then, in the order in which they began, and what
@@ -133,24 +133,24 @@ impl Attempts {
     pub(super) async fn any_ended(
         &mut self,
         lease: &HeldLease,
-        polls: &Polls,
+        polls: &StepPolls,
         run: RunId,
         only_transactions: bool,
-    ) -> Option<Vec<(Began, Brought)>> {
+    ) -> Option<Vec<(AttemptInfo, AttemptEnd)>> {
         std::future::poll_fn(|context| {
             if !lease.may_act() {
                 return Poll::Ready(None);
             }
             let mut ended = Vec::new();
             let mut index = 0;
-            while index < self.under_way.len() && ended.len() < MOST_AT_ONCE {
-                let UnderWay { began, performing, .. } = &mut self.under_way[index];
+            while index < self.in_flight.len() && ended.len() < MOST_AT_ONCE {
+                let InFlight { began, performing, .. } = &mut self.in_flight[index];
                 if only_transactions && !began.contract.is_transactional() {
                     index += 1;
                     continue;
                 }
-                match polls.within(run, began.contract.name, || performing.as_mut().poll(context)) {
-                    Poll::Ready(brought) => ended.push((self.under_way.remove(index).began, brought)),
+                match polls.track(run, began.contract.name, || performing.as_mut().poll(context)) {
+                    Poll::Ready(brought) => ended.push((self.in_flight.remove(index).began, brought)),
                     Poll::Pending => index += 1,
                 }
             }

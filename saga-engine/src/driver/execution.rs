@@ -1,8 +1,8 @@
 //! Performs one attempt: its time limit, its panics, its interruption. The only place where effects happen.
 
 use crate::authoring::AttemptCx;
-use crate::authoring::step_table::{AnyStep, AttemptFuture, Attempted, Material};
-use crate::runtime::body::caught;
+use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
+use crate::runtime::body::catch_async_panic;
 use saga_model::contract::duration::LONGEST;
 use saga_model::contract::{Class, StepContract};
 use saga_model::decide::Outcome;
@@ -22,8 +22,8 @@ pub(crate) fn perform(
     step: &dyn AnyStep,
     phase: Phase,
     cx: AttemptCx,
-    material: Material,
-) -> impl Future<Output = Result<Attempted, DecodeError>> + Send + use<> {
+    material: AttemptInput,
+) -> impl Future<Output = Result<AttemptResult, DecodeError>> + Send + use<> {
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
     // What it needs is moved there at once, and not kept here too.
     let attempt = step.attempt(phase, cx, material);
@@ -40,9 +40,9 @@ async fn timed(
     phase: Phase,
     attempt: AttemptFuture,
     blobs: Option<Arc<BlobAccess>>,
-) -> Result<Attempted, DecodeError> {
+) -> Result<AttemptResult, DecodeError> {
     let began = Instant::now();
-    let mut outcome = match tokio::time::timeout(limit(contract), caught(attempt)).await {
+    let mut outcome = match tokio::time::timeout(limit(contract), catch_async_panic(attempt)).await {
         Ok(Ok(outcome)) => outcome,
         Ok(Err(words)) => {
             let who = match phase {

@@ -2,7 +2,7 @@
 //!
 //! Decides nothing, and knows no store: it gives what is to be appended, and hears what became of that.
 
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use crate::storage::{codec, reviews};
 use saga_model::decide::{RunSummary, State};
 use saga_model::journal::{Decision, Entry, Run};
@@ -20,9 +20,9 @@ pub(super) struct JournalBuffer {
     /// What the entries write to other runs.
     relatives: Vec<RelatedWrite>,
     /// What the entries do to side reviews.
-    pub(super) side_reviews: Vec<ReviewChange>,
+    pub(super) review_changes: Vec<ReviewChange>,
     /// Why the run does not move, where the journal cannot tell: it waits for its turn.
-    pub(super) held_up: Option<String>,
+    pub(super) wait_reason: Option<String>,
     /// How many of the entries are facts: they are kept whatever is decided about the rest.
     facts: usize,
     /// The length of the journal in the store.
@@ -31,7 +31,7 @@ pub(super) struct JournalBuffer {
 
 impl JournalBuffer {
     /// For a journal of which the store has so many entries.
-    pub(super) fn behind(stored: u64) -> JournalBuffer {
+    pub(super) fn after(stored: u64) -> JournalBuffer {
         JournalBuffer { stored, ..JournalBuffer::default() }
     }
 
@@ -67,7 +67,7 @@ impl JournalBuffer {
     }
 
     /// All that waits is a fact: no decision of the core can be refused with it.
-    pub(super) fn are_facts(&mut self) {
+    pub(super) fn mark_as_facts(&mut self) {
         self.facts = self.entries.len();
     }
 
@@ -100,7 +100,7 @@ impl JournalBuffer {
                 .entries
                 .iter()
                 .filter_map(|entry| reviews::review_change(entry, run))
-                .chain(self.side_reviews.iter().cloned())
+                .chain(self.review_changes.iter().cloned())
                 .collect(),
             then,
         }
@@ -108,7 +108,7 @@ impl JournalBuffer {
 
     fn summary(&self, run: &Run) -> RunSummary {
         let mut summary = RunSummary::of(run);
-        if let Some(why) = &self.held_up {
+        if let Some(why) = &self.wait_reason {
             summary.why = Some(why.clone());
             if summary.state == State::Running {
                 summary.state = State::Waiting;
@@ -122,28 +122,28 @@ impl JournalBuffer {
     }
 
     /// After an append that did not take place: encodes all anew, in place of a copy for each commit. Hardly any fails.
-    pub(super) fn encode_again(&mut self, run: &Run, seal: &Seal) -> Result<(), String> {
+    pub(super) fn encode_again(&mut self, run: &Run, encoding: &Encoding) -> Result<(), String> {
         self.encoded =
-            self.entries.iter_mut().map(|entry| codec::encode(entry, Some(run), seal)).collect::<Result<_, _>>()?;
+            self.entries.iter_mut().map(|entry| codec::encode(entry, Some(run), encoding)).collect::<Result<_, _>>()?;
         Ok(())
     }
 
     /// The store has all of it, as the `run` in memory does. `at` is the time of the commit, where the store told it.
-    pub(super) fn is_stored(&mut self, run: &mut Run, at: Option<Timestamp>) {
+    pub(super) fn mark_stored(&mut self, run: &mut Run, at: Option<Timestamp>) {
         for (entry, at) in self.entries.iter().zip(std::iter::repeat(at)) {
             at.into_iter().for_each(|at| run.written(entry, at));
         }
         // Not kept for the next entries: until then a step may take its time.
-        *self = JournalBuffer::behind(run.length);
+        *self = JournalBuffer::after(run.length);
     }
 }
 
 /// Whether somebody is to be told of what the entry says.
-pub(super) fn asks(entry: &Entry) -> bool {
+pub(super) fn notifies_owner(entry: &Entry) -> bool {
     matches!(entry, Entry::ReviewOpened { .. } | Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. })
 }
 
 /// Whether another run begins with the entry.
-pub(super) fn begins(entry: &Entry) -> bool {
+pub(super) fn starts_run(entry: &Entry) -> bool {
     matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. } | Entry::Detached { .. })
 }

@@ -3,14 +3,14 @@
 //! A run that only waits gives up its slot. It keeps its lease, which is cheaper, unless its tenant has a limit: stores
 //! count leases against that. Such a run waits in the store, and its tickets stay in the worker's queues.
 
-use super::attempts::Brought;
+use super::attempts::AttemptEnd;
 use super::{RunDriver, Stop};
 use crate::runtime::leases::HeldLease;
 use crate::runtime::limit_queue::{ParkedTickets, RunTickets, Ticket};
 use crate::runtime::run_waker::RunWaker;
 use crate::runtime::shared::Shared;
 use saga_model::decide::directive::Directive;
-use saga_model::decide::{LimitedCall, Perform};
+use saga_model::decide::{AttemptStart, LimitedCall};
 use saga_model::journal::Phase;
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::{Due, LeaseAction, Store, StoreError};
@@ -35,7 +35,7 @@ const RESERVED: Duration = Duration::from_secs(1);
 /// How often the worker checks during that time whether another worker has claimed the run.
 const RESERVATION_POLL: Duration = Duration::from_millis(50);
 
-type Performing = Pin<Box<dyn Future<Output = Brought> + Send>>;
+type Performing = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
 
 /// The places of one run at its limits.
 #[derive(Default)]
@@ -104,7 +104,7 @@ impl RunDriver {
     }
 
     /// Makes an attempt count against its limit from when it is sent.
-    pub(super) fn with_ticket(&mut self, shared: &Shared, start: Perform, performing: Performing) -> Performing {
+    pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, performing: Performing) -> Performing {
         let Some(tickets) = &mut self.tickets else { return performing };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
             attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
@@ -124,7 +124,7 @@ impl RunDriver {
     /// Frees the places of the attempts that have ended.
     pub(super) fn release_permits(&mut self) {
         if let Some(tickets) = &mut self.tickets {
-            tickets.sent.retain(|(call, _)| self.attempts.is_under_way(*call));
+            tickets.sent.retain(|(call, _)| self.attempts.is_in_flight(*call));
         }
     }
 
@@ -141,20 +141,20 @@ impl RunDriver {
         };
         let why = format!("waits for its turn at the limit `{limit}`");
         self.persist(shared, LeaseAction::Keep, true).await?;
-        if self.waiting().all(|ticket| ticket.is_behind(LONGEST_QUEUE)) {
+        if self.waiting().all(|ticket| ticket.is_preceded_by(LONGEST_QUEUE)) {
             self.tickets = None;
         } else if let Waited::Decide = self.wait_in_memory(shared, until, &why).await? {
             if !shared.is_stopping() {
-                shared.slots.next_slot().await.into_iter().for_each(|slot| self.lease.takes(slot));
+                shared.slots.next_slot().await.into_iter().for_each(|slot| self.lease.hold_slot(slot));
             }
             return Ok(());
         }
-        self.journal.held_up = Some(why);
+        self.journal.wait_reason = Some(why);
         self.wait_in_store(shared, until).await
     }
 
     async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, why: &str) -> Result<Waited, Stop> {
-        shared.leases.give_slot_back(&self.lease);
+        shared.leases.release_slot(&self.lease);
         let (began, now) = (Instant::now(), shared.clock.now());
         let parks_at = self.keeps_lease_for(shared).map(|duration| began + duration);
         let mut reports_at = Some(began + REPORT_AFTER);
@@ -177,14 +177,14 @@ impl RunDriver {
             if reports_at.take_if(|at| *at <= now).is_some() {
                 // The worker otherwise learns of a pause at its next renewal, and the summary would blame the limit.
                 if let Ok(paused) = shared.store.paused().await
-                    && shared.paused.see(paused)
+                    && shared.paused.replace(paused)
                 {
                     shared.due.notify_one();
                 }
                 if self.is_saga_paused(shared) {
                     return Ok(Waited::Decide);
                 }
-                self.journal.held_up = Some(why.to_owned());
+                self.journal.wait_reason = Some(why.to_owned());
                 self.persist(shared, LeaseAction::Keep, false).await?;
                 continue;
             }
@@ -202,14 +202,14 @@ impl RunDriver {
         // starve then.
         let missed_its_permit = shared.clock.now().since(woken) >= RESERVED;
         // Otherwise another worker may still hold the permit, and needs a moment to give it up.
-        (!missed_its_permit || self.waiting().all(|ticket| ticket.is_behind(1))).then_some(RESERVED)
+        (!missed_its_permit || self.waiting().all(|ticket| ticket.is_preceded_by(1))).then_some(RESERVED)
     }
 
     /// Releases the lease. The tickets keep their places, and a grant wakes the run.
     async fn wait_in_store(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.jitter() / 2.0));
         let due = until.map_or(recheck, |until| until.min(recheck));
-        shared.skipping.rests(due);
+        shared.paused_time.note_due(due);
         // Before the release, because the next claim can follow it at once.
         let reservation = self.tickets.take().map(|tickets| {
             shared.parked_tickets.park(self.id(), self.lease.fence, tickets.unsent);

@@ -7,7 +7,7 @@ use super::inbox::Inbox;
 use super::journal_buffer::JournalBuffer;
 use super::{PendingCreate, RunDriver, Stop};
 use crate::runtime::leases::HeldLease;
-use crate::runtime::registry::Registered;
+use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::directive::Directive;
@@ -16,9 +16,9 @@ use saga_store::{LeaseAction, RunRow, StoredEntry, limits};
 use std::sync::Arc;
 
 impl RunDriver {
-    fn new(run: Run, registered: Arc<Registered>, lease: Arc<HeldLease>) -> Self {
+    fn new(run: Run, registered: Arc<RegisteredSaga>, lease: Arc<HeldLease>) -> Self {
         RunDriver {
-            journal: JournalBuffer::behind(run.length),
+            journal: JournalBuffer::after(run.length),
             run,
             registered,
             lease,
@@ -37,7 +37,7 @@ impl RunDriver {
         mut create: Box<PendingCreate>,
         run: Run,
         first: Entry,
-        registered: Arc<Registered>,
+        registered: Arc<RegisteredSaga>,
         lease: Arc<HeldLease>,
     ) -> Box<Self> {
         let journal = JournalBuffer::of_new_run(first, std::mem::take(&mut create.run.entries));
@@ -47,34 +47,34 @@ impl RunDriver {
     /// A run that was claimed. `beginning` is what has been read of its journal.
     pub(crate) async fn load(
         shared: &Shared,
-        registered: Arc<Registered>,
+        registered: Arc<RegisteredSaga>,
         row: &RunRow,
         lease: Arc<HeldLease>,
         mut beginning: Vec<StoredEntry>,
     ) -> Result<Self, LoadError> {
-        shared.seal.fill(row.run, &mut beginning).await?;
-        let begun = codec::fold(None, row.run, &beginning, &shared.seal)?;
+        shared.encoding.restore_entries(row.run, &mut beginning).await?;
+        let begun = codec::fold(None, row.run, &beginning, &shared.encoding)?;
         drop(beginning);
         let run = match begun {
             Some(run) if run.length == row.length => run,
-            begun => codec::load_behind(begun, &*shared.store, &shared.seal, row.run).await?,
+            begun => codec::load_remaining(begun, &*shared.store, &shared.encoding, row.run).await?,
         };
         if run.length != row.length {
             return Err(Broken::Miscounted { counted: row.length, found: run.length }.into());
         }
         let mut driver = RunDriver::new(run, registered, lease);
-        driver.derive_side_reviews();
+        driver.derive_non_blocking_reviews();
         driver.read_inbox(shared).await?;
         Ok(driver)
     }
 
     /// Whether this memory is the beginning of what a new claim of the run would load.
-    pub(crate) fn is_beginning_of(&self, row: &RunRow) -> bool {
+    pub(crate) fn is_prefix_of(&self, row: &RunRow) -> bool {
         self.journal.stored() <= row.length && self.journal.is_empty()
     }
 
     /// The same memory under a new claim. What another worker wrote meanwhile is read, and nothing else.
-    pub(crate) async fn held_again(
+    pub(crate) async fn reclaim(
         mut self: Box<Self>,
         shared: &Shared,
         row: &RunRow,
@@ -92,13 +92,13 @@ impl RunDriver {
         }
         let reviewed = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
         let before = reviewed(&run);
-        let run = codec::load_behind(Some(run), &*shared.store, &shared.seal, row.run).await?;
+        let run = codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?;
         let mut driver = Box::new(RunDriver::new(run, registered, lease));
         // What a body was stuck on may be over when a person has decided, and it may be past a step to which the run went back.
         if before == reviewed(&driver.run) {
             driver.body = body;
         }
-        driver.derive_side_reviews();
+        driver.derive_non_blocking_reviews();
         driver.inbox = inbox;
         let taken = &driver.run.inbox_taken;
         driver.inbox.retain(|item| !taken.contains(&item.number));
@@ -111,8 +111,8 @@ impl RunDriver {
         while self.inbox.seen < last {
             let mut page = shared.store.inbox(self.id(), self.inbox.seen, limits::LONGEST_BATCH).await?;
             for stored in &mut page {
-                shared.seal.fill_item(self.run.id, stored).await?;
-                let item = codec::item(stored, &shared.seal)?;
+                shared.encoding.restore_item(self.run.id, stored).await?;
+                let item = codec::decode_item(stored, &shared.encoding)?;
                 if !self.run.inbox_taken.contains(&item.number) {
                     if item.directive() == Some(Directive::PermitGranted) {
                         self.was_woken_for_a_permit(stored.at);
@@ -131,12 +131,12 @@ impl RunDriver {
     /// Takes the store's word for it, then writes the facts that only this worker knows: those of a write that did not take place. Where
     /// the journal is longer than it was, it did.
     pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
-        self.run = codec::load(&*shared.store, &shared.seal, self.id()).await?;
+        self.run = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
         if self.run.length != self.journal.stored() {
             facts.clear();
         }
-        self.journal = JournalBuffer::behind(self.run.length);
-        self.derive_side_reviews();
+        self.journal = JournalBuffer::after(self.run.length);
+        self.derive_non_blocking_reviews();
         self.body = BodyDriver::default();
         self.attempts.forget_due();
         self.inbox = Inbox::default();
@@ -144,7 +144,7 @@ impl RunDriver {
         for fact in facts {
             self.write(shared, fact)?;
         }
-        self.journal.are_facts();
+        self.journal.mark_as_facts();
         self.persist(shared, LeaseAction::Keep, false).await
     }
 }

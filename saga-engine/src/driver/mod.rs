@@ -27,11 +27,11 @@ use self::alone::KeyState;
 use self::attempts::Attempts;
 use self::body_driver::BodyDriver;
 use self::inbox::Inbox;
-use self::journal_buffer::{JournalBuffer, asks, begins};
+use self::journal_buffer::{JournalBuffer, notifies_owner, starts_run};
 use self::limits::Tickets;
 use crate::runtime::crash_throttle;
 use crate::runtime::leases::HeldLease;
-use crate::runtime::registry::Registered;
+use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use crate::telemetry::metrics::count_reviews;
@@ -46,12 +46,12 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 /// A rest shorter than this keeps the lease: giving it up and claiming again would cost two commits.
-const SHORT_REST: Duration = Duration::from_secs(1);
+const SHORT_SLEEP: Duration = Duration::from_secs(1);
 
 /// Drives one run for as long as this worker has its lease.
 pub(crate) struct RunDriver {
     run: Run,
-    registered: Arc<Registered>,
+    registered: Arc<RegisteredSaga>,
     lease: Arc<HeldLease>,
     body: BodyDriver,
     inbox: Inbox,
@@ -92,7 +92,7 @@ pub(crate) enum Exit {
 }
 
 /// What a run waits for.
-enum Pause {
+enum WaitFor {
     /// That it is in the store.
     Create,
     /// What is due or under way; or, if that is nothing, something to arrive.
@@ -145,10 +145,10 @@ impl RunDriver {
     /// Drives the run until it rests, ends, or is no longer this worker's.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Exit {
         self.resume_tickets(shared);
-        let mut begun = self.record_notes(shared).and_then(|()| self.record_unsent(shared));
+        let mut begun = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
         loop {
             let turned = match std::mem::replace(&mut begun, Ok(())) {
-                Ok(()) => self.turn(shared).await,
+                Ok(()) => self.advance(shared).await,
                 stopped => stopped,
             };
             let stop = match turned {
@@ -161,14 +161,14 @@ impl RunDriver {
                 Err(stop) => stop,
             };
             // By itself: hardly any run comes here, and all of them would have room for it.
-            if !Box::pin(self.goes_on_after(shared, stop)).await {
+            if !Box::pin(self.recover(shared, stop)).await {
                 return Exit::Gone;
             }
         }
     }
 
     /// Writes what describes the run, where its start could not.
-    fn record_notes(&mut self, shared: &Shared) -> Result<(), Stop> {
+    fn record_metadata(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
             for entry in crate::storage::metadata::missing(&self.run, self.registered.labels) {
                 self.write(shared, entry)?;
@@ -178,7 +178,7 @@ impl RunDriver {
     }
 
     /// Whether the run goes on here after something went wrong.
-    async fn goes_on_after(&mut self, shared: &Shared, mut stop: Stop) -> bool {
+    async fn recover(&mut self, shared: &Shared, mut stop: Stop) -> bool {
         loop {
             stop = match stop {
                 Stop::Reload(facts) if self.create.is_none() => match self.reload(shared, facts).await {
@@ -203,17 +203,17 @@ impl RunDriver {
     }
 
     /// One decision and what follows from it.
-    async fn turn(&mut self, shared: &Shared) -> Result<(), Stop> {
+    async fn advance(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.locks_the_store(shared) {
             return self.wait_for_attempts(shared, None).await;
         }
         if shared.is_stopping() && self.create.is_none() && self.run.ended().is_none() {
-            if !self.attempts.are_there() {
+            if !self.attempts.has_any() {
                 self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
                 return Err(Stop::Gone);
             }
             self.begin(shared).await?;
-            return self.accompany(shared, None).await;
+            return self.persist_and_wait(shared, None).await;
         }
         // The commit vouches for all that was read. Decisions that are older than an item must be refused with `InboxMoved`.
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
@@ -222,18 +222,18 @@ impl RunDriver {
         if self.journal.is_full() && self.run.ended().is_none() {
             self.persist(shared, LeaseAction::Keep, true).await?;
         }
-        let Some(pause) = self.go_on(shared)? else { return Ok(()) };
+        let Some(pause) = self.decide_and_apply(shared)? else { return Ok(()) };
         match pause {
-            Pause::Create => self.persist(shared, LeaseAction::Keep, false).await,
-            Pause::Until(_) | Pause::Permit(_) if self.attempts.are_due() => self.begin(shared).await,
-            Pause::Until(until) | Pause::Permit(until) if self.attempts.are_there() => {
-                self.accompany(shared, until).await
+            WaitFor::Create => self.persist(shared, LeaseAction::Keep, false).await,
+            WaitFor::Until(_) | WaitFor::Permit(_) if self.attempts.has_due() => self.begin(shared).await,
+            WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
+                self.persist_and_wait(shared, until).await
             }
-            Pause::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
-            Pause::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
-            Pause::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
-            Pause::Until(until) => self.rest(shared, until).await,
-            Pause::End => {
+            WaitFor::Permit(until) => Box::pin(self.wait_at_limit(shared, until)).await,
+            WaitFor::Key(until) => Box::pin(self.wait_for_key(shared, until)).await,
+            WaitFor::Until(_) if self.must_retain_key() => Box::pin(self.retain_key(shared)).await,
+            WaitFor::Until(until) => self.suspend(shared, until).await,
+            WaitFor::End => {
                 match self.registered.alone {
                     Some(_) => Box::pin(self.end_with_key(shared)).await?,
                     None => self.persist(shared, LeaseAction::Release(Due::Never), true).await?,
@@ -245,21 +245,22 @@ impl RunDriver {
     }
 
     /// Decides, and does what needs no waiting.
-    fn go_on(&mut self, shared: &Shared) -> Result<Option<Pause>, Stop> {
-        match self.decided(shared) {
+    fn decide_and_apply(&mut self, shared: &Shared) -> Result<Option<WaitFor>, Stop> {
+        match self.decide(shared) {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
                 self.request_permits(shared, &[]);
-                return Ok(Some(Pause::Until(Some(shared.clock.now().plus(crash_throttle::AGAIN)))));
+                return Ok(Some(WaitFor::Until(Some(shared.clock.now().plus(crash_throttle::RECHECK)))));
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
                 // A review, or the beginning of a child, is written by an append: what creates a run does nothing else. It is decided once more then.
-                let appends = |entry: &Entry| asks(entry) || begins(entry) || self.asks_for_a_signal(entry);
+                let appends =
+                    |entry: &Entry| notifies_owner(entry) || starts_run(entry) || self.asks_for_a_signal(entry);
                 if self.create.is_some() && entries.iter().any(appends) {
-                    return Ok(Some(Pause::Create));
+                    return Ok(Some(WaitFor::Create));
                 }
                 let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
-                for entry in self.checked(shared, entries) {
+                for entry in self.validate_decision(shared, entries) {
                     let start = to_perform(&entry);
                     let not_sent = match &entry {
                         Entry::BranchesLost { lost, .. } => Some(self.attempts.withdraw(lost)),
@@ -271,9 +272,9 @@ impl RunDriver {
                     }
                     if let Some(start) = start {
                         if !is_queued {
-                            self.attempts.will_begin(start);
+                            self.attempts.schedule(start);
                         }
-                        if let Some(valued) = is_first.then(|| self.valued(start.call)).flatten() {
+                        if let Some(valued) = is_first.then(|| self.amount_entry(start.call)).flatten() {
                             self.write(shared, valued)?;
                         }
                     }
@@ -287,22 +288,22 @@ impl RunDriver {
                 self.body.answer(call, answer);
                 self.poll(shared);
             }
-            Next::Rest { until } => {
+            Next::Suspend { until } => {
                 self.request_permits(shared, &[]);
-                return Ok(Some(Pause::Until(until)));
+                return Ok(Some(WaitFor::Until(until)));
             }
             Next::Blocked { on: Blocker::Limits(attempts), until } => {
                 self.request_permits(shared, &attempts);
-                return Ok(Some(Pause::Permit(until)));
+                return Ok(Some(WaitFor::Permit(until)));
             }
-            Next::Blocked { on: Blocker::Key, until } => return Ok(Some(Pause::Key(until))),
+            Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
             Next::Diverged(why) => {
                 let is_too_late = self.run.past_pivot() || self.run.cancel.is_some() || self.run.cause.is_some();
                 let way_out = if is_too_late { "" } else { ", or cancel the run, which undoes what it did" };
                 let why = format!("{why}: run the code that fits the journal{way_out}");
                 return Err(Stop::Broken(Reason::JournalBroken, why));
             }
-            Next::Over => return Ok(Some(Pause::End)),
+            Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
     }
@@ -312,14 +313,14 @@ impl RunDriver {
         entries.iter().all(|entry| match entry {
             Entry::AttemptStarted { call, phase, .. } => {
                 let lost = self.run.step(*call).map_or(0, |step| step.attempts(*phase).lost);
-                shared.suspects.may_begin(self.id(), lost)
+                shared.crash_throttle.may_begin(self.id(), lost)
             }
             _ => true,
         })
     }
 
     /// What follows now.
-    fn decided(&mut self, shared: &Shared) -> Next {
+    fn decide(&mut self, shared: &Shared) -> Next {
         self.inbox.skip_unreadable(self.run.id, self.body.state());
         let granted = self.granted(shared);
         // A simulation that plays no limits has no queues.
@@ -334,7 +335,7 @@ impl RunDriver {
             arrived: &self.inbox.arrived,
             now: shared.clock.now(),
             under_way: self.attempts.busy(),
-            fresh: shared.random.identity(),
+            fresh: shared.random.uuid(),
             worker: &shared.worker.0,
         };
         next(&situation)
@@ -342,7 +343,7 @@ impl RunDriver {
 
     fn poll(&mut self, shared: &Shared) {
         let (registered, run) = (&self.registered, &self.run);
-        self.body.poll(|| registered.body(run), &shared.seal);
+        self.body.poll(|| registered.body(run), &shared.encoding);
     }
 
     /// Folds an entry and keeps it for the next commit; `false` if it cannot be journaled and the body is stuck instead.
@@ -351,17 +352,18 @@ impl RunDriver {
         if let Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } = &mut entry {
             *run = shared.random.run_id(*run);
         }
-        if let Some(problem) = self.cannot_be_journaled(shared, &mut entry) {
-            self.body.is_stuck(problem);
+        if let Some(problem) = self.journaling_error(shared, &mut entry) {
+            self.body.set_stuck(problem);
             return Ok(false);
         }
-        if let Some(note) = shared.seal.blobs().and_then(|_| crate::storage::metadata::blobs_in(&self.run, &mut entry))
+        if let Some(note) =
+            shared.encoding.blobs().and_then(|_| crate::storage::metadata::blobs_in(&self.run, &mut entry))
         {
             self.write(shared, note)?;
         }
         let asking = self.asking();
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
-        let encoded = codec::encode(&mut entry, Some(&self.run), &shared.seal).map_err(broken)?;
+        let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
         let effects = child_effects(&self.run, &entry).into_iter();
         let labels = |child: &_| shared.registry.get(child)?.labels;
         let relative = |effect| {
@@ -370,19 +372,19 @@ impl RunDriver {
                 &self.run.tenant,
                 effect,
                 labels,
-                &shared.seal,
+                &shared.encoding,
             )
         };
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
-        self.tell(&entry);
+        self.log_entry(&entry);
         if self.may_ask() || matches!(entry, Entry::EffectReported { .. }) {
-            let changes = self.side_reviews(&entry, &asking);
+            let changes = self.review_changes(&entry, &asking);
             for change in &changes {
                 if let ReviewChange::Open(review) = change {
                     count_reviews(review.reason, 1);
                 }
             }
-            self.journal.side_reviews.extend(changes);
+            self.journal.review_changes.extend(changes);
         }
         if matches!(entry, Entry::ReviewSettled { .. } | Entry::WentBack { .. }) {
             // Whatever it was stuck on may be over, or it has to begin again.
@@ -396,11 +398,15 @@ impl RunDriver {
     }
 
     /// What people who watch the logs and figures have to know of an entry.
-    fn tell(&self, entry: &Entry) {
+    fn log_entry(&self, entry: &Entry) {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
             tracing::warn!(run = %self.id(), saga = self.run.saga, reason = reason.name(), owner, "a review was opened: a person must decide");
-            crate::telemetry::terminal::waits_for(owner, self.id(), &format!("{}, {:?}", reason.name(), last.message));
+            crate::telemetry::terminal::print_review(
+                owner,
+                self.id(),
+                &format!("{}, {:?}", reason.name(), last.message),
+            );
         }
         if self.run.length == JOURNAL_NOTICE {
             tracing::warn!(run = %self.id(), saga = self.run.saga, limit = JOURNAL_LIMIT, "a quarter of the journal is used: a saga without an end has to call `again`");
@@ -411,11 +417,11 @@ impl RunDriver {
         }
     }
 
-    async fn rest(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+    async fn suspend(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let length = until.map(|until| until.since(shared.clock.now()));
         // Who rests again and again must not keep others out.
-        let gives_up = shared.random.is_counted() || shared.slots.is_full();
-        let short = if gives_up { Duration::ZERO } else { SHORT_REST };
+        let gives_up = shared.random.is_simulated() || shared.slots.is_full();
+        let short = if gives_up { Duration::ZERO } else { SHORT_SLEEP };
         if let Some(length) = length.filter(|length| *length <= short) {
             self.persist(shared, LeaseAction::Keep, true).await?;
             let lease = self.lease.clone();
@@ -426,7 +432,7 @@ impl RunDriver {
             }
             return if self.lease.may_act() { Ok(()) } else { Err(Stop::Gone) };
         }
-        until.into_iter().for_each(|until| shared.skipping.rests(until));
+        until.into_iter().for_each(|until| shared.paused_time.note_due(until));
         self.persist(shared, LeaseAction::Release(until.map_or(Due::Never, Due::At)), true).await?;
         Err(Stop::Parked)
     }

@@ -56,15 +56,15 @@ impl RunDriver {
     }
 
     /// After a load: opens the reviews of the open waits that ask a person, with the next commit.
-    pub(super) fn derive_side_reviews(&mut self) {
+    pub(super) fn derive_non_blocking_reviews(&mut self) {
         let signals = self.run.open_waits().filter(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
         self.inherited_waits = signals.map(|(call, _)| call).collect();
         let reviews: Vec<ReviewChange> = self.asking().into_iter().filter_map(|call| self.ask(call)).collect();
-        self.journal.side_reviews.extend(reviews);
+        self.journal.review_changes.extend(reviews);
     }
 
     /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
-    pub(super) fn side_reviews(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
+    pub(super) fn review_changes(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
         let (settlement, by) = match entry {
             Entry::SignalReceived { .. } => (Settlement::Answered, "a signal"),
             Entry::WaitElapsed { .. } => (Settlement::Expired, "the clock"),
@@ -113,7 +113,7 @@ impl RunDriver {
     }
 
     /// Why a person's answer is not what this wait is for.
-    pub(super) fn misfit_of_answer(&self, call: CallNumber, answer: &Payload) -> Option<String> {
+    pub(super) fn answer_mismatch(&self, call: CallNumber, answer: &Payload) -> Option<String> {
         let wait = self.wait_name(call)?;
         // The review may be from a version in which the signal had `ask`.
         let Some(signal) = self.registered.signals.iter().find(|signal| WaitName(wait).is_for(signal.name)) else {

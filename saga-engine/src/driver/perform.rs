@@ -2,18 +2,18 @@
 //!
 //! Decides when an attempt may begin, which is when its start is durable and the lease holds, and what ends the wait for it.
 
-use super::attempts::{Began, Brought, StoreFailures, UnderWay};
+use super::attempts::{AttemptEnd, AttemptInfo, InFlight, StoreFailures};
 use super::execution::{key_of, perform};
 use super::{RunDriver, Stop};
 use crate::authoring::step::Commit;
-use crate::authoring::step_table::{Attempted, Material, unrecordable};
-use crate::authoring::{AttemptCx, Cancelled, Fence, Home, StoreFailure};
+use crate::authoring::step_table::{AttemptInput, AttemptResult, unrecordable};
+use crate::authoring::{AttemptCx, CancelFlag, Fence, StoreFailure, StoreRef};
 use crate::runtime::shared::Shared;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use crate::telemetry::spans::AttemptSpans;
 use saga_model::contract::Class;
 use saga_model::contract::duration::LONGEST;
-use saga_model::decide::{Outcome, Perform, outcome};
+use saga_model::decide::{AttemptStart, Outcome, outcome};
 use saga_model::exchange::{FailureReport, Found};
 use saga_model::journal::{Entry, Phase, Reason};
 use saga_model::run::Timestamp;
@@ -25,7 +25,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// What an attempt brought, and its transaction.
-type Uncommitted = (Began, Outcome, Commit);
+type Uncommitted = (AttemptInfo, Outcome, Commit);
 
 impl RunDriver {
     /// Makes the starts that were written durable, and begins these attempts.
@@ -61,12 +61,17 @@ impl RunDriver {
     pub(super) fn record_unsent(&mut self, shared: &Shared) -> Result<(), Stop> {
         let unsent = shared.unsent.take(self.id(), self.lease.fence);
         self.record_not_sent(shared, unsent, "the worker lost its lease before it sent this attempt")?;
-        self.journal.are_facts();
+        self.journal.mark_as_facts();
         Ok(())
     }
 
-    pub(super) fn record_not_sent(&mut self, shared: &Shared, starts: Vec<Perform>, why: &str) -> Result<(), Stop> {
-        for Perform { call, phase, attempt } in starts {
+    pub(super) fn record_not_sent(
+        &mut self,
+        shared: &Shared,
+        starts: Vec<AttemptStart>,
+        why: &str,
+    ) -> Result<(), Stop> {
+        for AttemptStart { call, phase, attempt } in starts {
             let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
                 continue;
             };
@@ -83,8 +88,8 @@ impl RunDriver {
         Ok(())
     }
 
-    fn begin_one(&mut self, shared: &Shared, start: Perform, failures: StoreFailures) -> Result<(), Stop> {
-        let Perform { call, phase, attempt } = start;
+    fn begin_one(&mut self, shared: &Shared, start: AttemptStart, failures: StoreFailures) -> Result<(), Stop> {
+        let AttemptStart { call, phase, attempt } = start;
         let Some(state) = self.run.step(call) else { return Ok(()) };
         let Some(step) = self.registered.steps.get(&state.step).cloned() else {
             let cause = format!("this worker has no step `{}`", state.step);
@@ -96,12 +101,12 @@ impl RunDriver {
             None => key_of(self.id(), call, name, Phase::Forward).into(),
         };
         let own = if phase == Phase::Undo { key_of(self.id(), call, name, phase).into() } else { sent.clone() };
-        let material = Material {
+        let material = AttemptInput {
             inputs: state.inputs.clone(),
             evidence: self.evidence(state.needs.iter().chain(&state.consumes)),
             made: state.output().cloned(),
         };
-        let cancelled: Arc<Cancelled> = Arc::default();
+        let cancelled: Arc<CancelFlag> = Arc::default();
         let contract = step.contract();
         let spans = AttemptSpans::new(name, start, &sent);
         let cx = AttemptCx {
@@ -111,8 +116,8 @@ impl RunDriver {
             key: own,
             effect_key: sent,
             attempt,
-            home: Home(shared.store.clone()),
-            blobs: shared.seal.blob_access(self.id(), contract.is_transactional()),
+            store: StoreRef(shared.store.clone()),
+            blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
             deadline: Instant::now() + failures.pause() + contract.timeout,
             cancelled: cancelled.clone(),
@@ -120,7 +125,7 @@ impl RunDriver {
         };
         let asked = shared.clock.now();
         let performing = perform(&*step, phase, cx, material);
-        let performing: Pin<Box<dyn Future<Output = Brought> + Send>> = match failures.pause() {
+        let performing: Pin<Box<dyn Future<Output = AttemptEnd> + Send>> = match failures.pause() {
             Duration::ZERO => Box::pin(performing),
             pause => Box::pin(async move {
                 tokio::time::sleep(pause).await;
@@ -128,13 +133,13 @@ impl RunDriver {
             }),
         };
         let performing = self.with_ticket(shared, start, performing);
-        let began = Began { call, phase, contract, asked, failures, spans };
-        self.attempts.began(UnderWay { began, cancelled, performing });
+        let began = AttemptInfo { call, phase, contract, asked, failures, spans };
+        self.attempts.began(InFlight { began, cancelled, performing });
         Ok(())
     }
 
     /// Waits until an attempt ends, `until` comes, or something else happens meanwhile: a lost lease, a cancel, a stop.
-    pub(super) async fn accompany(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
+    pub(super) async fn persist_and_wait(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         // What is known already must not wait for what is still under way.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.wait_for_attempts(shared, until).await
@@ -146,7 +151,7 @@ impl RunDriver {
         self.attempts.has_a_transaction() && shared.store.has_one_writer()
     }
 
-    /// As [`RunDriver::accompany`], without a commit first.
+    /// As [`RunDriver::persist_and_wait`], without a commit first.
     pub(super) async fn wait_for_attempts(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let only_transactions = self.journal.is_full();
         let lease = self.lease.clone();
@@ -160,7 +165,7 @@ impl RunDriver {
                 () = lease.changed.notified() => {
                     Box::pin(self.read_inbox(shared)).await?;
                     if self.inbox.has_a_cancel() {
-                        self.attempts.say_cancelled();
+                        self.attempts.signal_cancel();
                     }
                     return Ok(());
                 }
@@ -185,31 +190,37 @@ impl RunDriver {
     }
 
     /// Records what attempts brought; those that are still to be committed are left.
-    fn record_all(&mut self, shared: &Shared, ended: Vec<(Began, Brought)>) -> Result<Vec<Uncommitted>, Stop> {
-        shared.suspects.ended(self.id());
+    fn record_all(&mut self, shared: &Shared, ended: Vec<(AttemptInfo, AttemptEnd)>) -> Result<Vec<Uncommitted>, Stop> {
+        shared.crash_throttle.ended(self.id());
         let mut in_transactions = Vec::new();
         for (ended, brought) in ended {
             let brought = brought.inspect_err(|_| ended.spans.fail("unreadable"));
             let brought = brought.map_err(|error| Stop::Broken(Reason::JournalBroken, error.to_string()))?;
-            match recordable(&shared.seal, brought) {
-                Attempted { outcome, store_failed: Some(when), .. } => {
+            match recordable(&shared.encoding, brought) {
+                AttemptResult { outcome, store_failed: Some(when), .. } => {
                     self.store_failed(shared, ended, when, outcome)?;
                 }
-                Attempted { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
-                Attempted { outcome, .. } => self.record(shared, &ended, outcome)?,
+                AttemptResult { outcome, commit: Some(commit), .. } => in_transactions.push((ended, outcome, commit)),
+                AttemptResult { outcome, .. } => self.record(shared, &ended, outcome)?,
             }
         }
         self.release_permits();
-        self.journal.are_facts();
+        self.journal.mark_as_facts();
         Ok(in_transactions)
     }
 
     /// The store failed under a step that works in its transaction. Nothing of it is there, and the step is not to blame: the same attempt is made
     /// again when the store may be back, without a word in the journal. Unless the run has something else to do by now.
-    fn store_failed(&mut self, shared: &Shared, ended: Began, when: StoreFailure, failed: Outcome) -> Result<(), Stop> {
-        let Began { call, phase, mut failures, .. } = ended;
+    fn store_failed(
+        &mut self,
+        shared: &Shared,
+        ended: AttemptInfo,
+        when: StoreFailure,
+        failed: Outcome,
+    ) -> Result<(), Stop> {
+        let AttemptInfo { call, phase, mut failures, .. } = ended;
         let is_wanted =
-            !shared.is_stopping() && (phase == Phase::Undo || !self.is_to_stop(shared) && !self.run.has_lost(call));
+            !shared.is_stopping() && (phase == Phase::Undo || !self.must_stop(shared) && !self.run.has_lost(call));
         let attempt = self.run.step(call).map_or(1, |step| step.attempts(phase).started);
         if !failures.add(when) {
             return self.record(shared, &ended, failed);
@@ -221,11 +232,11 @@ impl RunDriver {
             tracing::warn!(run = %self.id(), call = call.0, error = report.message, "the store failed, and not the step: the worker makes the same attempt again");
         }
         ended.spans.fail("store_failed");
-        self.begin_one(shared, Perform { call, phase, attempt }, failures)
+        self.begin_one(shared, AttemptStart { call, phase, attempt }, failures)
     }
 
     /// Whether the run will not go forward after what is under way: a cancel has come, or its deadline, and no pivot stands in the way.
-    pub(super) fn is_to_stop(&self, shared: &Shared) -> bool {
+    pub(super) fn must_stop(&self, shared: &Shared) -> bool {
         let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_a_cancel();
         let is_late = || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now());
         !self.run.past_pivot() && (is_cancelled() || is_late())
@@ -238,8 +249,8 @@ impl RunDriver {
         Ok(())
     }
 
-    fn record(&mut self, shared: &Shared, ended: &Began, brought: Outcome) -> Result<(), Stop> {
-        let Began { call, phase, contract, asked, .. } = *ended;
+    fn record(&mut self, shared: &Shared, ended: &AttemptInfo, brought: Outcome) -> Result<(), Stop> {
+        let AttemptInfo { call, phase, contract, asked, .. } = *ended;
         ended.spans.record(&brought);
         for entry in outcome(&self.run, contract, call, phase, brought, asked, shared.jitter()) {
             self.write(shared, entry)?;
@@ -250,19 +261,25 @@ impl RunDriver {
     /// Commits what a step wrote in its transaction, with the entry that says so, and with the facts that came beside it: nothing can be
     /// written before, where the store has one writer and the transaction is open. What is not committed is not there: then the journal
     /// shows an attempt that was lost, and it is made once more.
-    async fn commit(&mut self, shared: &Shared, ended: Began, brought: Outcome, commit: Commit) -> Result<(), Stop> {
+    async fn commit(
+        &mut self,
+        shared: &Shared,
+        ended: AttemptInfo,
+        brought: Outcome,
+        commit: Commit,
+    ) -> Result<(), Stop> {
         let mut beside = self.journal.entries().to_vec();
         self.record(shared, &ended, brought)?;
         let append = self.journal.append(&self.run, self.lease.fence, None, LeaseAction::Keep);
         match commit(append).await {
             Ok(Err(Refused::Rejected(words))) => {
-                let Began { call, phase, contract, asked, .. } = ended;
+                let AttemptInfo { call, phase, contract, asked, .. } = ended;
                 let failed = Outcome::Failed(FailureReport::seen(Class::Refused, "rejected", words), None);
                 ended.spans.record(&failed);
                 beside.extend(outcome(&self.run, contract, call, phase, failed, asked, 0.0));
                 Err(Stop::Reload(beside))
             }
-            Ok(answer) => self.answered(shared, answer),
+            Ok(answer) => self.handle_append_result(shared, answer),
             Err(error) if !self.lease.may_act() => Err(Stop::Store(error)),
             Err(error) => {
                 tracing::warn!(run = %self.id(), %error, "the store did not answer the commit of a step's transaction: the engine reads the journal to see whether it is there");
@@ -274,13 +291,13 @@ impl RunDriver {
 
 /// An outcome whose payload can be stored. Of an effect that is there, but whose output cannot be kept, nothing can be proven; one
 /// that is in a transaction is then not committed.
-fn recordable(seal: &Seal, mut brought: Attempted) -> Attempted {
+fn recordable(encoding: &Encoding, mut brought: AttemptResult) -> AttemptResult {
     // No upload may hold up an open transaction.
-    let seal = if brought.commit.is_some() { &seal.without_blobs() } else { seal };
+    let encoding = if brought.commit.is_some() { &encoding.without_blobs() } else { encoding };
     let kept = match &mut brought.outcome {
-        Outcome::Done(output) | Outcome::Found(Found::Applied(output)) => seal.seal("the output", output),
+        Outcome::Done(output) | Outcome::Found(Found::Applied(output)) => encoding.encode("the output", output),
         Outcome::Failed(_, error) | Outcome::Deferred(_, error, _) => {
-            if error.as_mut().is_some_and(|error| seal.seal("the error", error).is_err()) {
+            if error.as_mut().is_some_and(|error| encoding.encode("the error", error).is_err()) {
                 *error = None;
             }
             Ok(())

@@ -2,7 +2,7 @@
 //!
 //! Decides what an answer of the store means for the memory: go on, read again, or leave.
 
-use super::journal_buffer::{asks, begins};
+use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
 use crate::runtime::shared::Shared;
 use saga_model::decide::RunSummary;
@@ -13,7 +13,7 @@ use std::time::Duration;
 impl RunDriver {
     /// Makes everything written so far durable. `guarded`: refused if something arrived that was not seen.
     pub(super) async fn persist(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
-        if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.held_up.is_none() {
+        if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.wait_reason.is_none() {
             return Ok(());
         }
         // By themselves: what a commit needs is given back when it is over, and a run whose step takes its time is that much smaller.
@@ -31,14 +31,15 @@ impl RunDriver {
             // What is rare is boxed: each run in memory pays for the size of this future.
             let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
                 self.begin_again(shared, append).await
-            } else if shared.seal.blobs().is_some() {
+            } else if shared.encoding.blobs().is_some() {
                 Box::pin(append_with_blobs(shared, append)).await
             } else {
                 shared.writer.write(Write::Append(append)).await
             };
             match written {
-                Ok(Err(Refused::InboxMoved { last, .. })) if Box::pin(self.passes_by(shared, last)).await? => {}
-                Ok(answer) => return self.answered(shared, answer),
+                Ok(Err(Refused::InboxMoved { last, .. }))
+                    if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
+                Ok(answer) => return self.handle_append_result(shared, answer),
                 // Nothing was written; an outcome in hand is worth waiting for as long as the run is ours.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
                 Err(_) => {
@@ -46,15 +47,15 @@ impl RunDriver {
                     delay = (delay * 2).min(Duration::from_secs(1));
                 }
             }
-            let again = self.journal.encode_again(&self.run, &shared.seal);
+            let again = self.journal.encode_again(&self.run, &shared.encoding);
             again.map_err(|why| Stop::Broken(Reason::JournalBroken, why))?;
         }
     }
 
     /// Whether what arrived meanwhile changes nothing about what was decided: signals for which the run does not wait. To decide once more would
     /// take time, and a run that was done in time could be found too late.
-    async fn passes_by(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
-        shared.leases.arrived(self.id(), last);
+    async fn can_ignore_new_items(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
+        shared.leases.notify_inbox(self.id(), last);
         let known = self.inbox.items.len();
         self.read_inbox(shared).await?;
         let waits = |entry: &Entry| {
@@ -65,27 +66,31 @@ impl RunDriver {
     }
 
     /// What the answer to an append means for the memory.
-    pub(super) fn answered(&mut self, shared: &Shared, answer: Result<Written, Refused>) -> Result<(), Stop> {
+    pub(super) fn handle_append_result(
+        &mut self,
+        shared: &Shared,
+        answer: Result<Written, Refused>,
+    ) -> Result<(), Stop> {
         match answer {
             Ok(Written::Appended { at, told }) => {
-                shared.clock.saw(at);
+                shared.clock.observe(at);
                 self.lease.wrote.notify_one();
                 for (relative, number) in &told {
-                    shared.leases.arrived(*relative, *number);
+                    shared.leases.notify_inbox(*relative, *number);
                 }
                 let entries = self.journal.entries();
-                if !told.is_empty() || entries.iter().any(begins) {
+                if !told.is_empty() || entries.iter().any(starts_run) {
                     shared.due.notify_one();
                 }
-                if entries.iter().any(asks) || !self.journal.side_reviews.is_empty() {
-                    shared.asked.notify_one();
+                if entries.iter().any(notifies_owner) || !self.journal.review_changes.is_empty() {
+                    shared.review_opened.notify_one();
                 }
-                self.journal.is_stored(&mut self.run, Some(at));
+                self.journal.mark_stored(&mut self.run, Some(at));
                 Ok(())
             }
             Ok(_) | Err(Refused::WrongLength { .. }) => Err(Stop::Reload(Vec::new())),
             Err(Refused::InboxMoved { last, .. }) => {
-                shared.leases.arrived(self.id(), last);
+                shared.leases.notify_inbox(self.id(), last);
                 Err(Stop::Reload(self.journal.facts().to_vec()))
             }
             Err(Refused::StaleFence { .. } | Refused::NoSuchRun(_) | Refused::AlreadyEnded { .. }) => {
@@ -102,7 +107,7 @@ impl RunDriver {
         let run = &mut create.run;
         (run.entries, run.head, run.then) = (self.journal.take_encoded(), RunSummary::of(&self.run), then);
         run.claim = (then == LeaseAction::Keep).then(|| (shared.worker.clone(), shared.settings.lease));
-        if let Err(error) = shared.seal.slim_run(run).await {
+        if let Err(error) = shared.encoding.offload_run(run).await {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
@@ -113,10 +118,10 @@ impl RunDriver {
         };
         let (created, result) = match written.await {
             Ok(Ok(Written::Created { at })) => {
-                shared.clock.saw(at);
-                self.lease.is_known();
+                shared.clock.observe(at);
+                self.lease.confirm();
                 self.run.started = at;
-                self.journal.is_stored(&mut self.run, None);
+                self.journal.mark_stored(&mut self.run, None);
                 metrics::counter!("saga_runs_started_total", "saga" => self.registered.definition.name).increment(1);
                 (Ok(CreateResult::Created), Ok(()))
             }
@@ -132,6 +137,6 @@ impl RunDriver {
 }
 
 async fn append_with_blobs(shared: &Shared, mut append: Append) -> Result<Result<Written, Refused>, StoreError> {
-    shared.seal.slim_append(&mut append).await?;
+    shared.encoding.offload_append(&mut append).await?;
     shared.writer.write(Write::Append(append)).await
 }

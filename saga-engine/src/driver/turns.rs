@@ -2,7 +2,7 @@
 
 use super::RunDriver;
 use crate::runtime::shared::Shared;
-use crate::storage::new_run::{Known, beginning};
+use crate::storage::new_run::{RunNames, prepare_run};
 use saga_model::journal::Entry;
 use saga_model::payload::Payload;
 use saga_store::{Append, NewRun, Refused, StoreFuture, Written};
@@ -16,8 +16,8 @@ impl RunDriver {
     ) -> StoreFuture<'a, Result<Written, Refused>> {
         match self.next_turn(shared) {
             Ok(mut next) => Box::pin(async move {
-                shared.seal.slim_append(&mut append).await?;
-                shared.seal.slim_run(&mut next).await?;
+                shared.encoding.offload_append(&mut append).await?;
+                shared.encoding.offload_run(&mut next).await?;
                 shared.store.begin_again(append, next).await
             }),
             Err(why) => Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why))))),
@@ -30,16 +30,20 @@ impl RunDriver {
         };
         let saga = shared.registry.newest(&run.saga, run.version, inputs)?;
         // The store gives it the key of this turn.
-        let known = Known { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
-        let mut turn = beginning(saga.definition, saga.row.clone(), known, inputs, None, &shared.seal, run.updated)?;
+        let known = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
+        let mut turn =
+            prepare_run(saga.definition, saga.row.clone(), known, inputs, None, &shared.encoding, run.updated)?;
         // A caller that repeats its start still finds its run.
         let digest = run.first_input_digest();
         let first_input = Payload::from_bytes(digest.as_bytes());
-        turn.add(Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input }, &shared.seal)?;
+        turn.add(
+            Entry::TurnBegan { turn: run.turn.saturating_add(1), previous: run.id, first_input },
+            &shared.encoding,
+        )?;
         if let Some(first) = run.first_turn() {
-            turn.add(Entry::first_turn(first), &shared.seal)?;
+            turn.add(Entry::first_turn(first), &shared.encoding)?;
         }
-        let turn = turn.following(run, saga.labels, &shared.seal)?;
-        Ok(if shared.seal.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
+        let turn = turn.after_turn(run, saga.labels, &shared.encoding)?;
+        Ok(if shared.encoding.has_codec() { turn.new } else { NewRun { input_digest: digest, ..turn.new } })
     }
 }

@@ -2,10 +2,10 @@
 
 use super::RunDriver;
 use crate::authoring::InputReader;
-use crate::authoring::step_table::Material;
-use crate::runtime::registry::Registered;
+use crate::authoring::step_table::AttemptInput;
+use crate::runtime::registry::RegisteredSaga;
 use crate::runtime::shared::Shared;
-use saga_model::exchange::unpanicked;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::{Amount, Decision, Entry, ReviewKind};
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
@@ -16,19 +16,19 @@ const LONGEST_CURRENCY: usize = 32;
 
 impl RunDriver {
     /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
-    pub(super) fn cannot_be_journaled(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
+    pub(super) fn journaling_error(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
         if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
-            let error = shared.seal.seal("all inputs together", inputs).err()?;
+            let error = shared.encoding.encode("all inputs together", inputs).err()?;
             return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
         }
         if let Entry::StateShown { state: told, .. } | Entry::RequestAnswered { answer: told, .. } = entry {
-            return shared.seal.seal("a state or an answer", told).err().map(|error| error.to_string());
+            return shared.encoding.encode("a state or an answer", told).err().map(|error| error.to_string());
         }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
             return Some(format!("`{step}` is given the result of a branch that has lost, and whose steps are undone"));
         }
-        if let Err(error) = shared.seal.seal("all inputs together", inputs) {
+        if let Err(error) = shared.encoding.encode("all inputs together", inputs) {
             return Some(format!("the inputs of `{step}` cannot be journaled: {error}"));
         }
         if let Some(child) = self.child(shared, step) {
@@ -37,20 +37,20 @@ impl RunDriver {
         }
         let known = self.registered.steps.get(step)?;
         let evidence = self.evidence(needs.iter().chain(&*consumes));
-        let material = Material { inputs: inputs.clone(), evidence, made: None };
+        let material = AttemptInput { inputs: inputs.clone(), evidence, made: None };
         let error = known.can_read(self.id(), &material).err()?;
         Some(format!("the inputs of `{step}` do not survive being journaled: {error}"))
     }
 
     /// A person's text that is no output of the step is refused: the review stays open, and nothing follows from the decision.
-    pub(super) fn checked(&self, shared: &Shared, mut entries: Vec<Entry>) -> Vec<Entry> {
+    pub(super) fn validate_decision(&self, shared: &Shared, mut entries: Vec<Entry>) -> Vec<Entry> {
         let Some(Entry::ReviewSettled { review, request, decision: Decision::MarkApplied { output }, by, .. }) =
             entries.first_mut()
         else {
             return entries;
         };
         if let ReviewKind::Signal(call) = ReviewKind::of(*review) {
-            let Some(why) = self.misfit_of_answer(call, output) else { return entries };
+            let Some(why) = self.answer_mismatch(call, output) else { return entries };
             let why = saga_model::exchange::cut(&why);
             return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];
         }
@@ -61,7 +61,7 @@ impl RunDriver {
             (Some(child), _) => child.can_be_output(output),
             (None, known) => known.map_or(Ok(()), |known| known.can_be_output(output)),
         };
-        let fits = shared.seal.seal("the output", output);
+        let fits = shared.encoding.encode("the output", output);
         match fits.and_then(|()| readable(output)) {
             Err(error) => {
                 let why = saga_model::exchange::cut(&error.to_string());
@@ -72,11 +72,11 @@ impl RunDriver {
     }
 
     /// What the step that has just begun is worth, if it says so.
-    pub(super) fn valued(&self, call: CallNumber) -> Option<Entry> {
+    pub(super) fn amount_entry(&self, call: CallNumber) -> Option<Entry> {
         let step = self.run.step(call)?;
         let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
         let evidence = self.evidence(step.needs.iter().chain(&step.consumes));
-        let amount = unpanicked(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
+        let amount = catch_panic(|| worth(&InputReader::new(self.id(), &step.inputs, &evidence)?)).and_then(Result::ok);
         if amount.is_none() {
             tracing::warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
         }
@@ -87,7 +87,7 @@ impl RunDriver {
     }
 
     /// The saga that a call of this name begins, if it begins one.
-    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<Registered>> {
+    fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<RegisteredSaga>> {
         let machine = self.registered.definition.child(name)?;
         shared.registry.get(&crate::storage::new_run::row_of(machine))
     }

@@ -4,7 +4,7 @@
 //! sent outside.
 
 use super::{Engine, UntypedEngine};
-use crate::authoring::step_table::{AnyStep, AttemptFuture, Material};
+use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
 use crate::authoring::{AttemptCx, DecodeError, RunsOn, SentTo, Signal, Start, Step};
 use crate::client::error::{ClientError, ClientFuture};
 use crate::client::start::{StartOptions, UntypedStart};
@@ -25,7 +25,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long the saga may take to come to where the evidence ends: nothing outside holds it up.
-const PATIENCE: Duration = Duration::from_secs(10);
+const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A run that began in another system, with what you know of it. See [`Engine::adopt`].
 #[must_use = "nothing is adopted until that is asked for"]
@@ -39,7 +39,7 @@ pub struct Adoption<'a, P, S> {
 pub struct UntypedAdoption {
     start: UntypedStart,
     options: StartOptions,
-    known: Result<Vec<Known>, ClientError>,
+    known: Result<Vec<StepEvidence>, ClientError>,
     signals: Vec<(&'static str, Payload)>,
 }
 
@@ -79,7 +79,7 @@ impl<P: Deref<Target: Adopter> + Sync> Adopter for P {
 
 /// What is known of one step.
 #[derive(Debug, Clone)]
-struct Known {
+struct StepEvidence {
     step: &'static str,
     /// Its output; nothing if it was sent and nobody knows what became of it.
     output: Option<Payload>,
@@ -197,7 +197,7 @@ impl UntypedAdoption {
                 let words = format!("say how `{step}` is known: its evidence is empty");
                 return Err(Refused::Rejected(words).into());
             }
-            known.push(Known { step, output: output?, key, evidence });
+            known.push(StepEvidence { step, output: output?, key, evidence });
             Ok(known)
         });
         self
@@ -212,7 +212,7 @@ impl UntypedAdoption {
                 return Err(Refused::KeyTaken { key: key.clone(), run: there.run, other: "beginning" }.into());
             }
             let saga = self.start.saga;
-            let (_, run, _) = self.played(engine).await?;
+            let (_, run, _) = self.replay_evidence(engine).await?;
             let RunSummary { state, why, .. } = RunSummary::of(&run);
             let steps = step_view::steps(&run, Some(&StoredDefinition::of(saga)));
             Ok(Adopted { state, why, steps })
@@ -227,28 +227,28 @@ impl UntypedAdoption {
         why: &'a str,
     ) -> ClientFuture<'a, Result<RunId, O::Refusal>> {
         Box::pin(async move {
-            let (new, _, evidence) = self.played(engine).await?;
+            let (new, _, evidence) = self.replay_evidence(engine).await?;
             operator.store_adopted(new, evidence, why).await
         })
     }
 
     /// Plays the saga against what is known. What it would be stored as, the run as it then is, and the evidence in words.
-    async fn played(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
+    async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
         let begun = start.prepare(options, &Default::default(), Timestamp(0))?;
         let (new, inputs) = (begun.new, begun.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
-        let told = Arc::new(Told { left: Mutex::new(known.iter().cloned().collect()) });
-        let stage = engine.elsewhere(store.clone(), &|step| Arc::new(Witness { step, told: told.clone() }));
+        let told = Arc::new(RemainingEvidence { left: Mutex::new(known.iter().cloned().collect()) });
+        let stage = engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, told: told.clone() }));
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
         let stage = stage.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
         for (name, payload) in &signals {
-            stage.hand(id, name, payload.clone()).await?;
+            stage.send_untyped(id, name, payload.clone()).await?;
         }
         let entries = settled(&*store, id, &known, signals.len()).await;
         stage.stop(Duration::ZERO).await;
-        let seal = &engine.client.seal;
+        let encoding = &engine.client.encoding();
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
         let (mut told, mut received) = (known.iter(), 0);
@@ -285,7 +285,7 @@ impl UntypedAdoption {
                         Some(Run::begin(id, &entry, at).map_err(|broken| ClientError::Journal(broken.to_string()))?)
                 }
             }
-            encoded.push(codec::encode(&mut entry, adopted.as_ref(), seal).map_err(ClientError::Journal)?);
+            encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
         if let Some(unused) = told.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name)) {
             return Err(ClientError::Journal(format!(
@@ -295,10 +295,10 @@ impl UntypedAdoption {
         }
         let run = adopted.ok_or_else(|| ClientError::Journal("the saga does not begin".to_owned()))?;
         let mut inputs = inputs;
-        seal.seal("the input", &mut inputs)?;
+        encoding.encode("the input", &mut inputs)?;
         let new = NewRun {
-            input_digest: crate::storage::new_run::digest(seal, &inputs),
-            input_size: crate::storage::encoding::Seal::size(&inputs),
+            input_digest: crate::storage::new_run::digest(encoding, &inputs),
+            input_size: crate::storage::encoding::Encoding::stored_size(&inputs),
             entries: encoded,
             head: RunSummary::of(&run),
             then: LeaseAction::Release(Due::Now),
@@ -314,10 +314,10 @@ impl UntypedAdoption {
 async fn settled(
     store: &dyn Store,
     id: RunId,
-    known: &[Known],
+    known: &[StepEvidence],
     signals: usize,
 ) -> Result<Vec<(Timestamp, Entry)>, ClientError> {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + REPLAY_TIMEOUT;
     let (mut before, applied) = (0, known.iter().filter(|known| known.output.is_some()).count());
     loop {
         let row = store.run(id).await?;
@@ -370,22 +370,22 @@ async fn settled(
 
 /// What is known and was not asked for yet.
 #[derive(Debug)]
-struct Told {
-    left: Mutex<VecDeque<Known>>,
+struct RemainingEvidence {
+    left: Mutex<VecDeque<StepEvidence>>,
 }
 
 /// Stands in a step's place and says what is known.
-struct Witness {
+struct EvidenceStep {
     step: Arc<dyn AnyStep>,
-    told: Arc<Told>,
+    told: Arc<RemainingEvidence>,
 }
 
-impl AnyStep for Witness {
+impl AnyStep for EvidenceStep {
     fn contract(&self) -> &'static saga_model::contract::StepContract {
         self.step.contract()
     }
 
-    fn can_read(&self, run: RunId, material: &Material) -> Result<(), DecodeError> {
+    fn can_read(&self, run: RunId, material: &AttemptInput) -> Result<(), DecodeError> {
         self.step.can_read(run, material)
     }
 
@@ -393,7 +393,7 @@ impl AnyStep for Witness {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, phase: Phase, _cx: AttemptCx, _material: Material) -> AttemptFuture {
+    fn attempt(&self, phase: Phase, _cx: AttemptCx, _material: AttemptInput) -> AttemptFuture {
         let mut left = self.told.left.lock().unwrap_or_else(PoisonError::into_inner);
         let is_next = phase == Phase::Forward && left.front().is_some_and(|known| known.step == self.contract().name);
         let output = if is_next { left.pop_front().and_then(|known| known.output) } else { None };

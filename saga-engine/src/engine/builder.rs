@@ -4,17 +4,17 @@ use super::{Engine, UntypedEngine};
 use crate::authoring::RunsOn;
 use crate::authoring::step_table::AnyStep;
 use crate::client::Client;
-use crate::runtime::crash_throttle::Suspects;
+use crate::runtime::crash_throttle::CrashThrottle;
 use crate::runtime::leases::StoreClock;
 use crate::runtime::limit_queue::Queue;
 use crate::runtime::random::Random;
 use crate::runtime::registry::Registry;
 use crate::runtime::settings::Settings;
-use crate::runtime::shared::{Paused, Shared};
+use crate::runtime::shared::{PausedSagas, Shared};
 use crate::runtime::slots::Slots;
-use crate::storage::encoding::{PayloadCodec, Seal};
+use crate::storage::encoding::{Encoding, PayloadCodec};
 use crate::storage::writer::Writer;
-use crate::telemetry::claim_stats::Claims;
+use crate::telemetry::claim_stats::ClaimStats;
 use crate::worker::notify::{AnyNotifier, Notifier, notify_loop};
 use crate::worker::{
     Worker, amounts_loop, claim_loop, clean_loop, limit_loop, open_reviews_loop, renew_loop, sweep_loop, wake_continued,
@@ -104,7 +104,7 @@ pub struct EngineBuilder<P> {
     twice: Option<(&'static str, u32)>,
     settings: Settings,
     notifier: Option<Arc<dyn AnyNotifier>>,
-    seal: Seal,
+    encoding: Encoding,
     random: Random,
     /// Whether a simulation plays competing runs, and so keeps to limits.
     simulates_events: bool,
@@ -140,15 +140,15 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
 
     /// Sets the codec that encodes every payload before it is stored. Every engine and client of the same store needs the same codec.
     pub fn codec(mut self, codec: impl PayloadCodec) -> Self {
-        self.seal = self.seal.with_codec(codec);
+        self.encoding = self.encoding.with_codec(codec);
         self
     }
 
     /// Sets the place for large inputs and outputs, and for the blobs that steps write. Every engine and client of the same store needs the same place.
     pub fn blobs(mut self, blobs: Blobs) -> Self {
         // A simulation has one store and one blob store, so there is no ownership to record.
-        let blobs = if self.random.is_counted() { blobs } else { blobs.for_store(self.store.clone()) };
-        self.seal = self.seal.with_blobs(blobs);
+        let blobs = if self.random.is_simulated() { blobs } else { blobs.for_store(self.store.clone()) };
+        self.encoding = self.encoding.with_blobs(blobs);
         self
     }
 
@@ -158,7 +158,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     pub fn simulated(self, worker: u32, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> EngineBuilder<()> {
         let builder = self.without_environment();
         // Identities are the same in each replay.
-        EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::counted(worker), ..builder }
+        EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::deterministic(worker), ..builder }
     }
 
     /// The registered steps keep their environment.
@@ -170,7 +170,7 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
             twice: self.twice,
             settings: self.settings,
             notifier: self.notifier,
-            seal: self.seal,
+            encoding: self.encoding,
             random: self.random,
             simulates_events: self.simulates_events,
         }
@@ -217,13 +217,13 @@ impl EngineBuilder<()> {
         let wrong = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
             self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
-        if self.random.is_counted() && !self.simulates_events {
+        if self.random.is_simulated() && !self.simulates_events {
             // Its summary lists limits as skipped.
             limits.clear();
         } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
             return Err(wrong("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
         }
-        if !self.random.is_counted() {
+        if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);
         }
         let worker = WorkerId::fresh(&self.settings.name);
@@ -234,12 +234,13 @@ impl EngineBuilder<()> {
             return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
         }
         // The simulator describes them itself, from a text that it makes once.
-        if !self.random.is_counted() {
-            crate::runtime::registry::describe(&*self.store, self.registry.described(self.seal.has_codec())).await?;
+        if !self.random.is_simulated() {
+            crate::runtime::registry::describe(&*self.store, self.registry.described(self.encoding.has_codec()))
+                .await?;
         }
         let now = self.store.now().await?;
-        let paused = Paused::default();
-        paused.see(self.store.paused().await?);
+        let paused = PausedSagas::default();
+        paused.replace(self.store.paused().await?);
         let shared = Arc::new(Shared {
             writer: Writer::start(self.store.clone()),
             store: self.store,
@@ -250,16 +251,16 @@ impl EngineBuilder<()> {
             stopping: SetOnce::new(),
             due: Arc::default(),
             completions: Arc::default(),
-            asked: Notify::new(),
-            seal: self.seal,
+            review_opened: Notify::new(),
+            encoding: self.encoding,
             random: self.random,
             slots: Arc::new(Slots::new(self.settings.concurrency)),
-            suspects: Suspects::new(self.settings.concurrency),
+            crash_throttle: CrashThrottle::new(self.settings.concurrency),
             unsent: Default::default(),
-            skipping: Default::default(),
+            paused_time: Default::default(),
             renews: AtomicBool::new(true),
             paused,
-            claims: Claims::new(),
+            claims: ClaimStats::new(),
             limits: limits.into_iter().map(|(name, limit)| (name, Queue::new(limit))).collect(),
             parked_tickets: Arc::default(),
             key_scans: Default::default(),
@@ -271,23 +272,23 @@ impl EngineBuilder<()> {
             due: shared.due.clone(),
             completions: shared.completions.clone(),
             leases: Some(shared.leases.clone()),
-            expected: Arc::default(),
-            seal: shared.seal.clone(),
+            signal_shapes: Arc::default(),
+            seal: shared.encoding.clone(),
         };
         let worker = Worker::new(shared.clone());
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];
         loops.extend(shared.limits.values().map(|queue| tokio::spawn(limit_loop(shared.clone(), queue.clone()))));
-        if !shared.random.is_counted() {
+        if !shared.random.is_simulated() {
             shared.leases.polls.watch();
             loops.push(tokio::spawn(open_reviews_loop(shared.clone())));
             let sagas = shared.registry.with_amounts().into_iter();
             loops.extend(sagas.map(|saga| tokio::spawn(amounts_loop(shared.clone(), saga))));
-            loops.extend(shared.seal.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
+            loops.extend(shared.encoding.blobs().map(|blobs| tokio::spawn(clean_loop(shared.clone(), blobs.clone()))));
             #[cfg(feature = "schedules")]
             loops.push(tokio::spawn(crate::worker::schedules::schedule_loop(shared.clone())));
         }
         // In a simulation, every definition is there.
-        loops.extend((!shared.random.is_counted()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
+        loops.extend((!shared.random.is_simulated()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
         let to_wake = shared.registry.to_wake().into_iter();
         loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
         loops.extend(self.notifier.map(|notifier| tokio::spawn(notify_loop(shared.clone(), notifier))));
@@ -335,7 +336,7 @@ impl Engine<()> {
             twice: None,
             settings: Settings::default(),
             notifier: None,
-            seal: Seal::default(),
+            encoding: Encoding::default(),
             random: Random::default(),
             simulates_events: false,
         }
@@ -344,7 +345,7 @@ impl Engine<()> {
 
 impl UntypedEngine<'_> {
     /// Begins an engine with the same sagas on another store, with another hand on each step, so that nothing is done outside.
-    pub(crate) fn elsewhere(
+    pub(crate) fn sandbox(
         &self,
         store: Arc<dyn Store>,
         wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
@@ -356,9 +357,9 @@ impl UntypedEngine<'_> {
             twice: None,
             settings: Settings::default(),
             notifier: None,
-            seal: Seal::default(),
+            encoding: Encoding::default(),
             // In a simulation, it must not start threads or read the system's clock either.
-            random: if self.worker.shared.random.is_counted() { Random::counted(0) } else { Random::default() },
+            random: if self.worker.shared.random.is_simulated() { Random::deterministic(0) } else { Random::default() },
             simulates_events: false,
         }
     }

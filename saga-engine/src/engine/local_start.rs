@@ -7,13 +7,13 @@ use crate::client::error::{ClientError, ClientFuture};
 use crate::client::handle::Handle;
 use crate::client::inside::request::JoinsTransactions;
 use crate::client::inside::{Answer, Uncommitted};
-use crate::client::repeated_start::Wanted;
+use crate::client::repeated_start::StartRequest;
 use crate::client::start::{StartOptions, StartRun, UntypedStart, typed};
 use crate::client::untyped_handle::UntypedHandle;
 use crate::driver::{CreateResult, PendingCreate, RunDriver};
-use crate::runtime::registry::Registered;
-use crate::storage::new_run::Beginning;
-use crate::worker::{Worker, stay};
+use crate::runtime::registry::RegisteredSaga;
+use crate::storage::new_run::PreparedRun;
+use crate::worker::{Worker, drive_run};
 use saga_model::journal::Delay;
 use saga_model::run::Timestamp;
 use saga_store::StoreError;
@@ -33,10 +33,10 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// Begins a run here, as it was prepared.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
-    pub async fn begin(&self, beginning: Beginning) -> Result<CreateResult, StoreError> {
+    pub async fn begin(&self, beginning: PreparedRun) -> Result<CreateResult, StoreError> {
         let missing = || StoreError::Unavailable("this worker has no room, or does not know the saga".to_owned());
         let registered = self.worker.shared.registry.get(&beginning.new.definition).cloned().ok_or_else(missing)?;
-        let slot = self.worker.shared.slots.for_a_start().ok_or_else(missing)?;
+        let slot = self.worker.shared.slots.acquire_for_start().ok_or_else(missing)?;
         created(&self.worker, beginning, registered, slot).await
     }
 }
@@ -113,14 +113,14 @@ impl<'a> UntypedEngine<'a> {
             || shared.is_stopping()
             || !shared.can_renew()
             || shared.paused.has(definition);
-        let slot = if is_for_others { None } else { shared.slots.for_a_start() };
+        let slot = if is_for_others { None } else { shared.slots.acquire_for_start() };
         let registered = shared.registry.get(definition).cloned();
         if registered.is_none() {
             tracing::info!(
                 saga = definition.saga,
                 "this engine does not run the saga: the run waits for a worker that does"
             );
-            crate::telemetry::terminal::waits_for_a_worker(&definition.saga);
+            crate::telemetry::terminal::print_unregistered_saga(&definition.saga);
         }
         let (Some(slot), Some(registered)) = (slot, registered) else {
             return client.untyped_start(start, options);
@@ -128,7 +128,7 @@ impl<'a> UntypedEngine<'a> {
         Box::pin(async move {
             // In a block, so that the future has no room for the new run.
             let (handle, inputs, created) = {
-                let beginning = start.prepare(options, &client.seal, shared.clock.now())?;
+                let beginning = start.prepare(options, client.encoding(), shared.clock.now())?;
                 let (handle, inputs) =
                     (UntypedHandle::of_new_run(client, saga, &beginning.new), beginning.run.inputs.clone());
                 (handle, inputs, created(self.worker, beginning, registered, slot))
@@ -139,7 +139,7 @@ impl<'a> UntypedEngine<'a> {
                 CreateResult::Refused(refused) => Err(refused),
             };
             // A delayed start does not come here.
-            Box::pin(handle.client.existing(saga, there, &Wanted { inputs, delay: None })).await
+            Box::pin(handle.client.existing(saga, there, &StartRequest { inputs, delay: None })).await
         })
     }
 }
@@ -147,14 +147,14 @@ impl<'a> UntypedEngine<'a> {
 /// Has a run created by whoever drives it, together with its first step.
 fn created(
     worker: &Worker,
-    beginning: Beginning,
-    registered: Arc<Registered>,
+    beginning: PreparedRun,
+    registered: Arc<RegisteredSaga>,
     slot: OwnedSemaphorePermit,
 ) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
-    let Beginning { new, first, run } = beginning;
+    let PreparedRun { new, first, run } = beginning;
     let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
     let lease = leases.add(run.id, 1, 0, Instant::now(), length);
-    lease.takes(slot);
+    lease.hold_slot(slot);
     let guard = leases.guard(run.id, &lease);
     let (answer, created) = oneshot::channel();
     let key = new.key.clone();
@@ -162,7 +162,7 @@ fn created(
     let driver = RunDriver::of_new_run(create, run, first, registered, lease);
     let worker = worker.clone();
     tokio::spawn(async move {
-        stay(&worker, driver, key).await;
+        drive_run(&worker, driver, key).await;
         drop(guard);
     });
     let gone = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());

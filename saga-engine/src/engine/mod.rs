@@ -69,7 +69,7 @@ impl<P: Send + Sync + 'static> Engine<P> {
     /// Looks for due runs now.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
-    pub fn poke(&self) {
+    pub fn poll_now(&self) {
         self.worker.shared.due.notify_one();
     }
 

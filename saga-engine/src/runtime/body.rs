@@ -3,7 +3,7 @@
 use crate::authoring::{Begun, SagaType};
 use saga_model::decide::BodyState;
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, Exchange, Past, Request, RequestKind, Saga, cut, shown, unpanicked,
+    Answer, BodyFault, DecodeError, Exchange, Request, RequestKind, RunHistory, Saga, catch_panic, cut, display_safely,
 };
 use saga_model::journal::Run;
 use saga_model::journaled::Journaled;
@@ -28,9 +28,9 @@ enum NotTaken {
 pub(crate) const NO_ERROR: &[u8] = b"null";
 
 /// The error of a saga, and its words. Whatever is wrong with it, what the saga did is undone.
-fn refused<E: Journaled + Display>(error: &E) -> (Payload, String) {
-    let words = shown(error);
-    let why = match unpanicked(|| Payload::proven(error)) {
+fn serialize_error<E: Journaled + Display>(error: &E) -> (Payload, String) {
+    let words = display_safely(error);
+    let why = match catch_panic(|| Payload::proven(error)) {
         Some(Ok(payload)) => return (payload, cut(&words)),
         Some(Err(why)) => why.to_string(),
         None => "its `Serialize` panicked".to_owned(),
@@ -55,7 +55,7 @@ impl Body {
             let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(NotTaken::Inputs)?;
             let returned = match body.await {
                 Ok(output) => Payload::proven(&output).map(Ok),
-                Err(error) => Ok(Err(refused(&error))),
+                Err(error) => Ok(Err(serialize_error(&error))),
             };
             returned.map_err(NotTaken::Value)
         });
@@ -63,8 +63,8 @@ impl Body {
     }
 
     /// Tells it the past of its run, before it is polled.
-    pub fn recall(&self, run: &Run) {
-        self.exchange.recall(Past { version: run.version, withdrawn: run.withdrawn().to_vec() });
+    pub fn set_history(&self, run: &Run) {
+        self.exchange.set_history(RunHistory { version: run.version, withdrawn: run.withdrawn().to_vec() });
     }
 
     /// The number that its next call gets.
@@ -74,7 +74,7 @@ impl Body {
 
     /// The calls of the parts and branches that have failed so far, and whose error the body has handled.
     #[cfg(feature = "simulate")]
-    pub fn calls_of_failures(&self) -> Vec<CallNumber> {
+    pub fn take_failed_calls(&self) -> Vec<CallNumber> {
         self.exchange.take_failed()
     }
 
@@ -159,7 +159,7 @@ impl std::fmt::Debug for Body {
 }
 
 /// Polls a future of the user's; a panic in it is its end, in words.
-pub fn caught<F: Future + Unpin>(mut future: F) -> impl Future<Output = Result<F::Output, String>> {
+pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output = Result<F::Output, String>> {
     std::future::poll_fn(move |context| match catch_unwind(AssertUnwindSafe(|| Pin::new(&mut future).poll(context))) {
         Ok(poll) => poll.map(Ok),
         Err(panic) => Poll::Ready(Err(panic_message(panic.as_ref()))),

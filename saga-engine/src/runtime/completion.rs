@@ -3,7 +3,7 @@
 //! Decides when those who wait look into the store, for runs on which nobody works here: one of them asks for all, and the next takes over when it has
 //! its answer.
 
-use super::polling::{FIRST, Looks, WITHOUT_NEWS};
+use super::polling::{FIRST_INTERVAL, LONGEST_WITHOUT_UPDATES, StorePoller};
 use saga_model::journal::End;
 use saga_model::run::RunId;
 use saga_store::{Heard, Store, StoreError};
@@ -29,7 +29,7 @@ pub struct Completion {
 pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
     /// Who has this asks for all. It keeps the hints that come while nobody does.
-    turn: tokio::sync::Mutex<Option<Looks>>,
+    turn: tokio::sync::Mutex<Option<StorePoller>>,
     /// Somebody more waits.
     came: Notify,
 }
@@ -52,7 +52,7 @@ struct Waited {
 
 impl Waited {
     fn new() -> Waited {
-        Waited { told: watch::Sender::default(), pause: FIRST, next: Instant::now() + FIRST }
+        Waited { told: watch::Sender::default(), pause: FIRST_INTERVAL, next: Instant::now() + FIRST_INTERVAL }
     }
 }
 
@@ -96,7 +96,7 @@ impl CompletionWaiters {
     }
 
     /// Waits for the end of a run, from now on: whoever asks must look once more whether it is over. `None` says that it is, and no more.
-    pub(crate) fn of(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {
+    pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {
         let mut told = self.with(|awaited| {
             // Those whose waiters have gone are dropped when there may be many of them, and not for each that comes.
             if awaited.runs.len() >= 1_024.max(2 * awaited.kept) {
@@ -120,9 +120,9 @@ impl CompletionWaiters {
     ///
     /// # Errors
     /// When the store fails. It never ends otherwise.
-    pub(crate) async fn look(&self, store: &dyn Store, is_here: impl Fn(RunId) -> bool) -> StoreError {
+    pub(crate) async fn poll_store(&self, store: &dyn Store, is_here: impl Fn(RunId) -> bool) -> StoreError {
         let mut turn = self.turn.lock().await;
-        let looks = turn.get_or_insert_with(|| Looks::at(store));
+        let looks = turn.get_or_insert_with(|| StorePoller::new(store));
         loop {
             let mut runs = match self.with(|awaited| awaited.due(Instant::now(), looks.longest_pause())) {
                 Ok(runs) => runs,
@@ -130,10 +130,10 @@ impl CompletionWaiters {
                     let (began, really) = (Instant::now(), std::time::Instant::now());
                     tokio::select! {
                         () = self.came.notified() => {}
-                        heard = looks.heard() => self.with(|awaited| awaited.hear(&heard, Instant::now())),
+                        heard = looks.next_update() => self.with(|awaited| awaited.hear(&heard, Instant::now())),
                         () = sleep_until(next) => {}
                     }
-                    if began.elapsed() > really.elapsed() + WITHOUT_NEWS / 4 {
+                    if began.elapsed() > really.elapsed() + LONGEST_WITHOUT_UPDATES / 4 {
                         self.with(|awaited| awaited.skips = true);
                     }
                     continue;
@@ -167,12 +167,12 @@ mod tests {
         let (ends, mut looks) = (CompletionWaiters::default(), 0);
         let mut waiting = Vec::new();
         for _ in 0..300 {
-            waiting.push(ends.of(RunId::fresh()));
+            waiting.push(ends.subscribe(RunId::fresh()));
             tokio::time::advance(Duration::from_millis(7)).await;
         }
         let end = Instant::now() + Duration::from_secs(10);
         while Instant::now() < end {
-            match ends.with(|awaited| awaited.due(Instant::now(), WITHOUT_NEWS)) {
+            match ends.with(|awaited| awaited.due(Instant::now(), LONGEST_WITHOUT_UPDATES)) {
                 Ok(runs) => looks += usize::from(!runs.is_empty()),
                 Err(next) => tokio::time::sleep_until(next.unwrap()).await,
             }
@@ -181,7 +181,7 @@ mod tests {
         drop(waiting);
         tokio::time::advance(Duration::from_secs(1)).await;
         assert!(
-            ends.with(|awaited| awaited.due(Instant::now(), WITHOUT_NEWS)).unwrap().is_empty(),
+            ends.with(|awaited| awaited.due(Instant::now(), LONGEST_WITHOUT_UPDATES)).unwrap().is_empty(),
             "nobody waits any more"
         );
     }

@@ -12,13 +12,13 @@ use tokio::time::Instant;
 const SUSPECT: u32 = 2;
 
 /// Who waits for a turn asks again after this time. Longer than a rest that keeps the lease: a run that waits is not lost with this worker.
-pub(crate) const AGAIN: Duration = Duration::from_millis(1_500);
+pub(crate) const RECHECK: Duration = Duration::from_millis(1_500);
 
 /// One that was told to wait comes before those that were lost less often, for as long as it is sure to ask again.
 const REMEMBERED: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
-pub(crate) struct Suspects {
+pub(crate) struct CrashThrottle {
     /// How many runs this worker works on at a time.
     concurrency: usize,
     turns: Mutex<Turns>,
@@ -37,9 +37,9 @@ struct Turn {
     until: Instant,
 }
 
-impl Suspects {
-    pub(crate) fn new(concurrency: usize) -> Suspects {
-        Suspects { concurrency, turns: Mutex::default() }
+impl CrashThrottle {
+    pub(crate) fn new(concurrency: usize) -> CrashThrottle {
+        CrashThrottle { concurrency, turns: Mutex::default() }
     }
 
     /// Whether an attempt may begin that was lost so often in a row.
@@ -86,18 +86,18 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_more_often_attempts_were_lost_the_fewer_begin_together() {
-        let suspects = Suspects::new(64);
+        let crash_throttle = CrashThrottle::new(64);
         let begun = |lost, of: usize| {
             let runs: Vec<RunId> = (0..of).map(|_| RunId::fresh()).collect();
-            runs.into_iter().filter(|run| suspects.may_begin(*run, lost)).collect::<Vec<RunId>>()
+            runs.into_iter().filter(|run| crash_throttle.may_begin(*run, lost)).collect::<Vec<RunId>>()
         };
         assert_eq!((begun(0, 20).len(), begun(1, 20).len()), (20, 20), "nobody suspects them");
         let first = begun(2, 20);
         assert_eq!(first.len(), 8);
-        first.into_iter().for_each(|run| suspects.ended(run));
+        first.into_iter().for_each(|run| crash_throttle.ended(run));
         let last = begun(4, 3);
         assert_eq!((last.len(), begun(2, 1).len()), (1, 0), "alone");
-        suspects.ended(last[0]);
+        crash_throttle.ended(last[0]);
         assert_eq!(begun(2, 1).len(), 0, "another one was told to wait, and comes first");
         tokio::time::advance(REMEMBERED).await;
         assert_eq!(begun(2, 1).len(), 1);

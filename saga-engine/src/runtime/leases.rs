@@ -3,7 +3,7 @@
 //! Decides whether this worker may still act for a run. A lease is counted from before the request that won it, by the
 //! process's monotonic clock, so that it ends here before it ends in the store.
 
-use crate::telemetry::blocked_threads::Polls;
+use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::Lease;
 use std::collections::{BTreeSet, HashMap};
@@ -26,7 +26,7 @@ impl StoreClock {
         StoreClock { origin: Instant::now(), at_origin: AtomicI64::new(at.0) }
     }
 
-    pub(crate) fn saw(&self, at: Timestamp) {
+    pub(crate) fn observe(&self, at: Timestamp) {
         self.at_origin.store(at.minus(self.origin.elapsed()).0, Ordering::Release);
     }
 
@@ -69,12 +69,12 @@ impl HeldLease {
     }
 
     /// The claim is durable.
-    pub(crate) fn is_known(&self) {
+    pub(crate) fn confirm(&self) {
         self.known.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Instant::now);
     }
 
     /// The run has a slot until this worker works on it no more.
-    pub(crate) fn takes(&self, slot: OwnedSemaphorePermit) {
+    pub(crate) fn hold_slot(&self, slot: OwnedSemaphorePermit) {
         *self.slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(slot);
     }
 
@@ -92,7 +92,7 @@ pub(crate) struct HeldLeases {
     /// A run was taken up.
     pub(crate) taken: Notify,
     /// The steps whose code runs at this moment.
-    pub(crate) polls: Arc<Polls>,
+    pub(crate) polls: Arc<StepPolls>,
 }
 
 impl HeldLeases {
@@ -100,7 +100,7 @@ impl HeldLeases {
         act(&mut self.runs.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A run is being claimed by a request that began at `asked`; [`HeldLease::is_known`] tells when it has been.
+    /// A run is being claimed by a request that began at `asked`; [`HeldLease::confirm`] tells when it has been.
     pub(crate) fn add(
         &self,
         run: RunId,
@@ -131,7 +131,7 @@ impl HeldLeases {
     }
 
     /// If this worker works on the run: a future that ends when it no longer does.
-    pub(crate) fn left(&self, run: RunId) -> Option<impl Future<Output = ()> + use<>> {
+    pub(crate) fn released(&self, run: RunId) -> Option<impl Future<Output = ()> + use<>> {
         let lease = self.with(|runs| runs.get(&run).cloned())?;
         Some(async move { *lease.left.wait().await })
     }
@@ -145,11 +145,11 @@ impl HeldLeases {
             }
         });
         // Now: whoever hears that it has ended may start the next one at once.
-        self.give_slot_back(lease);
+        self.release_slot(lease);
     }
 
     /// Another run may have the slot of this one.
-    pub(crate) fn give_slot_back(&self, lease: &HeldLease) {
+    pub(crate) fn release_slot(&self, lease: &HeldLease) {
         if let Some(slot) = lease.slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
             drop(slot);
             self.freed.notify_one();
@@ -166,7 +166,7 @@ impl HeldLeases {
     }
 
     /// Has every run look again: the worker was asked to stop.
-    pub(crate) fn say(&self) {
+    pub(crate) fn wake_all(&self) {
         self.with(|runs| runs.values().for_each(|lease| lease.changed.notify_one()));
     }
 
@@ -174,11 +174,11 @@ impl HeldLeases {
     #[cfg(feature = "simulate")]
     pub(crate) fn lose_all(&self) {
         self.with(|runs| runs.values().for_each(|lease| lease.lost.store(true, Ordering::Release)));
-        self.say();
+        self.wake_all();
     }
 
     /// An item arrived for a run, as somebody in this process knows.
-    pub(crate) fn arrived(&self, run: RunId, number: u64) {
+    pub(crate) fn notify_inbox(&self, run: RunId, number: u64) {
         if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {
             lease.inbox_last.fetch_max(number, Ordering::AcqRel);
             lease.changed.notify_one();
@@ -240,7 +240,7 @@ mod tests {
         let (leases, room, run) = (Arc::new(HeldLeases::default()), Arc::new(Semaphore::new(2)), RunId::fresh());
         let claimed = |fence| {
             let lease = leases.add(run, fence, 0, Instant::now(), Duration::from_secs(9));
-            lease.takes(room.clone().try_acquire_owned().unwrap());
+            lease.hold_slot(room.clone().try_acquire_owned().unwrap());
             (leases.guard(run, &lease), lease)
         };
         // The memory of a resting run is kept with its lease.

@@ -160,7 +160,7 @@ impl Ticket {
     }
 
     /// Whether it is no undo, and at least so many wait before it.
-    pub(crate) fn is_behind(&self, others: usize) -> bool {
+    pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
         let line = &self.queue.state().waiting[1];
         self.line == 1 && line.len() > others && line.range(..self.position).take(others).count() == others
     }

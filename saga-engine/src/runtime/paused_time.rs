@@ -15,21 +15,21 @@ const SELDOM: Duration = Duration::from_secs(10);
 
 /// Whether time is skipped here, and when runs that rest are due.
 #[derive(Debug, Default)]
-pub(crate) struct Skipping {
+pub(crate) struct PausedTime {
     is_on: AtomicBool,
     due: Mutex<BTreeSet<Timestamp>>,
 }
 
-impl Skipping {
+impl PausedTime {
     /// A run of this worker rests until then.
-    pub(crate) fn rests(&self, until: Timestamp) {
+    pub(crate) fn note_due(&self, until: Timestamp) {
         if self.is_on.load(Ordering::Relaxed) {
             self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(until);
         }
     }
 
     /// How long to wait in place of `pause`: until the next run is due, and otherwise no less than `pause`.
-    pub(crate) fn instead_of(&self, pause: Duration, now: Timestamp) -> Duration {
+    pub(crate) fn adjust(&self, pause: Duration, now: Timestamp) -> Duration {
         if !self.is_on.load(Ordering::Relaxed) {
             return pause;
         }
@@ -41,20 +41,20 @@ impl Skipping {
 }
 
 /// What the clocks showed a while ago.
-pub(crate) struct Clocks {
+pub(crate) struct ClockMonitor {
     real: Instant,
     runtime: tokio::time::Instant,
     store: Option<Timestamp>,
     told: bool,
 }
 
-impl Clocks {
-    pub(crate) fn new() -> Clocks {
-        Clocks { real: Instant::now(), runtime: tokio::time::Instant::now(), store: None, told: false }
+impl ClockMonitor {
+    pub(crate) fn new() -> ClockMonitor {
+        ClockMonitor { real: Instant::now(), runtime: tokio::time::Instant::now(), store: None, told: false }
     }
 
     /// Lets real time pass, if the runtime skipped time that did not pass for the store.
-    pub(crate) async fn keep_up(&mut self, store: &dyn Store, skipping: &Skipping, poll: Duration) {
+    pub(crate) async fn catch_up(&mut self, store: &dyn Store, paused_time: &PausedTime, poll: Duration) {
         let skipped = self.runtime.elapsed().saturating_sub(self.real.elapsed());
         if skipped < Duration::from_secs(1) {
             return;
@@ -63,7 +63,7 @@ impl Clocks {
         (self.real, self.runtime) = (Instant::now(), tokio::time::Instant::now());
         let Some(before) = self.store.replace(now) else { return };
         let follows = now.since(before) >= skipped / 2;
-        skipping.is_on.store(follows, Ordering::Relaxed);
+        paused_time.is_on.store(follows, Ordering::Relaxed);
         if follows {
             return;
         }

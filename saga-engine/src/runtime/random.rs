@@ -10,13 +10,13 @@ pub(crate) enum Random {
     #[default]
     System,
     /// Always the middle, and identities in order.
-    Counted(AtomicU64),
+    Deterministic(AtomicU64),
 }
 
 impl Random {
     /// No two workers draw the same identities.
-    pub(crate) fn counted(worker: u32) -> Random {
-        Random::Counted(AtomicU64::new((u64::from(worker) << 32) + 1))
+    pub(crate) fn deterministic(worker: u32) -> Random {
+        Random::Deterministic(AtomicU64::new((u64::from(worker) << 32) + 1))
     }
 
     /// A number between 0 and 1, for jitter.
@@ -24,25 +24,25 @@ impl Random {
         match self {
             // From a random identity, which is at hand.
             Random::System => f64::from(Uuid::new_v4().as_u64_pair().1 as u32) / f64::from(u32::MAX),
-            Random::Counted(_) => 0.5,
+            Random::Deterministic(_) => 0.5,
         }
     }
 
     /// Whether time is virtual, and passes by itself: then nobody looks at the clock who has nothing to do.
-    pub(crate) fn is_counted(&self) -> bool {
-        matches!(self, Random::Counted(_))
+    pub(crate) fn is_simulated(&self) -> bool {
+        matches!(self, Random::Deterministic(_))
     }
 
     /// The ID of a run that another run starts. Runs that one commit creates sort in the order of their calls.
     pub(crate) fn run_id(&self, drawn: RunId) -> RunId {
-        if self.is_counted() { drawn } else { RunId::fresh() }
+        if self.is_simulated() { drawn } else { RunId::fresh() }
     }
 
     /// A fresh identity.
-    pub(crate) fn identity(&self) -> Uuid {
+    pub(crate) fn uuid(&self) -> Uuid {
         match self {
             Random::System => Uuid::new_v4(),
-            Random::Counted(count) => Uuid::from_u64_pair(0, count.fetch_add(1, Ordering::Relaxed)),
+            Random::Deterministic(count) => Uuid::from_u64_pair(0, count.fetch_add(1, Ordering::Relaxed)),
         }
     }
 }

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// One registered saga.
-pub(crate) struct Registered {
+pub(crate) struct RegisteredSaga {
     pub(crate) definition: &'static Definition,
     pub(crate) row: DefinitionRow,
     pub(crate) steps: BoundSteps,
@@ -43,13 +43,13 @@ pub(crate) struct Registered {
     saga: TypeId,
 }
 
-impl Registered {
-    pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> Registered {
+impl RegisteredSaga {
+    pub(crate) fn of<S: RunsOn<P>, P>(environment: &Arc<P>) -> RegisteredSaga {
         let mut steps = StepTable::new();
         S::register(&mut steps);
         let steps = steps.bind(environment);
         let signals = signals_of::<S>();
-        Registered {
+        RegisteredSaga {
             definition: definition_of::<S>(),
             row: row_of::<S>(),
             limited: steps.limited(),
@@ -83,7 +83,7 @@ impl Registered {
     pub(crate) fn body(&self, run: &Run) -> Body {
         let body = (self.build)(run.id, run.inputs.clone());
         if run.version != self.definition.version || !run.withdrawn().is_empty() {
-            body.recall(run);
+            body.set_history(run);
         }
         body
     }
@@ -129,7 +129,7 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
 
 /// All registered sagas.
 pub(crate) struct Registry {
-    sagas: HashMap<DefinitionRow, Arc<Registered>>,
+    sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
 }
 
 impl Registry {
@@ -139,10 +139,10 @@ impl Registry {
 
     /// Adds a saga; `false` if its name and version are taken by another saga.
     pub(crate) fn add<S: RunsOn<P>, P>(&mut self, environment: &Arc<P>) -> bool {
-        self.insert(&S::continued(), &|| Registered::of::<S, P>(environment))
+        self.insert(&S::continued(), &|| RegisteredSaga::of::<S, P>(environment))
     }
 
-    fn insert(&mut self, continued: &[&'static Definition], saga: &dyn Fn() -> Registered) -> bool {
+    fn insert(&mut self, continued: &[&'static Definition], saga: &dyn Fn() -> RegisteredSaga) -> bool {
         let registered = saga();
         let definition = registered.definition;
         for old in continued {
@@ -153,7 +153,7 @@ impl Registry {
                 .get(&row)
                 .is_none_or(|known| known.is_continued() && known.definition.version < definition.version)
             {
-                self.sagas.insert(row.clone(), Arc::new(Registered { row, ..saga() }));
+                self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..saga() }));
             }
         }
         let clashes = self.sagas.keys().any(|known| {
@@ -208,8 +208,8 @@ impl Registry {
 
     /// The same sagas with another hand on each step.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
-        let wrapped = |saga: &Registered| {
-            Arc::new(Registered {
+        let wrapped = |saga: &RegisteredSaga| {
+            Arc::new(RegisteredSaga {
                 definition: saga.definition,
                 row: saga.row.clone(),
                 steps: saga.steps.wrapped(wrap),
@@ -232,12 +232,12 @@ impl Registry {
         Registry { sagas: self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect() }
     }
 
-    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<Registered>> {
+    pub(crate) fn get(&self, row: &DefinitionRow) -> Option<&Arc<RegisteredSaga>> {
         self.sagas.get(row)
     }
 
     /// The highest version of a saga, from `least` on, that can read these inputs.
-    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&Registered, String> {
+    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&RegisteredSaga, String> {
         let mut versions: Vec<_> = self
             .sagas
             .values()
@@ -277,7 +277,7 @@ impl Registry {
 
     /// The earlier versions whose waiting runs need to be loaded after a deploy, each with the version that continues it.
     pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
-        let is_affected = |saga: &&Arc<Registered>| {
+        let is_affected = |saga: &&Arc<RegisteredSaga>| {
             saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
         };
         let rows = self.rows();
@@ -287,7 +287,7 @@ impl Registry {
 
     /// The machines, for people and programs that do not have this code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
-        let text = |saga: &Registered| {
+        let text = |saga: &RegisteredSaga| {
             let blueprint = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
             Values { is_coded, ..self.values(saga) }.beside(&blueprint)
         };
@@ -295,7 +295,7 @@ impl Registry {
     }
 
     /// The shapes of what a saga reads from outside.
-    fn values(&self, saga: &Registered) -> Values {
+    fn values(&self, saga: &RegisteredSaga) -> Values {
         let input: Vec<(String, JsonShape)> =
             (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
         let child = |child: &'static Definition| {
@@ -350,7 +350,7 @@ impl Registry {
 
     /// The names of the sagas with a step that says what it is worth.
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
-        let has_amounts = |saga: &&Arc<Registered>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
+        let has_amounts = |saga: &&Arc<RegisteredSaga>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()
     }
 

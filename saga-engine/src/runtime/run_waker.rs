@@ -2,7 +2,7 @@
 
 use super::shared::Shared;
 use crate::storage::codec;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
 use saga_model::decide::directive::Directive;
 use saga_model::run::RunId;
@@ -13,19 +13,19 @@ use tokio::sync::Notify;
 /// The services that waking a run needs. A task can own them.
 pub(crate) struct RunWaker {
     writer: Writer,
-    seal: Seal,
+    encoding: Encoding,
     due: Arc<Notify>,
     worker: String,
 }
 
 impl RunWaker {
     pub(crate) fn of(shared: &Shared) -> RunWaker {
-        let (writer, seal, due) = (shared.writer.clone(), shared.seal.clone(), shared.due.clone());
-        RunWaker { writer, seal, due, worker: shared.worker.0.clone() }
+        let (writer, encoding, due) = (shared.writer.clone(), shared.encoding.clone(), shared.due.clone());
+        RunWaker { writer, encoding, due, worker: shared.worker.0.clone() }
     }
 
     pub(crate) async fn wake(&self, run: RunId, directive: Directive) -> Result<(), StoreError> {
-        let post = codec::directive_post(run, &directive, &self.worker, &self.seal);
+        let post = codec::directive_post(run, &directive, &self.worker, &self.encoding);
         self.post(post.map_err(|error| StoreError::Unavailable(error.to_string()))?).await
     }
 

@@ -1,19 +1,19 @@
 //! What all runs of one engine share: the store, the writer, the clock, the leases, and the wish to stop.
 
 use super::completion::{Completion, CompletionWaiters};
-use super::crash_throttle::Suspects;
+use super::crash_throttle::CrashThrottle;
 use super::key_scans::KeyScans;
 use super::leases::{HeldLease, HeldLeases, StoreClock};
 use super::limit_queue::{ParkedTickets, Queue};
-use super::paused_time::Skipping;
+use super::paused_time::PausedTime;
 use super::random::Random;
 use super::registry::Registry;
 use super::settings::Settings;
 use super::slots::Slots;
 use super::unsent::Unsent;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use crate::storage::writer::Writer;
-use crate::telemetry::claim_stats::Claims;
+use crate::telemetry::claim_stats::ClaimStats;
 use saga_model::decide::RunSummary;
 use saga_model::exchange::cut;
 use saga_model::journal::{Reason, Run};
@@ -46,17 +46,17 @@ pub(crate) struct Shared {
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
     /// Somebody is to be told of a review.
-    pub(crate) asked: Notify,
-    pub(crate) seal: Seal,
+    pub(crate) review_opened: Notify,
+    pub(crate) encoding: Encoding,
     pub(crate) random: Random,
     pub(crate) slots: Arc<Slots>,
-    pub(crate) suspects: Suspects,
+    pub(crate) crash_throttle: CrashThrottle,
     pub(crate) unsent: Unsent,
-    pub(crate) skipping: Skipping,
+    pub(crate) paused_time: PausedTime,
     /// Whether the last renewal of the leases was answered in time.
     pub(crate) renews: AtomicBool,
-    pub(crate) paused: Paused,
-    pub(crate) claims: Claims,
+    pub(crate) paused: PausedSagas,
+    pub(crate) claims: ClaimStats,
     /// By the name of the limit.
     pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
     pub(crate) parked_tickets: Arc<ParkedTickets>,
@@ -65,11 +65,11 @@ pub(crate) struct Shared {
 
 /// The sagas whose runs are not to be taken up, as the store had them a moment ago.
 #[derive(Debug, Default)]
-pub(crate) struct Paused(Mutex<Vec<PausedRow>>);
+pub(crate) struct PausedSagas(Mutex<Vec<PausedRow>>);
 
-impl Paused {
+impl PausedSagas {
     /// Says whether there are fewer than before.
-    pub(crate) fn see(&self, rows: Vec<PausedRow>) -> bool {
+    pub(crate) fn replace(&self, rows: Vec<PausedRow>) -> bool {
         let mut paused = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let fewer = rows.len() < paused.len();
         *paused = rows;
@@ -93,7 +93,7 @@ impl Shared {
     }
 
     /// Ends when a stop was asked for.
-    pub(crate) async fn stop_asked(&self) {
+    pub(crate) async fn stop_requested(&self) {
         self.stopping.wait().await;
     }
 
@@ -107,7 +107,7 @@ impl Shared {
         if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
             *before.lock().unwrap_or_else(PoisonError::into_inner) = until;
         }
-        self.leases.say();
+        self.leases.wake_all();
     }
 
     /// A number between 0 and 1 for jitter.
@@ -135,8 +135,8 @@ impl Shared {
     pub(crate) fn report_quarantine(&self, run: RunId, reason: Reason) {
         metrics::counter!("saga_quarantined_total", "reason" => reason.name()).increment(1);
         tracing::warn!(%run, reason = reason.name(), "the run is quarantined: a person must decide");
-        crate::telemetry::terminal::waits_for("a person", run, reason.name());
-        self.asked.notify_one();
+        crate::telemetry::terminal::print_review("a person", run, reason.name());
+        self.review_opened.notify_one();
     }
 
     /// Quarantines a run; the rest goes on.

@@ -39,7 +39,7 @@ impl Slots {
     }
 
     /// A slot for a run that is started here, if there is one.
-    pub(crate) fn for_a_start(&self) -> Option<OwnedSemaphorePermit> {
+    pub(crate) fn acquire_for_start(&self) -> Option<OwnedSemaphorePermit> {
         {
             let mut owed = self.owed.lock().unwrap_or_else(PoisonError::into_inner);
             if *owed > 0 {
@@ -55,12 +55,12 @@ impl Slots {
     }
 
     /// How many runs a claim may bring.
-    pub(crate) fn for_a_claim(&self) -> usize {
+    pub(crate) fn available_for_claims(&self) -> usize {
         self.for_all.available_permits()
     }
 
     /// How many of these free slots the claim that begins now asks for.
-    pub(crate) fn paced(&self, free: usize) -> usize {
+    pub(crate) fn claim_size(&self, free: usize) -> usize {
         let small =
             self.small_claims_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         if small.is_ok() { free.min(self.small_claim) } else { free }
@@ -68,7 +68,7 @@ impl Slots {
 
     /// Whether there is none.
     pub(crate) fn is_full(&self) -> bool {
-        self.for_a_claim() == 0
+        self.available_for_claims() == 0
     }
 
     /// A slot for a run that was claimed, if there is one.
@@ -90,44 +90,44 @@ mod tests {
     #[test]
     fn a_claim_leaves_slots_to_starts_where_there_are_any() {
         let slots = Slots::new(16);
-        assert_eq!(slots.for_a_claim(), 16);
-        drop(slots.for_a_start());
+        assert_eq!(slots.available_for_claims(), 16);
+        drop(slots.acquire_for_start());
         let claimed: Vec<_> = (0..16).filter_map(|_| slots.slot()).collect();
-        assert_eq!((claimed.len(), slots.for_a_claim()), (14, 0));
-        let started: Vec<_> = (0..16).filter_map(|_| slots.for_a_start()).collect();
+        assert_eq!((claimed.len(), slots.available_for_claims()), (14, 0));
+        let started: Vec<_> = (0..16).filter_map(|_| slots.acquire_for_start()).collect();
         assert_eq!(started.len(), 2);
     }
 
     #[test]
     fn starts_that_take_long_leave_the_rest_to_claims() {
         let slots = Slots::new(16);
-        let started: Vec<_> = (0..14).filter_map(|_| slots.for_a_start()).collect();
-        assert_eq!((started.len(), slots.for_a_claim()), (14, 2));
+        let started: Vec<_> = (0..14).filter_map(|_| slots.acquire_for_start()).collect();
+        assert_eq!((started.len(), slots.available_for_claims()), (14, 2));
     }
 
     #[test]
     fn a_worker_that_is_full_at_the_first_start_leaves_what_is_free_later() {
         let slots = Slots::new(8);
         let mut claimed: Vec<_> = (0..8).filter_map(|_| slots.slot()).collect();
-        assert!(slots.for_a_start().is_none());
+        assert!(slots.acquire_for_start().is_none());
         claimed.pop();
-        drop(slots.for_a_start());
-        assert_eq!(slots.for_a_claim(), 0);
+        drop(slots.acquire_for_start());
+        assert_eq!(slots.available_for_claims(), 0);
     }
 
     #[test]
     fn claims_are_small_for_a_while_after_a_start() {
         let slots = Slots::new(256);
-        assert_eq!(slots.paced(200), 200);
-        drop(slots.for_a_start());
-        let sizes: Vec<usize> = (0..17).map(|_| slots.paced(200)).collect();
+        assert_eq!(slots.claim_size(200), 200);
+        drop(slots.acquire_for_start());
+        let sizes: Vec<usize> = (0..17).map(|_| slots.claim_size(200)).collect();
         assert_eq!(sizes, [&[32; 16][..], &[200]].concat());
     }
 
     #[test]
     fn the_only_slot_is_for_both() {
         let slots = Slots::new(1);
-        drop(slots.for_a_start());
-        assert_eq!(slots.for_a_claim(), 1);
+        drop(slots.acquire_for_start());
+        assert_eq!(slots.available_for_claims(), 1);
     }
 }

@@ -1,6 +1,6 @@
 //! Between entries and what a store keeps of them; and from a stored journal back to a run.
 
-use super::encoding::Seal;
+use super::encoding::Encoding;
 use saga_model::decide::directive::Directive;
 use saga_model::decide::{Command, Item};
 use saga_model::exchange::cut;
@@ -24,21 +24,21 @@ pub enum LoadError {
 }
 
 /// As a store takes it. `run`, if it is known, tells the step that a call is of.
-pub fn encode(entry: &mut Entry, run: Option<&Run>, seal: &Seal) -> Result<NewEntry, String> {
+pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Result<NewEntry, String> {
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
         Entry::Labelled { name, value } => Some(value.term(name)),
         _ => entry.call().and_then(|call| run?.step(call)).map(|step| step.step.clone()),
     };
     if let Some(payload) = entry.payload_mut() {
-        seal.seal("a payload", payload).map_err(|error| error.to_string())?;
+        encoding.encode("a payload", payload).map_err(|error| error.to_string())?;
     }
     let body = entry.to_stored().map_err(|error| unwritable(&error))?;
     Ok(NewEntry { kind: entry.kind(), call: entry.call(), step, body })
 }
 
 /// Deserializes a stored entry, and decodes its payload.
-pub fn decode(stored: &StoredEntry, seal: &Seal) -> Result<Entry, Broken> {
+pub fn decode(stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken> {
     let unreadable =
         |why: String| Broken::Unreadable { sequence: stored.sequence, kind: cut(&stored.kind), why: cut(&why) };
     let mut entry = Entry::from_stored(&stored.body).map_err(|error| unreadable(payload::unreadable(&error)))?;
@@ -47,19 +47,19 @@ pub fn decode(stored: &StoredEntry, seal: &Seal) -> Result<Entry, Broken> {
         return Err(unreadable(format!("its body is a `{kind}`")));
     }
     if let Some(payload) = entry.payload_mut() {
-        seal.open(payload).map_err(|source| Broken::Undecodable { sequence: stored.sequence, kind, source })?;
+        encoding.decode(payload).map_err(|source| Broken::Undecodable { sequence: stored.sequence, kind, source })?;
     }
     Ok(entry)
 }
 
 /// The run after the next entries of its journal, in the order in which the store has them.
-pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], seal: &Seal) -> Result<Option<Run>, Broken> {
+pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &Encoding) -> Result<Option<Run>, Broken> {
     for stored in page {
         let expected = run.as_ref().map_or(0, |run| run.length) + 1;
         if stored.sequence != expected {
             return Err(Broken::Gap { expected, found: stored.sequence });
         }
-        let entry = decode(stored, seal)?;
+        let entry = decode(stored, encoding)?;
         match &mut run {
             Some(run) => run.apply(&entry, stored.at)?,
             None => {
@@ -73,17 +73,22 @@ pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], seal: &Seal) 
 }
 
 /// Reads a whole journal, a page at a time, and folds it.
-pub(crate) async fn load(store: &dyn Store, seal: &Seal, id: RunId) -> Result<Run, LoadError> {
-    load_behind(None, store, seal, id).await
+pub(crate) async fn load(store: &dyn Store, encoding: &Encoding, id: RunId) -> Result<Run, LoadError> {
+    load_remaining(None, store, encoding, id).await
 }
 
 /// The same where its first entries have been read, and are folded in `run`.
-pub async fn load_behind(mut run: Option<Run>, store: &dyn Store, seal: &Seal, id: RunId) -> Result<Run, LoadError> {
+pub async fn load_remaining(
+    mut run: Option<Run>,
+    store: &dyn Store,
+    encoding: &Encoding,
+    id: RunId,
+) -> Result<Run, LoadError> {
     loop {
         let after = run.as_ref().map_or(0, |run| run.length);
-        let page = seal.journal(store, id, after, limits::LONGEST_BATCH).await?;
+        let page = encoding.read_journal(store, id, after, limits::LONGEST_BATCH).await?;
         let last = page.len() < limits::LONGEST_BATCH as usize;
-        run = fold(run, id, &page, seal)?;
+        run = fold(run, id, &page, encoding)?;
         if last {
             return run.ok_or(LoadError::Broken(Broken::NoBeginning));
         }
@@ -114,28 +119,41 @@ pub async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<Stor
 pub const TOGETHER: usize = 100;
 
 /// These runs, for whoever only looks. None for one that cannot be read, or is gone.
-pub async fn load_many(store: &dyn Store, seal: &Seal, rows: &[RunRow]) -> Result<Vec<Option<Run>>, StoreError> {
-    let (journals, seal) = (journals(store, rows).await?, seal.clone().lenient());
-    Ok(rows.iter().zip(journals).map(|(row, journal)| fold(None, row.run, &journal, &seal).ok().flatten()).collect())
+pub async fn load_many(
+    store: &dyn Store,
+    encoding: &Encoding,
+    rows: &[RunRow],
+) -> Result<Vec<Option<Run>>, StoreError> {
+    let (journals, encoding) = (journals(store, rows).await?, encoding.clone().lenient());
+    Ok(rows
+        .iter()
+        .zip(journals)
+        .map(|(row, journal)| fold(None, row.run, &journal, &encoding).ok().flatten())
+        .collect())
 }
 
 /// The last entry of a journal of this length.
-pub(crate) async fn last_entry(store: &dyn Store, seal: &Seal, id: RunId, length: u64) -> Result<Entry, LoadError> {
-    let stored = seal.journal(store, id, length.saturating_sub(1), 1).await?;
-    Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, seal)?)
+pub(crate) async fn last_entry(
+    store: &dyn Store,
+    encoding: &Encoding,
+    id: RunId,
+    length: u64,
+) -> Result<Entry, LoadError> {
+    let stored = encoding.read_journal(store, id, length.saturating_sub(1), 1).await?;
+    Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, encoding)?)
 }
 
 /// The digest of the input with which a caller started a run's key, from the first two entries of its journal.
-pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], seal: &Seal) -> Result<String, LoadError> {
-    Ok(fold(None, id, entries, seal)?.ok_or(Broken::NoBeginning)?.first_input_digest())
+pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<String, LoadError> {
+    Ok(fold(None, id, entries, encoding)?.ok_or(Broken::NoBeginning)?.first_input_digest())
 }
 
 /// As an inbox takes it.
-pub fn post(command: &mut Command, seal: &Seal) -> Result<Vec<u8>, PayloadError> {
+pub fn post(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
     // Only the output of a child may be large: a signal can move on to another run.
-    let seal = if matches!(command, Command::ChildReported { .. }) { seal } else { &seal.without_blobs() };
+    let encoding = if matches!(command, Command::ChildReported { .. }) { encoding } else { &encoding.without_blobs() };
     if let Some(payload) = command.payload_mut() {
-        seal.seal("a message", payload)?;
+        encoding.encode("a message", payload)?;
     }
     serde_json::to_vec(command).map_err(|error| PayloadError::Encode { what: "a command", why: unwritable(&error) })
 }
@@ -145,19 +163,19 @@ pub(crate) fn directive_post(
     run: RunId,
     directive: &Directive,
     by: &str,
-    seal: &Seal,
+    encoding: &Encoding,
 ) -> Result<InboxPost, PayloadError> {
     let mut command = directive.to_command()?;
     let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
-    Ok(InboxPost { run, kind, body: post(&mut command, seal)?, by: by.to_owned(), note: String::new(), once: None })
+    Ok(InboxPost { run, kind, body: post(&mut command, encoding)?, by: by.to_owned(), note: String::new(), once: None })
 }
 
 /// Deserializes an inbox item, and decodes its payload.
-pub fn item(stored: &InboxItem, seal: &Seal) -> Result<Item, LoadError> {
+pub fn decode_item(stored: &InboxItem, encoding: &Encoding) -> Result<Item, LoadError> {
     let mut command: Command = serde_json::from_slice(&stored.body)
         .map_err(|error| LoadError::Inbox(stored.number, payload::unreadable(&error)))?;
     if let Some(payload) = command.payload_mut() {
-        seal.open(payload).map_err(|error| LoadError::Inbox(stored.number, error.to_string()))?;
+        encoding.decode(payload).map_err(|error| LoadError::Inbox(stored.number, error.to_string()))?;
     }
     Ok(Item { number: stored.number, command })
 }
@@ -187,19 +205,19 @@ mod tests {
         for text in ENTRIES {
             let entry: Entry = serde_json::from_str(text).unwrap();
             let body = serde_json::to_vec(&entry).unwrap();
-            assert_eq!(decode(&stored(entry.kind(), body.clone()), &Seal::default()).unwrap(), entry);
-            assert!(matches!(decode(&stored("kept", body), &Seal::default()), Err(Broken::Unreadable { .. })));
+            assert_eq!(decode(&stored(entry.kind(), body.clone()), &Encoding::default()).unwrap(), entry);
+            assert!(matches!(decode(&stored("kept", body), &Encoding::default()), Err(Broken::Unreadable { .. })));
         }
     }
 
     #[test]
     fn a_run_says_under_which_rules_it_began() {
         let mut entry: Entry = serde_json::from_str(ENTRIES[0]).unwrap();
-        let written = encode(&mut entry, None, &Seal::default()).unwrap().body;
+        let written = encode(&mut entry, None, &Encoding::default()).unwrap().body;
         for (body, rules) in
             [(written, RulesVersion::CURRENT), (ENTRIES[0].as_bytes().to_vec(), RulesVersion::ORIGINAL)]
         {
-            let begun = fold(None, RunId::fresh(), &[stored("started", body)], &Seal::default()).unwrap().unwrap();
+            let begun = fold(None, RunId::fresh(), &[stored("started", body)], &Encoding::default()).unwrap().unwrap();
             assert_eq!(begun.rules, rules);
         }
     }
@@ -208,12 +226,12 @@ mod tests {
     fn an_attempt_that_was_put_off_is_read_as_one_and_by_earlier_releases_as_failed() {
         let text = r#"{"attempt_deferred":{"call":0,"phase":"forward","report":{"class":"transient","message":"m"},"again_in":9}}"#;
         let mut entry: Entry = serde_json::from_str(text).unwrap();
-        let written = encode(&mut entry, None, &Seal::default()).unwrap();
+        let written = encode(&mut entry, None, &Encoding::default()).unwrap();
         assert!(matches!(
             serde_json::from_slice(&written.body).unwrap(),
             Entry::AttemptFailed { again_in: Some(_), .. }
         ));
-        assert_eq!(decode(&stored(written.kind, written.body), &Seal::default()).unwrap(), entry);
+        assert_eq!(decode(&stored(written.kind, written.body), &Encoding::default()).unwrap(), entry);
     }
 
     proptest! {
@@ -225,7 +243,7 @@ mod tests {
             for (at, byte) in changes {
                 *at.get_mut(&mut body) = byte;
             }
-            if let Ok(entry) = decode(&stored("started", body), &Seal::default()) {
+            if let Ok(entry) = decode(&stored("started", body), &Encoding::default()) {
                 prop_assert_eq!(entry.kind(), "started");
                 let mut run = Run::begin(RunId::fresh(), &entry, Timestamp(i64::MAX)).unwrap();
                 for text in ENTRIES {

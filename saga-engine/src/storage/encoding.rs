@@ -1,7 +1,5 @@
-//! The codec of the user's: what is stored in place of a payload's text.
-//!
-//! Decides that every payload passes here on its way to the store and back, and that its size counts as it is stored. Knows
-//! nothing of what payloads mean.
+//! Applies the user's codec. Every payload passes through here on its way to the store and back, and size limits apply
+//! to its encoded form.
 
 use saga_model::exchange::cut;
 pub use saga_model::payload::{CodecError, PayloadCodec};
@@ -11,34 +9,34 @@ use saga_store::blobs::{BlobAccess, Blobs, LARGEST_VALUE};
 use std::fmt;
 use std::sync::Arc;
 
-/// Seals payloads for the store and opens those that come from it.
+/// Encodes payloads for the store and decodes them again, with an optional codec and an optional blob store.
 #[derive(Clone, Default)]
-pub struct Seal {
+pub struct Encoding {
     codec: Option<Arc<dyn PayloadCodec>>,
     blobs: Option<Blobs>,
     /// Whether a payload that cannot be opened stays closed and is no error: for whoever only looks.
     lenient: bool,
 }
 
-impl fmt::Debug for Seal {
+impl fmt::Debug for Encoding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if self.codec.is_some() { "Seal(codec)" } else { "Seal(plain)" })
+        f.write_str(if self.codec.is_some() { "Encoding(codec)" } else { "Encoding(plain)" })
     }
 }
 
-impl Seal {
-    pub(crate) fn with_codec(self, codec: impl PayloadCodec) -> Seal {
-        Seal { codec: Some(Arc::new(codec)), ..self }
+impl Encoding {
+    pub(crate) fn with_codec(self, codec: impl PayloadCodec) -> Encoding {
+        Encoding { codec: Some(Arc::new(codec)), ..self }
     }
 
     /// Sets the blob store that takes large payloads.
-    pub fn with_blobs(self, blobs: Blobs) -> Seal {
-        Seal { blobs: Some(blobs), ..self }
+    pub fn with_blobs(self, blobs: Blobs) -> Encoding {
+        Encoding { blobs: Some(blobs), ..self }
     }
 
     /// The same for a payload that has to stand in the store itself.
-    pub(crate) fn without_blobs(&self) -> Seal {
-        Seal { blobs: None, ..self.clone() }
+    pub(crate) fn without_blobs(&self) -> Encoding {
+        Encoding { blobs: None, ..self.clone() }
     }
 
     /// Returns the blob store, if one is set.
@@ -57,19 +55,19 @@ impl Seal {
     }
 
     /// The same for reading what can be read.
-    pub fn lenient(self) -> Seal {
-        Seal { lenient: true, ..self }
+    pub fn lenient(self) -> Encoding {
+        Encoding { lenient: true, ..self }
     }
 
     /// Adds what is stored to a payload, and checks its size.
-    pub fn seal(&self, what: &'static str, payload: &mut Payload) -> Result<(), PayloadError> {
+    pub fn encode(&self, what: &'static str, payload: &mut Payload) -> Result<(), PayloadError> {
         if let Some(codec) = &self.codec
             && payload.coded().is_none()
         {
             let refused = |error: CodecError| PayloadError::Uncodable { what, why: cut(&error.to_string()) };
             *payload = payload.with_coded(codec.encode(payload.plain()?).map_err(refused)?);
         }
-        match Seal::size(payload) {
+        match Encoding::stored_size(payload) {
             size if size > LARGEST_PAYLOAD && self.blobs.is_none() => Err(PayloadError::TooLarge { what, size }),
             size if size > LARGEST_VALUE => Err(PayloadError::TooLargeForMemory { what, size, limit: LARGEST_VALUE }),
             _ => Ok(()),
@@ -77,12 +75,12 @@ impl Seal {
     }
 
     /// How large a sealed payload is in the store.
-    pub fn size(payload: &Payload) -> usize {
+    pub fn stored_size(payload: &Payload) -> usize {
         payload.coded().map_or(payload.bytes().len(), <[u8]>::len)
     }
 
     /// Adds its text to a payload that comes from the store.
-    pub fn open(&self, payload: &mut Payload) -> Result<(), PayloadError> {
+    pub fn decode(&self, payload: &mut Payload) -> Result<(), PayloadError> {
         if let (Some(codec), Some(coded)) = (&self.codec, payload.coded()) {
             match codec.decode(coded) {
                 Ok(plain) => *payload = payload.with_plain(plain),

@@ -3,8 +3,8 @@
 //! [`saga_model::decide::child_effects`] determines them; this module encodes them for the store.
 
 use super::codec;
-use super::encoding::Seal;
-use super::new_run::{Known, beginning, row_of};
+use super::encoding::Encoding;
+use super::new_run::{RunNames, prepare_run, row_of};
 use crate::authoring::Labels;
 use saga_model::decide::{ChildEffect, Command, child_effects};
 use saga_model::definition::Definition;
@@ -18,33 +18,33 @@ pub(crate) fn related_write(
     tenant: &str,
     effect: ChildEffect,
     labels_of: impl FnOnce(&DefinitionRow) -> Option<Labels>,
-    seal: &Seal,
+    encoding: &Encoding,
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
             let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
-            let known = Known { run: child, tenant: tenant.to_owned(), key };
-            let begun = beginning(machine, row_of(machine), known, &inputs, parent, seal, Timestamp(0))?;
+            let known = RunNames { run: child, tenant: tenant.to_owned(), key };
+            let begun = prepare_run(machine, row_of(machine), known, &inputs, parent, encoding, Timestamp(0))?;
             let labels = labels_of(&begun.new.definition);
-            RelatedWrite::Begin(Box::new(begun.with_notes(labels, seal)?.new))
+            RelatedWrite::Begin(Box::new(begun.with_metadata(labels, encoding)?.new))
         }
-        ChildEffect::TellChild(child, command) => message(child, InboxKind::Parent, command, seal)?,
-        ChildEffect::TellParent(parent, command) => message(parent, InboxKind::Child, command, seal)?,
+        ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,
+        ChildEffect::SendToParent(parent, command) => message(parent, InboxKind::Child, command, encoding)?,
     })
 }
 
 /// Returns the messages that the end of `run` sends to its parent and children.
-pub(crate) fn messages_at_end(run: &Run, end: &Entry, seal: &Seal) -> Result<Vec<RelatedWrite>, String> {
+pub(crate) fn messages_at_end(run: &Run, end: &Entry, encoding: &Encoding) -> Result<Vec<RelatedWrite>, String> {
     let messages = child_effects(run, end).into_iter().filter_map(|effect| match effect {
-        ChildEffect::TellChild(child, command) => Some(message(child, InboxKind::Parent, command, seal)),
-        ChildEffect::TellParent(parent, command) => Some(message(parent, InboxKind::Child, command, seal)),
+        ChildEffect::SendToChild(child, command) => Some(message(child, InboxKind::Parent, command, encoding)),
+        ChildEffect::SendToParent(parent, command) => Some(message(parent, InboxKind::Child, command, encoding)),
         ChildEffect::Begin { .. } => None,
     });
     messages.collect()
 }
 
-fn message(run: RunId, kind: InboxKind, mut command: Command, seal: &Seal) -> Result<RelatedWrite, String> {
+fn message(run: RunId, kind: InboxKind, mut command: Command, encoding: &Encoding) -> Result<RelatedWrite, String> {
     let by = if matches!(kind, InboxKind::Parent) { "its parent" } else { "its child" }.to_owned();
-    let body = codec::post(&mut command, seal).map_err(|error| error.to_string())?;
+    let body = codec::post(&mut command, encoding).map_err(|error| error.to_string())?;
     Ok(RelatedWrite::Tell(Box::new(InboxPost { run, kind, body, by, note: String::new(), once: None })))
 }

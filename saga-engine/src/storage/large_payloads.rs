@@ -4,7 +4,7 @@
 //! entry stays readable for programs without the blob store. Each run gets its own copy, so that a purge of one run harms no other.
 
 use super::codec::LoadError;
-use super::encoding::Seal;
+use super::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::journal::{Broken, Entry};
 use saga_model::payload::{LARGE, Payload, PayloadError};
@@ -13,34 +13,34 @@ use saga_store::blobs::{Blob, BlobAccess, BlobError, BlobReader, BlobWriter, Blo
 use saga_store::{Append, InboxItem, NewRun, RelatedWrite, Store, StoreError, StoredEntry};
 use std::sync::Arc;
 
-impl Seal {
+impl Encoding {
     /// Moves the large payloads of a new run out.
-    pub(crate) async fn slim_run(&self, new: &mut NewRun) -> Result<(), StoreError> {
+    pub(crate) async fn offload_run(&self, new: &mut NewRun) -> Result<(), StoreError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         for entry in &mut new.entries {
-            Box::pin(move_out(blobs, new.run, &mut entry.body, of_entry)).await?;
+            Box::pin(offload(blobs, new.run, &mut entry.body, payload_of_entry)).await?;
         }
         new.input_size = new.input_size.min(blobs.above);
         Ok(())
     }
 
     /// Moves the large payloads of an append out, and those that it writes to other runs.
-    pub(crate) async fn slim_append(&self, append: &mut Append) -> Result<(), StoreError> {
+    pub(crate) async fn offload_append(&self, append: &mut Append) -> Result<(), StoreError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         for entry in &mut append.entries {
-            Box::pin(move_out(blobs, append.run, &mut entry.body, of_entry)).await?;
+            Box::pin(offload(blobs, append.run, &mut entry.body, payload_of_entry)).await?;
         }
         for relative in &mut append.relatives {
             match relative {
-                RelatedWrite::Begin(child) => self.slim_run(child).await?,
-                RelatedWrite::Tell(item) => Box::pin(move_out(blobs, item.run, &mut item.body, of_item)).await?,
+                RelatedWrite::Begin(child) => self.offload_run(child).await?,
+                RelatedWrite::Tell(item) => Box::pin(offload(blobs, item.run, &mut item.body, payload_of_item)).await?,
             }
         }
         Ok(())
     }
 
     /// Reads entries as [`Store::journal`] does, with their large payloads.
-    pub async fn journal(
+    pub async fn read_journal(
         &self,
         store: &dyn Store,
         run: RunId,
@@ -48,12 +48,12 @@ impl Seal {
         limit: u32,
     ) -> Result<Vec<StoredEntry>, LoadError> {
         let mut page = store.journal(run, after, limit).await?;
-        self.fill(run, &mut page).await?;
+        self.restore_entries(run, &mut page).await?;
         Ok(page)
     }
 
     /// Puts the large payloads back into entries.
-    pub(crate) async fn fill(&self, run: RunId, page: &mut [StoredEntry]) -> Result<(), LoadError> {
+    pub(crate) async fn restore_entries(&self, run: RunId, page: &mut [StoredEntry]) -> Result<(), LoadError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         let mark = mark();
         for entry in page.iter_mut().filter(|entry| place_of(mark.as_bytes(), &entry.body).is_some()) {
@@ -66,15 +66,15 @@ impl Seal {
                 }
                 .into()
             };
-            Box::pin(move_in(blobs, run, &mut entry.body)).await.map_err(|error| load_error(error, broken))?;
+            Box::pin(restore(blobs, run, &mut entry.body)).await.map_err(|error| load_error(error, broken))?;
         }
         Ok(())
     }
 
     /// The same for an item of an inbox.
-    pub(crate) async fn fill_item(&self, run: RunId, item: &mut InboxItem) -> Result<(), LoadError> {
+    pub(crate) async fn restore_item(&self, run: RunId, item: &mut InboxItem) -> Result<(), LoadError> {
         let (Some(blobs), number) = (self.blobs(), item.number) else { return Ok(()) };
-        Box::pin(move_in(blobs, run, &mut item.body))
+        Box::pin(restore(blobs, run, &mut item.body))
             .await
             .map_err(|error| load_error(error, |why| LoadError::Inbox(number, why)))
     }
@@ -88,11 +88,11 @@ fn load_error(error: BlobError, broken: impl FnOnce(String) -> LoadError) -> Loa
     }
 }
 
-fn of_entry(body: &[u8]) -> Option<Payload> {
+fn payload_of_entry(body: &[u8]) -> Option<Payload> {
     serde_json::from_slice::<Entry>(body).ok()?.payload_mut().cloned()
 }
 
-fn of_item(body: &[u8]) -> Option<Payload> {
+fn payload_of_item(body: &[u8]) -> Option<Payload> {
     serde_json::from_slice::<Command>(body).ok()?.payload_mut().cloned()
 }
 
@@ -106,7 +106,7 @@ fn place_of(value: &[u8], body: &[u8]) -> Option<usize> {
     (2..body.len()).find(|at| body[at - 2..*at] == *b"\":" && body[*at..].starts_with(value))
 }
 
-async fn move_out(
+async fn offload(
     blobs: &Blobs,
     run: RunId,
     body: &mut Vec<u8>,
@@ -115,7 +115,7 @@ async fn move_out(
     if body.len() <= blobs.above {
         return Ok(());
     }
-    let large = payload(body).filter(|payload| Seal::size(payload) > blobs.above);
+    let large = payload(body).filter(|payload| Encoding::stored_size(payload) > blobs.above);
     let Some(json) = large.and_then(|payload| serde_json::to_vec(&payload).ok()) else { return Ok(()) };
     let Some(at) = place_of(&json, body) else { return Ok(()) };
     let mut writer = BlobWriter::new(access(blobs, run));
@@ -130,7 +130,7 @@ fn mark() -> String {
     format!("{{\"{LARGE}\":")
 }
 
-async fn move_in(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), BlobError> {
+async fn restore(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), BlobError> {
     let mark = mark();
     let Some(at) = place_of(mark.as_bytes(), body) else { return Ok(()) };
     let named = &body[at + mark.len()..];

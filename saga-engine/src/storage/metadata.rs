@@ -5,7 +5,7 @@
 //! run does.
 
 use crate::authoring::{InputReader, Labels};
-use saga_model::exchange::unpanicked;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_store::blobs::Blob;
@@ -41,7 +41,7 @@ fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -
 }
 
 fn labelled(run: &Run, labels: Labels) -> Vec<Entry> {
-    let Some(Ok(labels)) = unpanicked(|| labels(&InputReader::new(run.id, &run.inputs, &[])?)) else {
+    let Some(Ok(labels)) = catch_panic(|| labels(&InputReader::new(run.id, &run.inputs, &[])?)) else {
         tracing::warn!(run = %run.id, saga = run.saga, "an expression in `labels(..)` panicked, or cannot read the input: the run gets no labels");
         return Vec::new();
     };

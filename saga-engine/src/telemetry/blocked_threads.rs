@@ -12,7 +12,7 @@ const BLOCKED: Duration = Duration::from_secs(1);
 
 /// The steps whose code runs at this moment.
 #[derive(Debug, Default)]
-pub(crate) struct Polls(Mutex<Running>);
+pub(crate) struct StepPolls(Mutex<Running>);
 
 #[derive(Debug, Default)]
 struct Running {
@@ -25,19 +25,19 @@ struct Poll {
     run: RunId,
     step: &'static str,
     since: Instant,
-    told: bool,
+    is_reported: bool,
 }
 
-impl Polls {
+impl StepPolls {
     fn with<T>(&self, act: impl FnOnce(&mut Running) -> T) -> T {
         act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Calls the code of a step.
-    pub(crate) fn within<T>(&self, run: RunId, step: &'static str, call: impl FnOnce() -> T) -> T {
+    pub(crate) fn track<T>(&self, run: RunId, step: &'static str, call: impl FnOnce() -> T) -> T {
         let number = self.with(|running| {
             running.next += 1;
-            running.polls.insert(running.next, Poll { run, step, since: Instant::now(), told: false });
+            running.polls.insert(running.next, Poll { run, step, since: Instant::now(), is_reported: false });
             running.next
         });
         let answer = call();
@@ -49,26 +49,26 @@ impl Polls {
     pub(crate) fn blocked_by(&self, run: RunId) -> Option<String> {
         self.with(|running| {
             let of_run = running.polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED)?;
-            Some(words(of_run))
+            Some(message(of_run))
         })
     }
 
-    fn tell(&self) {
+    fn warn_of_blocked(&self) {
         self.with(|running| {
-            for poll in running.polls.values_mut().filter(|poll| !poll.told && poll.since.elapsed() >= BLOCKED) {
-                poll.told = true;
+            for poll in running.polls.values_mut().filter(|poll| !poll.is_reported && poll.since.elapsed() >= BLOCKED) {
+                poll.is_reported = true;
                 metrics::counter!("saga_threads_blocked_total", "step" => poll.step).increment(1);
-                tracing::warn!(run = %poll.run, step = poll.step, "{}", words(poll));
+                tracing::warn!(run = %poll.run, step = poll.step, "{}", message(poll));
             }
         });
     }
 
     /// Watches for as long as anybody else has them.
     pub(crate) fn watch(self: &Arc<Self>) {
-        let polls: Weak<Polls> = Arc::downgrade(self);
+        let polls: Weak<StepPolls> = Arc::downgrade(self);
         let watch = move || {
             while let Some(polls) = polls.upgrade() {
-                polls.tell();
+                polls.warn_of_blocked();
                 drop(polls);
                 std::thread::sleep(BLOCKED / 2);
             }
@@ -80,7 +80,7 @@ impl Polls {
     }
 }
 
-fn words(poll: &Poll) -> String {
+fn message(poll: &Poll) -> String {
     format!(
         "`{}` has blocked its thread for {} s: no time limit can end it, and nothing else runs there. Put what blocks into `tokio::task::spawn_blocking`",
         poll.step,

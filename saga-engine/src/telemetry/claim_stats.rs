@@ -8,29 +8,29 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The longest wait is that of the present span of this length, and of the one before.
-const SPAN: Duration = Duration::from_secs(60);
+const WINDOW: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
-pub(crate) struct Claims(Mutex<Seen>);
+pub(crate) struct ClaimStats(Mutex<Counters>);
 
 #[derive(Debug)]
-struct Seen {
+struct Counters {
     taken_over: u64,
     since: Instant,
     waited: Duration,
     waited_before: Duration,
     /// Not known after it could not be told.
-    told: Option<ClaimFigures>,
+    reported: Option<ClaimFigures>,
 }
 
-impl Claims {
-    pub(crate) fn new() -> Claims {
+impl ClaimStats {
+    pub(crate) fn new() -> ClaimStats {
         let (waited, waited_before) = (Duration::ZERO, Duration::ZERO);
-        let told = Some(ClaimFigures::default());
-        Claims(Mutex::new(Seen { taken_over: 0, since: Instant::now(), waited, waited_before, told }))
+        let reported = Some(ClaimFigures::default());
+        ClaimStats(Mutex::new(Counters { taken_over: 0, since: Instant::now(), waited, waited_before, reported }))
     }
 
-    pub(crate) fn saw(&self, claimed: &Claimed) {
+    pub(crate) fn record(&self, claimed: &Claimed) {
         let waited = claimed.at.since(claimed.due);
         metrics::histogram!("saga_claim_wait_seconds").record(waited.as_secs_f64());
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -43,19 +43,19 @@ impl Claims {
     }
 
     /// What is to be told, if it is other than what was told last.
-    pub(crate) fn news(&self) -> Option<ClaimFigures> {
+    pub(crate) fn changed_figures(&self) -> Option<ClaimFigures> {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if seen.since.elapsed() >= SPAN {
+        if seen.since.elapsed() >= WINDOW {
             seen.waited_before = std::mem::take(&mut seen.waited);
             seen.since = Instant::now();
         }
         let now = ClaimFigures { taken_over: seen.taken_over, waited: seen.waited.max(seen.waited_before) };
-        let is_new = seen.told.replace(now) != Some(now);
+        let is_new = seen.reported.replace(now) != Some(now);
         is_new.then_some(now)
     }
 
     /// What was to be told last has not arrived.
-    pub(crate) fn not_told(&self) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).told = None;
+    pub(crate) fn report_failed(&self) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).reported = None;
     }
 }

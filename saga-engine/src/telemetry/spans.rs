@@ -3,7 +3,7 @@
 //! The short field names are released. The namespaced ones are for OpenTelemetry. Their prefix is not `saga.`, because
 //! log stores such as Elasticsearch cannot have both a text `saga` and an object `saga`.
 
-use saga_model::decide::{Outcome, Perform};
+use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
 use tracing::field::Empty;
 use tracing::{Span, info_span};
@@ -34,8 +34,8 @@ pub(crate) struct AttemptSpans {
 }
 
 impl AttemptSpans {
-    pub(crate) fn new(name: &'static str, start: Perform, key: &str) -> AttemptSpans {
-        let Perform { call, phase, attempt } = start;
+    pub(crate) fn new(name: &'static str, start: AttemptStart, key: &str) -> AttemptSpans {
+        let AttemptStart { call, phase, attempt } = start;
         let step = info_span!(
             "step",
             step = name,

@@ -19,7 +19,7 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
     let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
     loop {
         let began = Instant::now();
-        match total(&*shared.store, &shared.seal, &filter).await {
+        match total(&*shared.store, &shared.encoding, &filter).await {
             Ok(amounts) => {
                 // A currency of which nothing is left goes back to zero.
                 gauges.values_mut().for_each(|sums| *sums = Sums::default());

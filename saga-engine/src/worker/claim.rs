@@ -1,9 +1,9 @@
 //! Claims runs that are due, and takes them up.
 
-use super::{Worker, stay, within_a_lease};
+use super::{Worker, drive_run, with_lease_timeout};
 use crate::driver::RunDriver;
 use crate::runtime::leases::{HeldLease, LeaseGuard};
-use crate::runtime::paused_time::Clocks;
+use crate::runtime::paused_time::ClockMonitor;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::LoadError;
 use saga_model::contract::duration::LONGEST;
@@ -32,19 +32,19 @@ pub(crate) async fn claim_loop(worker: Worker) {
     let definitions = shared.registry.rows();
     // The tenant that was served last.
     let mut after = String::new();
-    let mut clocks = Clocks::new();
+    let mut clocks = ClockMonitor::new();
     let mut is_behind = false;
     loop {
-        if !shared.random.is_counted() {
-            clocks.keep_up(&*shared.store, &shared.skipping, shared.settings.poll).await;
+        if !shared.random.is_simulated() {
+            clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
         // No claim without room for what it brings. It takes no slot while it waits: a run that is started here meanwhile would find none, and
         // become work for the next claim.
         let free = loop {
-            match if shared.can_renew() { shared.slots.for_a_claim() } else { 0 } {
+            match if shared.can_renew() { shared.slots.available_for_claims() } else { 0 } {
                 0 => tokio::select! {
                     biased;
-                    () = shared.stop_asked() => return,
+                    () = shared.stop_requested() => return,
                     () = shared.leases.freed.notified() => {}
                     // A start that fails gives its slot back without a word.
                     () = tokio::time::sleep(shared.settings.poll) => {}
@@ -52,7 +52,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
                 free => break free.min(LARGEST_CLAIM),
             }
         };
-        let limit = if is_behind { free } else { shared.slots.paced(free) };
+        let limit = if is_behind { free } else { shared.slots.claim_size(free) };
         if shared.is_stopping() {
             return;
         }
@@ -67,7 +67,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
             after: after.clone(),
             limits: shared.settings.tenants.clone(),
         };
-        let claimed = within_a_lease(shared, shared.store.claim(claim)).await.unwrap_or_else(|error| {
+        let claimed = with_lease_timeout(shared, shared.store.claim(claim)).await.unwrap_or_else(|error| {
             tracing::warn!(%error, "could not claim runs; the worker tries again");
             Vec::new()
         });
@@ -76,15 +76,15 @@ pub(crate) async fn claim_loop(worker: Worker) {
         after = last_served(&claimed).unwrap_or(after);
         let taken: Vec<Taken> = claimed.into_iter().map(|claimed| Taken::of(&worker, claimed, asked)).collect();
         if !taken.is_empty() {
-            tokio::spawn(take_up(worker.clone(), taken));
+            tokio::spawn(resume_claimed(worker.clone(), taken));
         }
         if !full {
             // Jitter, so that several workers on one store do not ask in step.
-            let poll = match shared.random.is_counted() {
+            let poll = match shared.random.is_simulated() {
                 true => LONGEST,
                 false => {
                     let poll = shared.settings.poll.mul_f64(0.75 + 0.5 * shared.jitter());
-                    shared.skipping.instead_of(poll, shared.clock.now())
+                    shared.paused_time.adjust(poll, shared.clock.now())
                 }
             };
             tokio::select! {
@@ -92,7 +92,7 @@ pub(crate) async fn claim_loop(worker: Worker) {
                 () = tokio::time::sleep(poll) => {}
                 () = shared.due.notified() => {}
                 () = changed => {}
-                () = shared.stop_asked() => return,
+                () = shared.stop_requested() => return,
             }
         } else if limit < free {
             tokio::time::sleep((asked.elapsed() * PAUSE_FACTOR).min(LONGEST_PAUSE)).await;
@@ -120,14 +120,14 @@ struct Taken {
 
 impl Taken {
     fn of(Worker { shared, parked }: &Worker, claimed: Claimed, asked: Instant) -> Taken {
-        shared.claims.saw(&claimed);
-        shared.clock.saw(claimed.at);
+        shared.claims.record(&claimed);
+        shared.clock.observe(claimed.at);
         let row = claimed.row;
         let lease = shared.leases.add(row.run, row.fence, row.inbox_last, asked, shared.settings.lease);
-        lease.is_known();
+        lease.confirm();
         let guard = shared.leases.guard(row.run, &lease);
         let slot = shared.slots.slot();
-        let kept = parked.take(row.run).filter(|kept| kept.is_beginning_of(&row));
+        let kept = parked.take(row.run).filter(|kept| kept.is_prefix_of(&row));
         Taken { row, lease, guard, slot, kept, beginning: Vec::new() }
     }
 }
@@ -144,7 +144,7 @@ fn is_stuck(row: &RunRow) -> bool {
 }
 
 /// Goes on with the runs of a claim. Where there are several, their journals are read together: after a restart there are many.
-async fn take_up(worker: Worker, mut taken: Vec<Taken>) {
+async fn resume_claimed(worker: Worker, mut taken: Vec<Taken>) {
     let shared = &worker.shared;
     let begin = |taken| drop(tokio::spawn(work(worker.clone(), taken)));
     let mut stuck: Vec<Taken> = taken.extract_if(.., |taken| is_stuck(&taken.row)).collect();
@@ -180,7 +180,7 @@ async fn work(worker: Worker, taken: Taken) {
     let key = taken.row.key.clone();
     // By itself: what it took to come here is not kept while the run goes on.
     if let Some((driver, guard)) = Box::pin(ready(shared, taken)).await {
-        stay(&worker, driver, key).await;
+        drive_run(&worker, driver, key).await;
         drop(guard);
     }
     if is_limited {
@@ -197,7 +197,7 @@ async fn ready(shared: &Shared, taken: Taken) -> Option<(Box<RunDriver>, LeaseGu
         // Others were quicker. It has its lease, and waits for the next slot.
         None => shared.slots.next_slot().await,
     };
-    slot.into_iter().for_each(|slot| lease.takes(slot));
+    slot.into_iter().for_each(|slot| lease.hold_slot(slot));
     let loaded = match (shared.registry.get(&row.definition).cloned(), kept) {
         (None, _) => {
             let cause = format!("this worker does not have {} v{}", row.definition.saga, row.definition.version);
@@ -209,7 +209,7 @@ async fn ready(shared: &Shared, taken: Taken) -> Option<(Box<RunDriver>, LeaseGu
         }
         (Some(registered), kept) => {
             let loaded = match kept {
-                Some(kept) => kept.held_again(shared, &row, lease).await,
+                Some(kept) => kept.reclaim(shared, &row, lease).await,
                 None => RunDriver::load(shared, registered, &row, lease, beginning).await.map(Box::new),
             };
             if let Err(LoadError::Store(error)) = &loaded {

@@ -2,7 +2,7 @@
 //!
 //! Prometheus sees no increase in a series that first appears with the value 1, so an alert would miss the first event.
 
-use crate::runtime::registry::{Registered, Registry};
+use crate::runtime::registry::{RegisteredSaga, Registry};
 use crate::telemetry::metrics::{count_reviews, register_client};
 use metrics::counter;
 use saga_model::contract::Reversibility;
@@ -26,7 +26,7 @@ pub(crate) fn register_metrics(registry: &Registry) {
     registry.rows().iter().filter_map(|row| registry.get(row)).for_each(|saga| register_saga(saga));
 }
 
-fn register_saga(saga: &Registered) {
+fn register_saga(saga: &RegisteredSaga) {
     let name = saga.definition.name;
     counter!("saga_runs_started_total", "saga" => name).increment(0);
     counter!("saga_journals_nearly_full_total", "saga" => name).increment(0);

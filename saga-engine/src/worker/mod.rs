@@ -54,7 +54,7 @@ impl Worker {
 }
 
 /// Drives a run for as long as it stays in memory.
-pub(super) async fn stay(worker: &Worker, driver: Box<RunDriver>, key: String) {
+pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: String) {
     let span = driver.span(&key);
     drop(key);
     if let Exit::Parked(driver) = driver.drive(&worker.shared).instrument(span).await {
@@ -64,7 +64,7 @@ pub(super) async fn stay(worker: &Worker, driver: Box<RunDriver>, key: String) {
 
 /// What a store says about leases is worth nothing when they are over. One that does not answer for so long is asked again: whatever it was
 /// waiting for may never come.
-async fn within_a_lease<T>(shared: &Shared, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
+async fn with_lease_timeout<T>(shared: &Shared, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
     let lease = shared.settings.lease;
     let silent = |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
     tokio::time::timeout(lease, asked).await.unwrap_or_else(silent)

@@ -4,7 +4,7 @@
 //! worker mean only that some worker tries again later. Who is still to be told stands in the store.
 
 use super::alerts::{self, Alert, Resolution};
-use crate::runtime::body::caught;
+use crate::runtime::body::catch_async_panic;
 use crate::runtime::shared::Shared;
 use saga_model::definition::Values;
 use saga_model::journal::Reason;
@@ -145,7 +145,7 @@ async fn resolve(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, alert: Ale
 
 /// Awaits a call of the notifier, and returns why it failed.
 async fn failure_of(call: Notifying<'_>, within: Duration) -> Option<String> {
-    match tokio::time::timeout(within, caught(call)).await {
+    match tokio::time::timeout(within, catch_async_panic(call)).await {
         Ok(Ok(Ok(()))) => None,
         Ok(Ok(Err(error))) => Some(error.to_string()),
         Ok(Err(panicked)) => Some(format!("the notifier panicked: {panicked}")),
@@ -166,7 +166,7 @@ async fn tell_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
         let first = tokio::select! {
             biased;
             permit = room.clone().acquire_owned() => permit,
-            () = shared.stop_asked() => return,
+            () = shared.stop_requested() => return,
         };
         let Ok(first) = first else { return };
         let mut permits = vec![first];
@@ -191,8 +191,8 @@ async fn tell_loop(shared: Arc<Shared>, notifier: Arc<dyn AnyNotifier>, resolves
             tokio::select! {
                 biased;
                 () = tokio::time::sleep(poll_interval(&shared)) => {}
-                () = shared.asked.notified() => {}
-                () = shared.stop_asked() => return,
+                () = shared.review_opened.notified() => {}
+                () = shared.stop_requested() => return,
             }
         }
     }

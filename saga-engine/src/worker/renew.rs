@@ -1,6 +1,6 @@
 //! Renews the leases of this worker, and gives back those that it cannot use.
 
-use super::within_a_lease;
+use super::with_lease_timeout;
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::RunSummary;
@@ -18,7 +18,8 @@ const RETRY: Duration = Duration::from_millis(500);
 
 /// Renews the leases. Half a lease without an answer is a bad sign already.
 async fn renewed(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
-    let mut asked = std::pin::pin!(within_a_lease(shared, shared.store.renew(&shared.worker, shared.settings.lease)));
+    let mut asked =
+        std::pin::pin!(with_lease_timeout(shared, shared.store.renew(&shared.worker, shared.settings.lease)));
     match tokio::time::timeout(shared.settings.lease / 2, &mut asked).await {
         Ok(answer) => answer,
         Err(_) => {
@@ -58,7 +59,7 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
         if shared.is_stopping() && shared.leases.count() == 0 {
             return;
         }
-        if shared.random.is_counted() {
+        if shared.random.is_simulated() {
             // The simulator tells its workers when a saga is paused, and nobody looks at figures.
             let has_one_to_give_back = shared.can_renew() && !unheld_before.is_empty();
             if shared.leases.count() == 0 && !has_one_to_give_back {
@@ -71,14 +72,14 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             tokio::time::sleep(shared.settings.renew.min(RETRY)).await;
             continue;
         }
-        if let Some(claims) = shared.claims.news() {
+        if let Some(claims) = shared.claims.changed_figures() {
             // Not here: a renewal must not wait for what is only told to people.
             tokio::spawn(tell(shared.clone(), claims));
         }
         read_paused(&shared).await;
         let pause = shared.settings.renew;
         let idle = shared.leases.count() == 0;
-        let pause = if idle { shared.skipping.instead_of(pause, shared.clock.now()) } else { pause };
+        let pause = if idle { shared.paused_time.adjust(pause, shared.clock.now()) } else { pause };
         tokio::time::sleep(pause).await;
     }
 }
@@ -88,7 +89,7 @@ pub(crate) async fn read_paused(shared: &Shared) {
     // The next renewal must not wait for it for too long.
     match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
         Ok(Ok(paused)) => {
-            if shared.paused.see(paused) {
+            if shared.paused.replace(paused) {
                 shared.due.notify_one();
             }
         }
@@ -100,14 +101,14 @@ pub(crate) async fn read_paused(shared: &Shared) {
 async fn tell(shared: Arc<Shared>, claims: ClaimFigures) {
     if let Err(error) = shared.store.report(&shared.worker, claims).await {
         tracing::debug!(%error, "could not store the worker's figures; the worker tries again");
-        shared.claims.not_told();
+        shared.claims.report_failed();
     }
 }
 
 /// Gives up a lease of a run on which this worker no longer works: it lost it here while the store did not answer. Renewed
 /// with all the others, that lease would never end.
 async fn give_back(shared: Arc<Shared>, id: RunId, fence: u64) {
-    let run = match codec::load(&*shared.store, &shared.seal, id).await {
+    let run = match codec::load(&*shared.store, &shared.encoding, id).await {
         Ok(run) => run,
         Err(LoadError::Store(error)) => {
             return tracing::warn!(run = %id, %error, "could not give a lease back; the worker tries again");

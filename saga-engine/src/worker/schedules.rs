@@ -1,9 +1,9 @@
 //! Starts the runs of schedules that are due. Every worker that has the saga tries, and the store accepts one of them.
 
 use crate::client::error::ClientError;
-use crate::client::schedules::stored::{Loaded, replace, running_versions};
+use crate::client::schedules::stored::{LoadedSchedule, replace, running_versions};
 use crate::runtime::shared::Shared;
-use crate::storage::new_run::{Known, beginning};
+use crate::storage::new_run::{RunNames, prepare_run};
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::ScheduledTime;
 use saga_model::schedule::plan::{Declaration, Plan, key};
@@ -25,11 +25,11 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
     while shared.store.schedules().is_some() {
         tokio::select! {
             biased;
-            () = shared.stop_asked() => return,
+            () = shared.stop_requested() => return,
             () = tokio::time::sleep(pause) => {}
         }
         is_new = is_new && resume_stuck(&shared).await.is_err();
-        let longest = shared.skipping.instead_of(shared.settings.poll * POLLS, shared.clock.now());
+        let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
         let looked = start_due(&shared, longest).await;
         if let Err(error) = &looked
             && !is_failing
@@ -97,7 +97,7 @@ async fn advance(
 ) -> Result<Advanced, ClientError> {
     let name = &before.name.clone();
     let later = |row: ScheduleRow| ScheduleRow { due: Some(now.plus(RETRY)), waits_for: None, ..row };
-    let mut loaded = match Loaded::of(&*shared.store, &before, now).await {
+    let mut loaded = match LoadedSchedule::of(&*shared.store, &before, now).await {
         Err(unreadable @ ClientError::Schedule { .. }) => {
             table.write_schedule(replace(name, Some(before.clone()), Some(later(before)))).await?;
             return Err(unreadable);
@@ -133,7 +133,7 @@ async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<boo
 }
 
 /// The runs that start now. A time whose run cannot be made stays in the backlog.
-fn take_runs(shared: &Shared, name: &str, loaded: &mut Loaded, now: Timestamp) -> Vec<NewRun> {
+fn take_runs(shared: &Shared, name: &str, loaded: &mut LoadedSchedule, now: Timestamp) -> Vec<NewRun> {
     let mut starts = Vec::new();
     loaded.plan.problem = None;
     while starts.len() < BATCH as usize {
@@ -162,12 +162,12 @@ fn new_run(
     now: Timestamp,
 ) -> Result<NewRun, String> {
     let mut inputs = declared.inputs.clone();
-    shared.seal.open(&mut inputs).map_err(|error| error.to_string())?;
+    shared.encoding.decode(&mut inputs).map_err(|error| error.to_string())?;
     inputs = time.put_into(&inputs);
-    shared.seal.seal("the input", &mut inputs).map_err(|error| error.to_string())?;
+    shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
-    let known = Known { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
-    Ok(beginning(saga.definition, saga.row.clone(), known, &inputs, None, &shared.seal, now)?
-        .with_labels(saga.labels, &shared.seal)?
+    let known = RunNames { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    Ok(prepare_run(saga.definition, saga.row.clone(), known, &inputs, None, &shared.encoding, now)?
+        .with_labels(saga.labels, &shared.encoding)?
         .new)
 }

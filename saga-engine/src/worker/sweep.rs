@@ -20,7 +20,7 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
         tokio::select! {
             biased;
             () = tokio::time::sleep(pause) => {}
-            () = shared.stop_asked() => return,
+            () = shared.stop_requested() => return,
         }
         match shared.store.sweep(grace, limits::LONGEST_BATCH).await {
             Ok(missing) => missing.into_iter().for_each(|run| shared.report_quarantine(run, Reason::DefinitionMissing)),
@@ -50,6 +50,6 @@ pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {
     };
     tokio::select! {
         () = clean => {}
-        () = shared.stop_asked() => {}
+        () = shared.stop_requested() => {}
     }
 }

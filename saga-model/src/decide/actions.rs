@@ -21,11 +21,11 @@ pub fn legal_actions(
     call: Option<CallNumber>,
     contract: Option<&StepContract>,
 ) -> Vec<Action> {
-    actions_now(reason, run, call, contract, false)
+    available_actions(reason, run, call, contract, false)
 }
 
 /// The same at one moment: whether the other side may have forgotten the key of the step by then. Nothing is sent on a guess, whoever asks for it.
-pub(super) fn actions_now(
+pub(super) fn available_actions(
     reason: Reason,
     run: &Run,
     call: Option<CallNumber>,

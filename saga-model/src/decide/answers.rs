@@ -14,7 +14,7 @@ pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
 
 /// Whether an item is an answer that its wait will take, in order with the signals and timers of all branches.
 pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
-    let goes_on = || at.run.paused().is_none() && at.stop_wanted().is_none();
+    let goes_on = || at.run.paused().is_none() && at.stop_cause().is_none();
     wait_of(item).is_some_and(|call| at.definition.has_races() && goes_on() && refusal(at, call, item).is_none())
 }
 

@@ -17,7 +17,7 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
         Some((report, _)) if step.doubt.is_some() || step.forward.urge == RetryCause::Asked => {
             at.review(Some(call), Reason::UnknownOutcome, report.clone())
         }
-        _ => Next::Rest { until: at.run.deadline.filter(|_| !at.run.past_pivot()) },
+        _ => Next::Suspend { until: at.run.deadline.filter(|_| !at.run.past_pivot()) },
     }
 }
 
@@ -37,7 +37,7 @@ pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, chi
         let report = last.map_or_else(crate::journal::lost, |(report, _)| report.clone());
         at.review(Some(call), if open { Reason::UnknownOutcome } else { Reason::UndoFailed }, report)
     } else if child.recalled {
-        Next::Rest { until: None }
+        Next::Suspend { until: None }
     } else {
         Next::Write(vec![Entry::ChildRecalled { call }])
     })
@@ -83,17 +83,17 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             } else {
                 "another branch was first, or its block failed"
             };
-            let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::words);
+            let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::describe_cause);
             let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
-            child_of(run, *call).map(|child| ChildEffect::TellChild(child.run, recall)).into_iter().collect()
+            child_of(run, *call).map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
         }
         Entry::Held { output } => tell_parent(run, ChildReport::Completed { output: output.clone() }),
         Entry::BeganAgain { .. } => {
-            released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect()
+            released(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect()
         }
         Entry::Ended { end } => {
             let mut effects: Vec<ChildEffect> =
-                released(run).map(|child| ChildEffect::TellChild(child, Command::Release)).collect();
+                released(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect();
             // A completed child that was held has said so already.
             if run.held.is_none() || !matches!(end, End::Completed { .. }) {
                 effects.extend(tell_parent(run, report(run, end)));
@@ -121,7 +121,7 @@ fn released(run: &Run) -> impl Iterator<Item = RunId> {
 
 fn tell_parent(run: &Run, report: ChildReport) -> Vec<ChildEffect> {
     let tell =
-        |parent: Parent| ChildEffect::TellParent(parent.run, Command::ChildReported { call: parent.call, report });
+        |parent: Parent| ChildEffect::SendToParent(parent.run, Command::ChildReported { call: parent.call, report });
     run.parent.map(tell).into_iter().collect()
 }
 
@@ -129,9 +129,9 @@ fn report(run: &Run, end: &End) -> ChildReport {
     match end {
         End::Completed { output } => ChildReport::Completed { output: output.clone() },
         End::Refused { error } => ChildReport::Refused { error: error.clone() },
-        End::Cancelled => {
-            ChildReport::Cancelled { why: run.cause.as_deref().map_or_else(String::new, super::summary::words) }
-        }
+        End::Cancelled => ChildReport::Cancelled {
+            why: run.cause.as_deref().map_or_else(String::new, super::summary::describe_cause),
+        },
         End::Abandoned { by, .. } => ChildReport::Abandoned { by: by.clone() },
     }
 }
@@ -150,6 +150,6 @@ pub(super) fn held(run: &Run, output: &Payload) -> Next {
     if run.released {
         Next::Write(vec![Entry::Ended { end: End::Completed { output: output.clone() } }])
     } else {
-        Next::Rest { until: None }
+        Next::Suspend { until: None }
     }
 }

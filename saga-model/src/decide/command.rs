@@ -71,9 +71,9 @@ pub enum ChildEffect {
         parent: Option<Parent>,
     },
     /// A child is told something.
-    TellChild(RunId, Command),
+    SendToChild(RunId, Command),
     /// The parent is told something.
-    TellParent(RunId, Command),
+    SendToParent(RunId, Command),
 }
 
 impl Command {

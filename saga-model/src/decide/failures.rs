@@ -6,7 +6,7 @@ use crate::exchange::{FailureReport, StepErrorRecord};
 use crate::journal::{Phase, StepState};
 use crate::run::Timestamp;
 
-pub(super) fn last(step: &StepState) -> FailureReport {
+pub(super) fn last_failure(step: &StepState) -> FailureReport {
     step.forward.last.as_deref().map_or_else(crate::journal::lost, |(report, _)| report.clone())
 }
 
@@ -36,7 +36,7 @@ pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> 
 }
 
 /// What the body is told of a step that did not come about.
-pub(super) fn told(step: &StepState) -> StepErrorRecord {
+pub(super) fn step_error(step: &StepState) -> StepErrorRecord {
     match step.forward.last.as_deref() {
         Some((_, Some(error))) => StepErrorRecord::Failed(error.clone()),
         Some((report, None)) => StepErrorRecord::Unanswered(report.message.clone()),

@@ -3,7 +3,7 @@
 //! A body asks for one thing after the other, or, where branches go on side by side, for several. Each of these is decided for
 //! itself; what concerns the whole run, a stop or a review, waits until nothing is under way.
 
-use super::failures::{crash_loop, forgotten, last, told};
+use super::failures::{crash_loop, forgotten, last_failure, step_error};
 use super::requests::{self, journal_limit};
 use super::undo::undo;
 use super::unknown_outcome::{exhausted, is_forgotten, resolve_doubt};
@@ -17,24 +17,24 @@ use crate::run::{CallNumber, Timestamp};
 
 pub(super) fn next(at: &Situation<'_>) -> Next {
     let attempting = at.run.is_attempting();
-    if let Some(cause) = at.stop_wanted() {
+    if let Some(cause) = at.stop_cause() {
         // What is under way is settled first.
-        return if attempting { REST } else { Next::Write(vec![Entry::UnwindStarted { cause }]) };
+        return if attempting { SUSPEND } else { Next::Write(vec![Entry::UnwindStarted { cause }]) };
     }
-    if attempting && at.command_waits() {
+    if attempting && at.has_pending_command() {
         return races::while_attempts_end(at);
     }
     if at.run.calls.is_empty() && at.run.delayed_until.is_some_and(|until| until > at.now) {
-        return Next::Rest { until: at.run.delayed_until };
+        return Next::Suspend { until: at.run.delayed_until };
     }
     if let Some(output) = &at.run.held {
         return super::children::held(at.run, output);
     }
-    if at.run.is_going_back() {
+    if at.run.is_rewinding() {
         return back(at);
     }
     let has_races = at.definition.has_races();
-    let unless_too_early = |next: Next| if attempting && is_question(&next) { REST } else { next };
+    let unless_too_early = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
     // Branches that this definition lacks may be those of a later version. A replay finds out before anything is decided.
     let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
     if replays_first && let Some(next) = races::before_steps(at) {
@@ -47,10 +47,10 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
     {
         return Next::Diverged(format!("the journal has call {next}, and the body returns before it"));
     }
-    let mut lanes = Lanes::default();
+    let mut branches = Branches::default();
     for (call, step) in at.run.open_steps().filter(|(call, step)| step.running().is_none() && !at.run.has_lost(*call)) {
         match at.contract(step) {
-            Ok(contract) => lanes.add(open_step(at, call, step, contract)),
+            Ok(contract) => branches.add(open_step(at, call, step, contract)),
             Err(diverged) => return diverged,
         }
     }
@@ -59,33 +59,34 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         match at.contract(step) {
             // What was only looked at, and then consumed, is settled with the step that consumed it.
             Ok(contract) => {
-                lanes.add(unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])));
+                branches.add(unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])));
             }
             Err(diverged) => return diverged,
         }
     }
     // A review stops the whole run: nothing begins any more, and it is asked when nothing is under way.
-    if let Some(question) = lanes.question {
-        return if attempting { races::while_attempts_end(at) } else { question };
+    if let Some(review) = branches.review {
+        return if attempting { races::while_attempts_end(at) } else { review };
     }
     if has_races && let Some(next) = races::before_retries(at) {
         return unless_too_early(next);
     }
-    at.run.open_waits().for_each(|(call, wait)| lanes.add(waits::open(at, call, wait)));
-    if let Some(next) = lanes.next {
+    at.run.open_waits().for_each(|(call, wait)| branches.add(waits::open(at, call, wait)));
+    if let Some(next) = branches.next {
         return next;
     }
-    let rest = permits::wait(at, lanes.blocked, lanes.soonest);
-    let idle = !attempting && lanes.resting == 0;
+    let rest = permits::wait(at, branches.blocked, branches.soonest);
+    let idle = !attempting && branches.suspended == 0;
     match at.body {
         // A body that can only wait for what rests need not be there.
         BodyState::Unknown if idle || at.definition.has_branches() => Next::Poll,
         BodyState::Unknown => rest,
-        BodyState::Asks(requests) => match requests::answered(at.run, requests).or_else(|| requests::new(at, requests))
-        {
-            Some(next) if !(attempting && is_question(&next)) => next,
-            _ => rest,
-        },
+        BodyState::Asks(requests) => {
+            match requests::recorded_answer(at.run, requests).or_else(|| requests::new(at, requests)) {
+                Some(next) if !(attempting && opens_review(&next)) => next,
+                _ => rest,
+            }
+        }
         _ if !idle => rest,
         BodyState::Unfit(why) => Next::Diverged(why.clone()),
         BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::returned(at.run, output)]),
@@ -115,44 +116,44 @@ fn back(at: &Situation<'_>) -> Next {
             Ok(contract) => unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])),
             Err(diverged) => diverged,
         },
-        None => REST,
+        None => SUSPEND,
     }
 }
 
 /// Nothing to do until an attempt that is under way has ended.
-const REST: Next = Next::Rest { until: None };
+const SUSPEND: Next = Next::Suspend { until: None };
 
 /// What follows from all that is open, one beside the other.
 #[derive(Default)]
-struct Lanes {
+struct Branches {
     /// The first that can go on.
     next: Option<Next>,
     /// The first that a person must decide about.
-    question: Option<Next>,
-    resting: usize,
+    review: Option<Next>,
+    suspended: usize,
     soonest: Option<Timestamp>,
     /// The attempts that wait at their limits.
     blocked: Vec<LimitedCall>,
 }
 
-impl Lanes {
+impl Branches {
     fn add(&mut self, next: Next) {
         match next {
-            Next::Rest { until } => {
-                self.resting += 1;
+            Next::Suspend { until } => {
+                self.suspended += 1;
                 self.soonest = self.soonest.into_iter().chain(until).min();
             }
             Next::Blocked { on: Blocker::Limits(attempts), until } => {
                 self.blocked.extend(attempts);
-                self.add(Next::Rest { until });
+                self.add(Next::Suspend { until });
             }
-            next if is_question(&next) => drop(self.question.get_or_insert(next)),
+            next if opens_review(&next) => drop(self.review.get_or_insert(next)),
             next => drop(self.next.get_or_insert(next)),
         }
     }
 }
 
-fn is_question(next: &Next) -> bool {
+fn opens_review(next: &Next) -> bool {
     matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
 }
 
@@ -162,7 +163,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         return super::children::forward(at, call, step);
     }
     if step.undone.is_some() {
-        return Next::Write(vec![Entry::StepFailed { call, error: told(step) }]);
+        return Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }]);
     }
     if step.neutralise {
         return undo(at, call, step, contract);
@@ -183,7 +184,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     match forward.urge {
         // A person had asked for it while the key was remembered.
         RetryCause::Asked if is_gone => {
-            return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last(step)));
+            return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last_failure(step)));
         }
         RetryCause::Asked => return again(),
         RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
@@ -195,7 +196,7 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         RetryCause::Resend => return exhausted(at, call, step, contract),
         RetryCause::None => {}
     }
-    let tries_again = match last(step).class {
+    let tries_again = match last_failure(step).class {
         // Nothing is known of an earlier attempt because a later one was turned away.
         Class::Transient => (may_be_sent_again || step.doubt.is_none()) && budget_left(at, step, contract),
         Class::Unknown => may_be_sent_again && budget_left(at, step, contract),
@@ -209,8 +210,8 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         at.not_before(forward.again, again)
     } else if step.doubt.is_some() && !harmless {
         resolve_doubt(at, call, step, contract)
-    } else if blob_store::is_cause_of(&last(step)) {
-        at.review(Some(call), Reason::ForwardExhausted, last(step))
+    } else if blob_store::is_cause_of(&last_failure(step)) {
+        at.review(Some(call), Reason::ForwardExhausted, last_failure(step))
     } else {
         exhausted(at, call, step, contract)
     }

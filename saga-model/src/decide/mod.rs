@@ -49,8 +49,8 @@ pub use permits::Blocker;
 pub use permits::LimitedCall;
 pub use permits::Permits;
 pub use preview::{Plan, Planned, preview};
-pub use requests::answered;
-pub use requests::fits_open;
+pub use requests::check_open_call;
+pub use requests::recorded_answer;
 pub use summary::{RunSummary, State};
 pub use unknown_outcome::has_forgotten;
 
@@ -128,7 +128,7 @@ pub enum Next {
     /// Give the body this answer, then poll it.
     Answer(CallNumber, Answer),
     /// Nothing to do before `until`, or before something arrives or an attempt that is under way ends.
-    Rest {
+    Suspend {
         /// The time at which to decide again; `None` if only an event can wake the run.
         until: Option<Timestamp>,
     },
@@ -142,7 +142,7 @@ pub enum Next {
     /// The body asks for something else than the journal has: its code changed, or it is not deterministic.
     Diverged(String),
     /// The run is over.
-    Over,
+    Ended,
 }
 
 /// What follows from the situation.
@@ -154,7 +154,7 @@ pub fn next(at: &Situation<'_>) -> Next {
 fn next_with_key(at: &Situation<'_>) -> Next {
     let run = at.run;
     if run.ended().is_some() {
-        return Next::Over;
+        return Next::Ended;
     }
     if let Some((call, phase)) = run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {
         return Next::Write(vec![Entry::AttemptLost { call, phase }]);
@@ -166,16 +166,16 @@ fn next_with_key(at: &Situation<'_>) -> Next {
         return next;
     }
     if run.open_review().is_some() {
-        return Next::Rest { until: None };
+        return Next::Suspend { until: None };
     }
     if let Some(next) = deadline::shorten(at).or_else(|| pauses::next(at)) {
         return next;
     }
     match &run.phase {
         RunPhase::Forward => forward::next(at),
-        RunPhase::Unwinding(_) if run.is_attempting() => Next::Rest { until: None },
+        RunPhase::Unwinding(_) if run.is_attempting() => Next::Suspend { until: None },
         RunPhase::Unwinding(cause) => unwind::next(at, cause),
-        RunPhase::Ended(_) => Next::Over,
+        RunPhase::Ended(_) => Next::Ended,
     }
 }
 
@@ -190,7 +190,7 @@ fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -
 
 /// An attempt that is to be performed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Perform {
+pub struct AttemptStart {
     /// The call that is attempted.
     pub call: CallNumber,
     /// Whether the step, its check or its undo is attempted.
@@ -201,13 +201,13 @@ pub struct Perform {
 
 /// The attempt that an entry makes due for whoever wrote it, once it and everything before it is durable. To anybody else
 /// who finds that entry at the end of a journal it says that the attempt may have been made.
-pub fn to_perform(entry: &Entry) -> Option<Perform> {
+pub fn to_perform(entry: &Entry) -> Option<AttemptStart> {
     match entry {
         Entry::StepIntended { call, child: None, .. } => {
-            Some(Perform { call: *call, phase: Phase::Forward, attempt: 1 })
+            Some(AttemptStart { call: *call, phase: Phase::Forward, attempt: 1 })
         }
         Entry::AttemptStarted { call, phase, attempt, .. } => {
-            Some(Perform { call: *call, phase: *phase, attempt: *attempt })
+            Some(AttemptStart { call: *call, phase: *phase, attempt: *attempt })
         }
         _ => None,
     }
@@ -220,7 +220,7 @@ impl Situation<'_> {
     }
 
     /// Whether something waits until no attempt is under way: a cancel that would be heeded, a person's answer, or a directive.
-    fn command_waits(&self) -> bool {
+    fn has_pending_command(&self) -> bool {
         self.inbox.iter().any(|item| match item.command {
             Command::Cancel { .. } => !self.run.past_pivot(),
             Command::Decide { .. } => !answers::is_left_to_its_wait(self, item),
@@ -234,7 +234,7 @@ impl Situation<'_> {
     }
 
     /// Whether forward work must not go on: a cancel was accepted or the deadline passed, and no pivot stands in the way.
-    fn stop_wanted(&self) -> Option<Cause> {
+    fn stop_cause(&self) -> Option<Cause> {
         if self.run.past_pivot() {
             return None;
         }
@@ -261,22 +261,23 @@ impl Situation<'_> {
             Some(instant) if instant > self.now => {
                 let deadline =
                     self.run.deadline.filter(|_| self.run.phase == RunPhase::Forward && !self.run.past_pivot());
-                Next::Rest { until: Some(deadline.map_or(instant, |deadline| deadline.min(instant))) }
+                Next::Suspend { until: Some(deadline.map_or(instant, |deadline| deadline.min(instant))) }
             }
             _ => go_on(),
         }
     }
 
     /// Of the effects that can be undone only for a time, the one whose time ends next.
-    fn next_to_stay(&self) -> Option<(Timestamp, &str)> {
+    fn next_undo_expiry(&self) -> Option<(Timestamp, &str)> {
         let steps = self.run.unsettled_steps().filter(|_| !self.run.past_pivot());
-        let times = steps
-            .filter_map(|(_, step)| Some((undo::over(step, self.definition.step(&step.step)?)?, step.step.as_str())));
+        let times = steps.filter_map(|(_, step)| {
+            Some((undo::undo_expiry(step, self.definition.step(&step.step)?)?, step.step.as_str()))
+        });
         times.filter(|(over, _)| *over > self.now).min()
     }
 
     fn review(&self, call: Option<CallNumber>, reason: Reason, mut last: FailureReport) -> Next {
-        if let Some((over, step)) = self.next_to_stay() {
+        if let Some((over, step)) = self.next_undo_expiry() {
             last.message = cut(&format!("{} (decide before {over}: `{step}` can be undone until then)", last.message));
         }
         let step = call.and_then(|call| self.run.step(call));
@@ -295,7 +296,7 @@ impl Situation<'_> {
             owner: owner.to_owned(),
             last,
             first,
-            actions: actions::actions_now(reason, self.run, call, contract, forgotten),
+            actions: actions::available_actions(reason, self.run, call, contract, forgotten),
         }])
     }
 }

@@ -20,14 +20,14 @@ pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
     let deadline = deadline_of(run);
     if run.phase == RunPhase::Forward {
         let only_ends = run.held.is_some() && run.released;
-        return (!only_ends && at.stop_wanted().is_none()).then_some(Next::Rest { until: deadline });
+        return (!only_ends && at.stop_cause().is_none()).then_some(Next::Suspend { until: deadline });
     }
     // An operator may still pause an unwind that the deadline has caused.
     let limited = run.active_pauses().filter(|pause| deadline.is_some_and(|deadline| pause.since < deadline));
     let ends: Vec<Entry> = limited.map(|pause| ended(None, pause.cause, DEADLINE)).collect();
     Some(match deadline.filter(|_| !ends.is_empty()) {
         Some(deadline) if deadline <= at.now => Next::Write(ends),
-        until => Next::Rest { until },
+        until => Next::Suspend { until },
     })
 }
 
@@ -107,6 +107,6 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
     let is_told = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
     let children = run.live_children().filter(is_told).map(|(_, child)| child).filter(|child| Some(*child) != from);
-    let children = children.map(|child| ChildEffect::TellChild(child, command.clone()));
-    children.chain(parent.map(|parent| ChildEffect::TellParent(parent, command.clone()))).collect()
+    let children = children.map(|child| ChildEffect::SendToChild(child, command.clone()));
+    children.chain(parent.map(|parent| ChildEffect::SendToParent(parent, command.clone()))).collect()
 }

@@ -65,13 +65,13 @@ pub(super) fn wait(at: &Situation<'_>, mut blocked: Vec<LimitedCall>, until: Opt
         let new = asked.iter().filter(|request| requests::is_new(at, request));
         blocked.extend(new.filter_map(|request| at.permits.missing_for(request)));
     }
-    if blocked.is_empty() { Next::Rest { until } } else { self::blocked(at, Blocker::Limits(blocked), until) }
+    if blocked.is_empty() { Next::Suspend { until } } else { self::blocked(at, Blocker::Limits(blocked), until) }
 }
 
 /// Waits for a permit or the key, at most until `until` or the run's deadline.
 pub(super) fn blocked(at: &Situation<'_>, on: Blocker, until: Option<Timestamp>) -> Next {
-    let until = match at.not_before(Some(until.unwrap_or(Timestamp::LATEST)), || Next::Rest { until }) {
-        Next::Rest { until } => until.filter(|until| *until < Timestamp::LATEST),
+    let until = match at.not_before(Some(until.unwrap_or(Timestamp::LATEST)), || Next::Suspend { until }) {
+        Next::Suspend { until } => until.filter(|until| *until < Timestamp::LATEST),
         _ => until,
     };
     Next::Blocked { on, until }

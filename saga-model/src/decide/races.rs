@@ -12,7 +12,7 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),
-        BodyState::Asks(asked) => requests::answered(at.run, asked).or_else(|| {
+        BodyState::Asks(asked) => requests::recorded_answer(at.run, asked).or_else(|| {
             let is_decided = |request: &Request| {
                 matches!(request.kind, RequestKind::Withdraw { .. }) && requests::is_new(at, request)
             };
@@ -34,13 +34,13 @@ pub(super) fn while_attempts_end(at: &Situation<'_>) -> Next {
         Next::Write(entries) => entries.iter().all(|entry| matches!(entry, Entry::BranchesLost { .. })),
         _ => true,
     };
-    if !at.definition.has_races() || at.run.is_going_back() {
-        return Next::Rest { until: None };
+    if !at.definition.has_races() || at.run.is_rewinding() {
+        return Next::Suspend { until: None };
     }
     match before_steps(at) {
         Some(next) if is_allowed(&next) => next,
-        Some(_) => Next::Rest { until: None },
-        None => first_wait_to_end(at).unwrap_or_else(|| Next::Rest {
+        Some(_) => Next::Suspend { until: None },
+        None => first_wait_to_end(at).unwrap_or_else(|| Next::Suspend {
             until: at.run.open_waits().filter_map(|(_, wait)| wait.until).filter(|until| *until > at.now).min(),
         }),
     }

@@ -8,7 +8,7 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
 /// The next answer that the journal has. Answers are given in the order in which they came about: that is what makes a replay ask in the same order.
-pub fn answered(run: &Run, requests: &[Request]) -> Option<Next> {
+pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
     let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
     let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
     let settled = known.filter_map(|(request, known)| Some((known.settled()?, request, known)));
@@ -16,7 +16,7 @@ pub fn answered(run: &Run, requests: &[Request]) -> Option<Next> {
 }
 
 /// Checks a request whose call the journal has, and has not settled.
-pub fn fits_open(request: &Request, known: &CallState) -> Result<(), String> {
+pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), String> {
     let mut known = known.clone();
     match &mut known {
         CallState::Step(step) => {

@@ -34,7 +34,7 @@ impl UndoRules {
     }
 
     fn undo(&self, run: &Run, from: CallNumber) -> Result<Run, &'static str> {
-        run.undo_on_a_copy(from, |step| self.compensable.contains(step))
+        run.simulate_undo(from, |step| self.compensable.contains(step))
     }
 }
 

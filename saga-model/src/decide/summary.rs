@@ -104,7 +104,7 @@ impl RunSummary {
             state: if cause.is_some() { State::Unwinding } else { State::Running },
             step: at_step.map(|(_, step)| step.step.clone()),
             why: None,
-            error: cause.map(words),
+            error: cause.map(describe_cause),
             past_pivot: run.past_pivot() || run.waits_for_parent().is_some(),
             until: None,
         };
@@ -160,7 +160,7 @@ impl RunSummary {
 
     fn end(&mut self, run: &Run, end: &End) {
         self.step = None;
-        let words = run.cause.as_deref().map(words);
+        let words = run.cause.as_deref().map(describe_cause);
         (self.state, self.error) = match end {
             End::Completed { .. } => (State::Completed, None),
             End::Refused { .. } => (State::Refused, words),
@@ -214,7 +214,7 @@ fn recalled(run: &Run) -> Option<ChildState> {
     run.unsettled_steps().rev().filter_map(|(_, step)| step.child).find(|child| child.recalled && !child.gone)
 }
 
-pub(super) fn words(cause: &Cause) -> String {
+pub(super) fn describe_cause(cause: &Cause) -> String {
     match cause {
         Cause::Refused { message, .. } => message.clone(),
         Cause::Cancelled { by, reason } => format!("cancelled by {by}: {reason}"),

@@ -1,6 +1,6 @@
 //! The undo of one effect.
 
-use super::failures::{crash_loop, last, too_late};
+use super::failures::{crash_loop, last_failure, too_late};
 use super::{CRASH_LIMIT, Next, Situation, start};
 use crate::contract::{Class, Needs, Reversibility, StepContract};
 use crate::journal::{Phase, Reason, RetryCause, StepState};
@@ -15,11 +15,11 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
         _ => false,
     };
     if !possible {
-        let report = answer.unwrap_or_else(|| last(step));
+        let report = answer.unwrap_or_else(|| last_failure(step));
         return at.review(Some(call), Reason::UnknownOutcome, report);
     }
     if step.undo.urge != RetryCause::Asked
-        && let Some(over) = over(step, contract).filter(|over| *over <= at.now)
+        && let Some(over) = undo_expiry(step, contract).filter(|over| *over <= at.now)
     {
         return at.review(Some(call), Reason::UndoFailed, too_late(step, over));
     }
@@ -40,6 +40,6 @@ pub(super) fn undo(at: &Situation<'_>, call: CallNumber, step: &StepState, contr
 }
 
 /// When the effect can be undone no more, if there is such a time. It is counted from when the step began: the effect came later.
-pub(super) fn over(step: &StepState, contract: &StepContract) -> Option<Timestamp> {
+pub(super) fn undo_expiry(step: &StepState, contract: &StepContract) -> Option<Timestamp> {
     contract.undone_within().map(|within| step.intended.plus(within))
 }

@@ -1,6 +1,6 @@
 //! Settling what is not known: checks with a settle window, and what remains where evidence runs out.
 
-use super::failures::{crash_loop, forgotten, last, told};
+use super::failures::{crash_loop, forgotten, last_failure, step_error};
 use super::undo::undo;
 use super::{CRASH_LIMIT, Next, Situation, blob_store, start};
 use crate::contract::{Class, KeyMemory, OnUnknown, StepContract};
@@ -11,7 +11,7 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     let asked_to_look = step.check.urge == RetryCause::Asked || step.check.started > 0 && step.check.failed > 0;
     if contract.unknown == OnUnknown::Review && !asked_to_look {
-        return at.review(Some(call), Reason::UnknownOutcome, last(step));
+        return at.review(Some(call), Reason::UnknownOutcome, last_failure(step));
     }
     let Some(verification) = contract.verification else {
         return give_up(at, call, step, contract);
@@ -62,10 +62,10 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
     // Neutralised, the body would be told `Err`; a step that must go on has no such end.
     let must_go_on = at.run.goes_forward(call) && contract.retriable;
     if contract.may_be_left_unknown() && !must_go_on {
-        return Next::Write(vec![Entry::StepFailed { call, error: told(step) }]);
+        return Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }]);
     }
     if is_forgotten(at, step, contract) {
-        return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last(step)));
+        return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last_failure(step)));
     }
     if contract.undo_is_safe_when_absent() && !must_go_on {
         // While the effect may still land, there is no undo that could come after it.
@@ -75,7 +75,7 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
         at.review(
             Some(call),
             Reason::UnknownOutcome,
-            step.check.last.as_deref().map_or_else(|| last(step), |(report, _)| report.clone()),
+            step.check.last.as_deref().map_or_else(|| last_failure(step), |(report, _)| report.clone()),
         )
     }
 }
@@ -83,8 +83,8 @@ fn give_up(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &St
 /// The step is known not to be applied and will not be tried again.
 pub(super) fn exhausted(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     if contract.retriable && at.run.phase == RunPhase::Forward {
-        at.review(Some(call), Reason::ForwardExhausted, last(step))
+        at.review(Some(call), Reason::ForwardExhausted, last_failure(step))
     } else {
-        Next::Write(vec![Entry::StepFailed { call, error: told(step) }])
+        Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }])
     }
 }

@@ -1,6 +1,6 @@
 //! The unwind: effects are undone in reverse order of the journal, one at a time. Nothing goes forward here.
 
-use super::failures::told;
+use super::failures::step_error;
 use super::undo::undo;
 use super::unknown_outcome::resolve_doubt;
 use super::{Next, Situation, end_of};
@@ -30,7 +30,7 @@ pub(super) fn one(at: &Situation<'_>, call: CallNumber, step: &StepState, contra
     match &step.status {
         StepStatus::Failed { .. } => None,
         StepStatus::Open if step.undone.is_some() || step.doubt.is_none() || contract.is_read_only() => {
-            Some(Next::Write(vec![Entry::StepFailed { call, error: told(step) }]))
+            Some(Next::Write(vec![Entry::StepFailed { call, error: step_error(step) }]))
         }
         StepStatus::Open if step.neutralise => Some(undo(at, call, step, contract)),
         StepStatus::Open => Some(resolve_doubt(at, call, step, contract)),

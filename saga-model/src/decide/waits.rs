@@ -23,7 +23,7 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     let deadline = at.run.deadline.filter(|_| !at.run.past_pivot());
     match wait.until {
         Some(until) => at.not_before(Some(until), || Next::Write(vec![Entry::WaitElapsed { call }])),
-        None => Next::Rest { until: deadline },
+        None => Next::Suspend { until: deadline },
     }
 }
 
@@ -51,7 +51,7 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
                     std::iter::once(first).chain(signals).find(|(_, payload)| fits(payload))?
                 }
                 // It is on its way there.
-                _ => return Some(Next::Rest { until: None }),
+                _ => return Some(Next::Suspend { until: None }),
             }
         }
         _ => first,

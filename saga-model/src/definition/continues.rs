@@ -6,7 +6,7 @@
 use super::check::is_loop;
 use super::const_str::{Text, same_text, starts_with};
 use super::markers::{AGAIN, BLOCK, SINCE};
-use super::node_set::{Follow, States, nodes_where};
+use super::node_set::{Follow, NodeSet, nodes_where};
 use super::{Definition, LONGEST_BODY, NodeKind, Returned};
 
 /// So many pairs of places are followed.
@@ -92,11 +92,11 @@ impl Definition {
         let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
         let (theirs_with_items, alike) = (Traces::of(old, false), self.alike(old, ours.calls, theirs.calls));
         // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that place.
-        let mut pairs = [(0, States::one(0), NONE); MOST];
+        let mut pairs = [(0, NodeSet::one(0), NONE); MOST];
         let mut latest = [NONE; LONGEST_BODY];
         // The arms of a `match` in a loop all lead to the same places.
-        let mut compared = [(States::NONE, States::NONE); 2];
-        let mut followed = [(States::NONE, States::NONE); 2];
+        let mut compared = [(NodeSet::NONE, NodeSet::NONE); 2];
+        let mut followed = [(NodeSet::NONE, NodeSet::NONE); 2];
         let (mut known, mut done, mut appends) = (1, 0, false);
         while done < known {
             let (from, places, _) = pairs[done];
@@ -122,7 +122,7 @@ impl Definition {
                 }
                 // Where both versions have a loop, a replay has to tell whether both skip it for the same values.
                 let traces = if next.meets(ours.loops) { &theirs_with_items } else { &theirs };
-                let mut targets = traces.after(old, States::one(from), way);
+                let mut targets = traces.after(old, NodeSet::one(from), way);
                 if targets.meets(theirs.ends) && !next.meets(ours.ends) {
                     appends |= self.leads_to_work(next.and(ours.calls));
                 }
@@ -155,21 +155,21 @@ impl Definition {
     }
 
     /// Whether an effect or a wait for a signal is among these places, or after them.
-    const fn leads_to_work(&self, places: States) -> bool {
+    const fn leads_to_work(&self, places: NodeSet) -> bool {
         let effects = nodes_where!(self, kind if kind.has_an_undo() || kind.is_detached() || kind.family().has_pivot);
-        self.reach(places, States::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
+        self.reach(places, NodeSet::NONE, Follow::Done).meets(effects.or(nodes_where!(self, NodeKind::Signal { .. })))
     }
 
     /// For each of `theirs`, those of `ours` that a journal cannot tell from it.
-    const fn alike(&self, old: &Definition, mut ours: States, mut theirs: States) -> [States; LONGEST_BODY] {
+    const fn alike(&self, old: &Definition, mut ours: NodeSet, mut theirs: NodeSet) -> [NodeSet; LONGEST_BODY] {
         const SLOTS: usize = 2 * LONGEST_BODY;
-        let mut table = [(0, States::NONE); SLOTS];
+        let mut table = [(0, NodeSet::NONE); SLOTS];
         while let Some(place) = ours.pop() {
             let hash = self.trace_of(place);
             let slot = slot_of(&table, hash);
             table[slot] = (hash, table[slot].1.with(place));
         }
-        let mut alike = [States::NONE; LONGEST_BODY];
+        let mut alike = [NodeSet::NONE; LONGEST_BODY];
         while let Some(place) = theirs.pop() {
             alike[place] = table[slot_of(&table, old.trace_of(place))].1;
         }
@@ -189,7 +189,7 @@ impl Definition {
     }
 }
 
-const fn slot_of(table: &[(u64, States)], hash: u64) -> usize {
+const fn slot_of(table: &[(u64, NodeSet)], hash: u64) -> usize {
     let mut slot = (hash >> 16) as usize % table.len();
     while table[slot].0 != hash && !table[slot].1.is_empty() {
         slot = (slot + 1) % table.len();
@@ -199,36 +199,36 @@ const fn slot_of(table: &[(u64, States)], hash: u64) -> usize {
 
 /// The places of a machine that leave a trace in a journal, and which of them come next from each node.
 struct Traces {
-    calls: States,
+    calls: NodeSet,
     /// The heads of `for` and `while` loops.
-    loops: States,
+    loops: NodeSet,
     /// Where the body returns `Ok`, or its turn ends.
-    ends: States,
+    ends: NodeSet,
     /// The calls and ends that come first from each node on, and the heads of the loops on the way there.
-    next: [States; LONGEST_BODY],
+    next: [NodeSet; LONGEST_BODY],
     /// The same for a transition that enters a loop.
-    entering: [States; LONGEST_BODY],
+    entering: [NodeSet; LONGEST_BODY],
 }
 
 impl Traces {
     /// Unless `may_skip_loops`, a loop that is entered has at least one iteration.
     const fn of(definition: &Definition, may_skip_loops: bool) -> Traces {
-        let none = [States::NONE; LONGEST_BODY];
+        let none = [NodeSet::NONE; LONGEST_BODY];
         let mut traces =
-            Traces { calls: States::NONE, loops: States::NONE, ends: States::NONE, next: none, entering: none };
+            Traces { calls: NodeSet::NONE, loops: NodeSet::NONE, ends: NodeSet::NONE, next: none, entering: none };
         let (mut silent, mut silent_count, mut node) = ([0; LONGEST_BODY], 0, definition.nodes.len());
         while node > 0 {
             node -= 1;
             let is_silent = match &definition.nodes[node].kind {
                 NodeKind::Return(Returned::Err) => continue,
                 kind if matches!(kind, NodeKind::Return(_)) || kind.is_mark(AGAIN) => {
-                    (traces.ends, traces.next[node]) = (traces.ends.with(node), States::one(node));
+                    (traces.ends, traces.next[node]) = (traces.ends.with(node), NodeSet::one(node));
                     traces.entering[node] = traces.next[node];
                     continue;
                 }
                 kind @ NodeKind::Value(_) => kind.is_mark(SINCE) || kind.is_mark(BLOCK),
                 NodeKind::Branch(label) if is_loop(label) && !starts_with(label, "loop") => {
-                    (traces.loops, traces.next[node]) = (traces.loops.with(node), States::one(node));
+                    (traces.loops, traces.next[node]) = (traces.loops.with(node), NodeSet::one(node));
                     true
                 }
                 kind => matches!(kind, NodeKind::Branch(_)),
@@ -236,7 +236,7 @@ impl Traces {
             if is_silent {
                 (silent[silent_count], silent_count) = (node, silent_count + 1);
             } else {
-                (traces.calls, traces.next[node]) = (traces.calls.with(node), States::one(node));
+                (traces.calls, traces.next[node]) = (traces.calls.with(node), NodeSet::one(node));
             }
             traces.entering[node] = traces.next[node];
         }
@@ -266,16 +266,16 @@ impl Traces {
         traces
     }
 
-    const fn along(&self, from: usize, to: usize) -> States {
+    const fn along(&self, from: usize, to: usize) -> NodeSet {
         if from < to { self.entering[to] } else { self.next[to] }
     }
 
-    const fn after(&self, definition: &Definition, mut places: States, way: Way) -> States {
-        let mut next = States::NONE;
+    const fn after(&self, definition: &Definition, mut places: NodeSet, way: Way) -> NodeSet {
+        let mut next = NodeSet::NONE;
         while let Some(place) = places.pop() {
             let (edges, is_call) = (definition.next(place), definition.nodes[place].kind.contract().is_some());
             let mut successors = match way {
-                Way::Branch(number) => States::one(edges[number].to as usize),
+                Way::Branch(number) => NodeSet::one(edges[number].to as usize),
                 Way::Outcome(follow) if is_call => definition.successors(place, follow),
                 Way::Outcome(_) => {
                     definition.successors(place, Follow::Done).or(definition.successors(place, Follow::Refused))

@@ -6,50 +6,50 @@ use super::{Definition, NodeKind, On};
 pub const LONGEST_BODY: usize = 256;
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct States(u128, u128);
+pub(super) struct NodeSet(u128, u128);
 
-impl States {
-    pub(super) const NONE: States = States(0, 0);
-    pub(super) const ALL: States = States(u128::MAX, u128::MAX);
+impl NodeSet {
+    pub(super) const NONE: NodeSet = NodeSet(0, 0);
+    pub(super) const ALL: NodeSet = NodeSet(u128::MAX, u128::MAX);
 
-    pub(super) const fn one(node: usize) -> States {
-        if node < 128 { States(1 << node, 0) } else { States(0, 1 << (node - 128)) }
+    pub(super) const fn one(node: usize) -> NodeSet {
+        if node < 128 { NodeSet(1 << node, 0) } else { NodeSet(0, 1 << (node - 128)) }
     }
 
     /// The nodes from `first` to `last`, both included.
-    pub(super) const fn range(first: usize, last: usize) -> States {
-        States::below(last + 1).without(States::below(first))
+    pub(super) const fn range(first: usize, last: usize) -> NodeSet {
+        NodeSet::below(last + 1).without(NodeSet::below(first))
     }
 
-    const fn below(node: usize) -> States {
+    const fn below(node: usize) -> NodeSet {
         match node {
-            ..128 => States((1 << node) - 1, 0),
-            128..256 => States(u128::MAX, (1 << (node - 128)) - 1),
-            _ => States::ALL,
+            ..128 => NodeSet((1 << node) - 1, 0),
+            128..256 => NodeSet(u128::MAX, (1 << (node - 128)) - 1),
+            _ => NodeSet::ALL,
         }
     }
 
-    pub(super) const fn with(self, node: usize) -> States {
-        if node < 128 { States(self.0 | 1 << node, self.1) } else { States(self.0, self.1 | 1 << (node - 128)) }
+    pub(super) const fn with(self, node: usize) -> NodeSet {
+        if node < 128 { NodeSet(self.0 | 1 << node, self.1) } else { NodeSet(self.0, self.1 | 1 << (node - 128)) }
     }
 
-    pub(super) const fn or(self, other: States) -> States {
-        States(self.0 | other.0, self.1 | other.1)
+    pub(super) const fn or(self, other: NodeSet) -> NodeSet {
+        NodeSet(self.0 | other.0, self.1 | other.1)
     }
 
-    pub(super) const fn and(self, other: States) -> States {
-        States(self.0 & other.0, self.1 & other.1)
+    pub(super) const fn and(self, other: NodeSet) -> NodeSet {
+        NodeSet(self.0 & other.0, self.1 & other.1)
     }
 
-    pub(super) const fn without(self, other: States) -> States {
-        States(self.0 & !other.0, self.1 & !other.1)
+    pub(super) const fn without(self, other: NodeSet) -> NodeSet {
+        NodeSet(self.0 & !other.0, self.1 & !other.1)
     }
 
     pub(super) const fn has(self, node: usize) -> bool {
         (if node < 128 { self.0 >> node } else { self.1 >> (node - 128) }) & 1 == 1
     }
 
-    pub(super) const fn is(self, other: States) -> bool {
+    pub(super) const fn is(self, other: NodeSet) -> bool {
         self.0 == other.0 && self.1 == other.1
     }
 
@@ -57,11 +57,11 @@ impl States {
         self.0 | self.1 == 0
     }
 
-    pub(super) const fn meets(self, other: States) -> bool {
+    pub(super) const fn meets(self, other: NodeSet) -> bool {
         self.0 & other.0 | self.1 & other.1 != 0
     }
 
-    pub(super) const fn covers(self, other: States) -> bool {
+    pub(super) const fn covers(self, other: NodeSet) -> bool {
         other.0 & !self.0 | other.1 & !self.1 == 0
     }
 
@@ -108,9 +108,9 @@ impl NodeKind {
 }
 
 impl Definition {
-    pub(super) const fn successors(&self, node: usize, follow: Follow) -> States {
+    pub(super) const fn successors(&self, node: usize, follow: Follow) -> NodeSet {
         let node = &self.nodes[node];
-        let (mut edge, mut next) = (node.first as usize, States::NONE);
+        let (mut edge, mut next) = (node.first as usize, NodeSet::NONE);
         while edge < (node.first + node.edges) as usize {
             let is_followed = match (follow, self.edges[edge].on) {
                 (Follow::Done, On::Refused) | (Follow::Refused, On::Done) => false,
@@ -126,7 +126,7 @@ impl Definition {
     }
 
     /// `from`, and all nodes that it leads to. The search does not go on from the nodes of `stop`.
-    pub(super) const fn reach(&self, from: States, stop: States, follow: Follow) -> States {
+    pub(super) const fn reach(&self, from: NodeSet, stop: NodeSet, follow: Follow) -> NodeSet {
         let (mut reached, mut open) = (from, from.without(stop));
         while let Some(node) = open.pop() {
             let new = self.successors(node, follow).without(reached);
@@ -136,7 +136,7 @@ impl Definition {
     }
 
     /// `to`, and all nodes of `within` that lead there without leaving `within`.
-    pub(super) const fn leading_to(&self, to: States, within: States, follow: Follow) -> States {
+    pub(super) const fn leading_to(&self, to: NodeSet, within: NodeSet, follow: Follow) -> NodeSet {
         let (mut leading, mut has_grown) = (to, true);
         while has_grown {
             has_grown = false;
@@ -152,19 +152,19 @@ impl Definition {
     }
 
     /// The nodes that follow one of these.
-    pub(super) const fn after(&self, mut nodes: States, follow: Follow) -> States {
-        let mut next = States::NONE;
+    pub(super) const fn after(&self, mut nodes: NodeSet, follow: Follow) -> NodeSet {
+        let mut next = NodeSet::NONE;
         while let Some(node) = nodes.pop() {
             next = next.or(self.successors(node, follow));
         }
-        self.reach(next, States::NONE, Follow::Possible)
+        self.reach(next, NodeSet::NONE, Follow::Possible)
     }
 }
 
 /// The nodes of a definition whose kind matches a pattern.
 macro_rules! nodes_where {
     ($definition:expr, $kind:pat $(if $guard:expr)?) => {{
-        let (mut found, mut node, count) = ($crate::definition::node_set::States::NONE, 0, $definition.nodes.len());
+        let (mut found, mut node, count) = ($crate::definition::node_set::NodeSet::NONE, 0, $definition.nodes.len());
         while node < count {
             if matches!(&$definition.nodes[node].kind, $kind $(if $guard)?) {
                 found = found.with(node);
@@ -183,7 +183,7 @@ mod tests {
     #[test]
     fn a_range_has_its_ends_in_both_halves() {
         for (first, last) in [(0, 0), (0, 255), (127, 128), (128, 128), (5, 127), (200, 255)] {
-            let mut range = States::range(first, last);
+            let mut range = NodeSet::range(first, last);
             let nodes: Vec<usize> = std::iter::from_fn(|| range.pop()).collect();
             assert_eq!(nodes, (first..=last).collect::<Vec<_>>());
         }

@@ -39,7 +39,7 @@ pub enum Note {
 /// The nodes that have a note of one kind.
 macro_rules! noted {
     ($notes:expr, $kind:path) => {{
-        let (mut found, mut notes) = ($crate::definition::node_set::States::NONE, $notes);
+        let (mut found, mut notes) = ($crate::definition::node_set::NodeSet::NONE, $notes);
         while let [note, others @ ..] = notes {
             if let $kind(node) = note {
                 found = found.with(*node as usize);

@@ -2,7 +2,7 @@
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
-use super::node_set::{Follow, States, nodes_where};
+use super::node_set::{Follow, NodeSet, nodes_where};
 use super::notes::{Calls, Inputs, Note, noted};
 use super::{Definition, Edge, LONGEST_BODY, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
@@ -167,7 +167,7 @@ impl SplicedNotes {
         let mut spliced = SplicedNotes { notes: [Note::Incomplete; MOST_NOTES + LONGEST_BODY], count: 0, calls: 0 };
         let offsets = Offsets::of(written);
         // The calls whose evidence each part returns.
-        let (mut returned, mut index) = ([States::NONE; LONGEST_BODY], 0);
+        let (mut returned, mut index) = ([NodeSet::NONE; LONGEST_BODY], 0);
         let giving_up = noted!(own, Note::GivesUp);
         while let [notes, others @ ..] = of_parts {
             if written.part_at(index).is_some() {
@@ -183,7 +183,7 @@ impl SplicedNotes {
                     let first = offsets.first(from as usize);
                     let mut sources = match written.part_at(from as usize) {
                         Some(part) => exits(written, from as usize, part, to as usize),
-                        None => States::one(0),
+                        None => NodeSet::one(0),
                     };
                     while let Some(source) = sources.pop() {
                         let (from, to) = ((first + source) as u16, offsets.0[to as usize]);
@@ -228,8 +228,8 @@ impl SplicedNotes {
 
     /// Adds the notes of a part that begins at node `first`. Returns the calls whose evidence it returns.
     /// `is_tail` says that its result is that of its caller.
-    const fn add_of_part(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> States {
-        let mut returned = States::NONE;
+    const fn add_of_part(&mut self, mut notes: &[Note], first: u16, is_tail: bool) -> NodeSet {
+        let mut returned = NodeSet::NONE;
         while let [note, others @ ..] = notes {
             match *note {
                 Note::Settles { from, to, calls, all } => {
@@ -285,7 +285,7 @@ impl SplicedNotes {
 }
 
 /// The nodes of a part from which it goes on at the written node `to`.
-const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) -> States {
+const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) -> NodeSet {
     match (written.successors(call, Follow::Done).has(to), written.successors(call, Follow::Refused).has(to)) {
         (true, false) => nodes_where!(part, NodeKind::Return(Returned::Ok | Returned::Either)),
         (false, true) => nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)),
@@ -293,11 +293,11 @@ const fn exits(written: &Definition, call: usize, part: &Definition, to: usize) 
     }
 }
 
-const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[States; LONGEST_BODY], call: usize) -> States {
+const fn calls_at(written: &Definition, offsets: &Offsets, returned: &[NodeSet; LONGEST_BODY], call: usize) -> NodeSet {
     match written.part_at(call) {
         Some(_) => returned[call],
         // A machine that is too long is reported by `Spliced`.
-        None if offsets.first(call) >= LONGEST_BODY => States::NONE,
-        None => States::one(offsets.first(call)),
+        None if offsets.first(call) >= LONGEST_BODY => NodeSet::NONE,
+        None => NodeSet::one(offsets.first(call)),
     }
 }

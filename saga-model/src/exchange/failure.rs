@@ -89,13 +89,13 @@ impl FailureReport {
 }
 
 /// Calls code of the user's that must not end more than itself.
-pub fn unpanicked<T>(call: impl FnOnce() -> T) -> Option<T> {
+pub fn catch_panic<T>(call: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(call)).ok()
 }
 
 /// The words of an error, also where its `Display` panics.
-pub fn shown<E: fmt::Display + ?Sized>(error: &E) -> String {
-    unpanicked(|| error.to_string()).unwrap_or_else(|| "an error whose `Display` panicked".to_owned())
+pub fn display_safely<E: fmt::Display + ?Sized>(error: &E) -> String {
+    catch_panic(|| error.to_string()).unwrap_or_else(|| "an error whose `Display` panicked".to_owned())
 }
 
 /// The most sources of an error that are read: one may name itself as its source.
@@ -103,11 +103,11 @@ const MOST_SOURCES: usize = 64;
 
 /// The error and its sources, joined with `: `, at most [`LONGEST_TEXT`] bytes; a chain without end is not followed for ever.
 fn with_sources(error: &dyn std::error::Error) -> String {
-    let mut text = cut(&shown(error));
+    let mut text = cut(&display_safely(error));
     let mut source = error.source();
     for _ in 0..MOST_SOURCES {
         let Some(inner) = source else { break };
-        let words = shown(inner);
+        let words = display_safely(inner);
         // `#[error(transparent)]` repeats its source's words.
         if !text.ends_with(words.as_str()) {
             if text.len() >= LONGEST_TEXT {

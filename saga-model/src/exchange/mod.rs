@@ -8,9 +8,9 @@ mod failure;
 mod inputs;
 
 pub use failure::BLOB_STORE_FAILED;
+pub use failure::catch_panic;
 pub use failure::cut;
-pub use failure::shown;
-pub use failure::unpanicked;
+pub use failure::display_safely;
 pub use failure::{Failure, FailureReport, Found, StepError, StepErrorRecord, Unanswered};
 pub use inputs::WrittenInputs;
 pub use inputs::{DecodeError, EncodeError};
@@ -188,7 +188,7 @@ pub enum BodyFault {
 
 /// The version under which a run began, and the numbers of the calls that it has taken back.
 #[derive(Debug)]
-pub struct Past {
+pub struct RunHistory {
     /// The version of the saga that started the run.
     pub version: u32,
     /// The ranges of call numbers that rewinds took back.
@@ -209,7 +209,7 @@ impl State {
 struct State {
     next: u32,
     /// What a replay has to know of the run's past, where there is anything.
-    past: Option<Box<Past>>,
+    past: Option<Box<RunHistory>>,
     asked: Vec<Request>,
     answers: BTreeMap<CallNumber, Answer>,
     fault: Option<Box<BodyFault>>,
@@ -316,7 +316,7 @@ impl Exchange {
     }
 
     /// Before the body asks for anything.
-    pub fn recall(&self, past: Past) {
+    pub fn set_history(&self, past: RunHistory) {
         self.with(|state| {
             state.past = Some(Box::new(past));
             state.pass_withdrawn();

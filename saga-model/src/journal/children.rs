@@ -92,7 +92,7 @@ impl Run {
                 step.child = Some(over);
                 if open {
                     step.forward.last = Some(Box::new((report.clone(), None)));
-                    step.doubt_since(at, report);
+                    step.start_doubt(at, report);
                 } else {
                     step.undo.last = Some(Box::new((report, None)));
                 }

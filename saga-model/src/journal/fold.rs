@@ -73,7 +73,7 @@ impl Run {
         };
         if let Some(call) = about {
             self.reindex(call);
-            self.undos_end();
+            self.settle_finished_undos();
         }
         if let Some(worker) = entry.worker() {
             self.worker = Some(worker.to_owned());
@@ -209,7 +209,7 @@ impl Run {
                 attempts.last = Some(Box::new((report.clone(), None)));
                 attempts.urge = RetryCause::Repeat;
                 if *phase == Phase::Forward {
-                    step.doubt_since(at, report);
+                    step.start_doubt(at, report);
                 }
                 Ok(())
             }
@@ -225,7 +225,7 @@ impl Run {
                 );
                 attempts.last = Some(Box::new((report.clone(), None)));
                 if *phase == Phase::Forward {
-                    step.doubt_since(at, report);
+                    step.start_doubt(at, report);
                 }
                 Ok(())
             }
@@ -299,7 +299,7 @@ impl Run {
             Entry::EffectReported { call, item, applied, .. } => {
                 self.take_report(*call, *applied).map(|()| self.inbox_taken.push(*item))
             }
-            Entry::WentBack { call, to, item, .. } => self.go_back(*call, *to).map(|()| self.inbox_taken.push(*item)),
+            Entry::WentBack { call, to, item, .. } => self.rewind(*call, *to).map(|()| self.inbox_taken.push(*item)),
             Entry::FailureIdentified { call, at, evidence } => {
                 self.rare().reported_failures.push((*call, *at, evidence.clone()));
                 Ok(())
@@ -478,7 +478,7 @@ impl Run {
         (attempts.running, attempts.lost, attempts.again) = (false, 0, again);
         attempts.last = Some(Box::new((report.clone(), error.clone())));
         if phase == Phase::Forward && report.class == Class::Unknown {
-            step.doubt_since(at, report.clone());
+            step.start_doubt(at, report.clone());
         }
         Ok(())
     }
@@ -524,7 +524,7 @@ impl StepState {
     }
 
     /// A new doubt begins a new search: what was looked up before proves nothing about it.
-    pub(super) fn doubt_since(&mut self, at: Timestamp, report: FailureReport) {
+    pub(super) fn start_doubt(&mut self, at: Timestamp, report: FailureReport) {
         if self.transactional {
             return;
         }

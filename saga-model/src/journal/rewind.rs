@@ -1,7 +1,7 @@
 //! Folds a rewind, and tries one out on a copy of the run.
 //!
 //! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
-//! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::undo_on_a_copy`].
+//! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::simulate_undo`].
 
 use super::entry_fields::By;
 use super::state::{CallState, Run, RunPhase, ValueKind};
@@ -24,7 +24,7 @@ impl Run {
 
     /// Whether a rewind is still undoing steps.
     #[doc(hidden)]
-    pub fn is_going_back(&self) -> bool {
+    pub fn is_rewinding(&self) -> bool {
         self.withdrawn().last().is_some_and(|calls| self.index.undos.has(CallNumber(calls.end - 1)))
     }
 
@@ -64,11 +64,7 @@ impl Run {
 
     /// Returns the run as it would be after an undo of all calls from `from` on. It assumes that each effect that is
     /// possible exists, and that each undo succeeds.
-    pub(crate) fn undo_on_a_copy(
-        &self,
-        from: CallNumber,
-        has_undo: impl Fn(&str) -> bool,
-    ) -> Result<Run, &'static str> {
+    pub(crate) fn simulate_undo(&self, from: CallNumber, has_undo: impl Fn(&str) -> bool) -> Result<Run, &'static str> {
         let mut copy = self.clone();
         for (call, _) in self.open_steps().filter(|(call, step)| *call >= from && step.may_have_an_effect()) {
             copy.step_done(call, Payload::from_bytes(*b"null"), By::Reply)?;
@@ -86,7 +82,7 @@ impl Run {
         }
     }
 
-    pub(super) fn go_back(&mut self, call: CallNumber, to: CallNumber) -> Result<(), &'static str> {
+    pub(super) fn rewind(&mut self, call: CallNumber, to: CallNumber) -> Result<(), &'static str> {
         self.prevents_rewind(to).map_or(Ok(()), Err)?;
         self.is_next(call)?;
         self.withdraw(call, &(to.0..call.0).map(CallNumber).collect::<Vec<CallNumber>>())?;

@@ -78,7 +78,7 @@ impl Run {
     }
 
     /// Whoever asked for an undo that has nothing left to do has an answer.
-    pub(super) fn undos_end(&mut self) {
+    pub(super) fn settle_finished_undos(&mut self) {
         let open: Vec<CallNumber> = self.index.undos.iter().collect();
         for asked in open {
             if self.next_of_undo(asked).is_none()

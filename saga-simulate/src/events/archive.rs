@@ -20,7 +20,7 @@ pub(super) async fn perform(stage: &Stage, runs: &Runs) -> Result<(), ClientErro
     let named = ended(stage, runs).map(|run| run.id).collect();
     let removed = stage.person().remove(named, "simulated", "simulated").await?.unwrap_or_default();
     stage.record().archived.extend(runs.iter().filter(|run| removed.contains(&run.id)).cloned());
-    if let Some(blobs) = stage.seal.blobs() {
+    if let Some(blobs) = stage.encoding.blobs() {
         blobs.clean_unchecked(&*stage.store, Duration::ZERO).await?;
     }
     // The explored run, in its latest turn.

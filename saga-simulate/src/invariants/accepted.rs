@@ -56,7 +56,7 @@ pub(super) async fn check_inboxes(stage: &Stage, runs: &Runs) -> Option<String> 
         let may_wait = run.open_review().is_some() || run.row.state == State::Abandoned;
         // A message that arrived during the action is not part of it, and may never be awaited.
         let is_action = |stored| {
-            codec::item(stored, &stage.seal)
+            codec::decode_item(stored, &stage.encoding)
                 .is_ok_and(|item| item.signal().is_none() && !matches!(item.command, Command::ChildReported { .. }))
         };
         let unread = stage.store.inbox(id, item - 1, 1).await.ok()?;

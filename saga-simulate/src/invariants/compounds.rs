@@ -3,7 +3,7 @@
 
 use crate::runs::Runs;
 use crate::stage::Stage;
-use saga_model::decide::{BodyState, Next, answered};
+use saga_model::decide::{BodyState, Next, recorded_answer};
 use saga_model::journal::{End, Run};
 use saga_model::run::CallNumber;
 
@@ -14,7 +14,7 @@ pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
             let step = run.step(call).filter(|step| step.output().is_some())?;
             (step.undone.is_none() && step.consumed_by.is_none() && !run.has_lost(call)).then_some(step)
         };
-        let mut left = calls_of_failures(stage, run).into_iter().filter_map(|call| Some((call, is_there(call)?)));
+        let mut left = take_failed_calls(stage, run).into_iter().filter_map(|call| Some((call, is_there(call)?)));
         let (call, step) = left.find(|(_, step)| definition.step(&step.step).is_some_and(|step| step.is_compensable()))?;
         let mut later = run.steps().filter(|(other, _)| *other > call && is_there(*other).is_some());
         let again = later.find(|(_, other)| other.step == step.step && other.inputs.same_value(&step.inputs));
@@ -31,14 +31,14 @@ pub(crate) fn check(stage: &Stage, runs: &Runs) -> Option<String> {
 }
 
 /// The journal does not say where a part begins, so the body is replayed.
-fn calls_of_failures(stage: &Stage, run: &Run) -> Vec<CallNumber> {
+fn take_failed_calls(stage: &Stage, run: &Run) -> Vec<CallNumber> {
     let Some(build) = stage.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());
-    body.recall(run);
+    body.set_history(run);
     while let BodyState::Asks(requests) = body.poll()
-        && let Some(Next::Answer(call, answer)) = answered(run, &requests)
+        && let Some(Next::Answer(call, answer)) = recorded_answer(run, &requests)
     {
         body.answer(call, answer);
     }
-    body.calls_of_failures()
+    body.take_failed_calls()
 }

@@ -31,7 +31,7 @@ fn announces(preview: &RewindPreview, step: &str) -> bool {
 }
 
 pub(super) async fn check(stage: &Stage, runs: &Runs) -> Option<String> {
-    let has_rewound = |run: &&Stored| !run.withdrawn().is_empty() && !run.is_going_back() && run.cause.is_none();
+    let has_rewound = |run: &&Stored| !run.withdrawn().is_empty() && !run.is_rewinding() && run.cause.is_none();
     for run in runs.iter().filter(has_rewound).filter(|run| !stage.is_archived(run.id)) {
         for (owner, call) in runs.calls_below(run.id, &|call| run.is_rewound(call)) {
             let Some(contract) = stage.contract(owner, call).filter(|_| stage.has_effect(owner, call)) else {

@@ -9,12 +9,12 @@ use super::Client;
 use super::deduplication::Message;
 use super::error::ClientError;
 use super::handle::{FindRun, Handle, RunOutcome};
-use super::repeated_start::Wanted;
+use super::repeated_start::StartRequest;
 use super::start::{StartRun, UntypedStart};
 use super::untyped_handle::{CancelAnswer, Origin, UntypedHandle};
 use crate::authoring::{SagaType, SentTo, Signal};
 use crate::runtime::registry::definition_of;
-use crate::storage::new_run::Beginning;
+use crate::storage::new_run::PreparedRun;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::InboxPost;
 use std::fmt;
@@ -37,11 +37,11 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options } = self;
         let delay = options.delay;
-        let asked = UntypedStart::of(start).prepare(options, &client.seal, Timestamp(0)).map(
-            |Beginning { new, run, .. }| {
-                let (seal, wanted) = (client.seal.clone(), Wanted { inputs: run.inputs, delay });
+        let asked = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0)).map(
+            |PreparedRun { new, run, .. }| {
+                let (encoding, wanted) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
                 let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-                Asked::Start { new: Box::new(new), wanted, seal, then }
+                Asked::Start { new: Box::new(new), wanted, encoding, then }
             },
         );
         store.perform_inside(tx, Request(asked))
@@ -168,7 +168,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
 
     fn item(&self, post: InboxPost, message: Option<Message>) -> Box<Item> {
         let UntypedHandle { tenant, key, definition, client, .. } = self.handle.untyped.clone();
-        Box::new(Item { tenant, key, definition, post, message, seal: client.seal })
+        Box::new(Item { tenant, key, definition, post, message, encoding: client.encoding().clone() })
     }
 }
 

@@ -4,10 +4,10 @@
 
 use crate::client::deduplication::Message;
 use crate::client::error::ClientError;
-use crate::client::repeated_start::{Existing, Wanted};
+use crate::client::repeated_start::{Existing, StartRequest};
 use crate::client::signal_shapes;
 use crate::client::untyped_handle::Origin;
-use crate::storage::encoding::Seal;
+use crate::storage::encoding::Encoding;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;
@@ -87,7 +87,7 @@ pub struct Request<T>(pub(super) Result<Asked<T>, ClientError>);
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
 pub(super) enum Asked<T> {
-    Start { new: Box<NewRun>, wanted: Wanted, seal: Seal, then: Then<(KnownRun, Origin), T> },
+    Start { new: Box<NewRun>, wanted: StartRequest, encoding: Encoding, then: Then<(KnownRun, Origin), T> },
     Find { tenant: String, key: String, then: Then<Option<(KnownRun, Origin)>, T> },
     Post { item: Box<Item>, then: Then<Result<(), ClientError>, T> },
 }
@@ -99,7 +99,7 @@ pub(super) struct Item {
     pub(super) post: InboxPost,
     /// None for a cancel.
     pub(super) message: Option<Message>,
-    pub(super) seal: Seal,
+    pub(super) encoding: Encoding,
 }
 
 impl<T> fmt::Debug for Request<T> {
@@ -115,7 +115,7 @@ impl<T> Request<T> {
     /// When the request is refused, or the database fails.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
-            Asked::Start { new, wanted, seal, then } => then(start(open, *new, &wanted, &seal).await?),
+            Asked::Start { new, wanted, encoding, then } => then(start(open, *new, &wanted, &encoding).await?),
             Asked::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
                 Some((run, definition)) => then(Some(((run, definition), origin(open, run).await?))),
                 None => then(None),
@@ -128,8 +128,8 @@ impl<T> Request<T> {
 async fn start(
     open: &mut impl OpenTransaction,
     new: NewRun,
-    wanted: &Wanted,
-    seal: &Seal,
+    wanted: &StartRequest,
+    encoding: &Encoding,
 ) -> Result<(KnownRun, Origin), ClientError> {
     limits::new(&new)?;
     let (ours, saga, key) = (new.run, new.definition.saga.clone(), new.key.clone());
@@ -141,7 +141,7 @@ async fn start(
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
     let (origin, entries) = (origin(open, run).await?, &open.first_entries(run).await?);
-    wanted.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, seal)?;
+    wanted.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, encoding)?;
     Ok(((run, definition), origin))
 }
 
@@ -150,7 +150,7 @@ async fn origin(open: &mut impl OpenTransaction, existing: RunId) -> Result<Orig
 }
 
 async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientError> {
-    let Item { tenant, key, definition, post, message, seal } = item;
+    let Item { tenant, key, definition, post, message, encoding } = item;
     limits::post(&post)?;
     if let Some(Message { name, payload, .. }) = &message {
         signal_shapes::fits(&signal_shapes::signals(open.described(&definition).await?), &definition, name, payload)?;
@@ -161,7 +161,7 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     if let (Some(message), Some(once)) = (message, once)
         && let Some(stored) = open.sent_once(&tenant, &key, &once).await?
     {
-        message.check(run, &once, &stored, &seal)?;
+        message.check(run, &once, &stored, &encoding)?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ pub mod stored;
 
 pub use self::status::ScheduleStatus;
 
-use self::stored::{Loaded, existing, find, refusal, replace, running_versions, table};
+use self::stored::{LoadedSchedule, existing, find, refusal, replace, running_versions, table};
 use super::Client;
 use super::error::ClientError;
 use super::start::UntypedStart;
@@ -43,7 +43,7 @@ impl Client {
             let mut inputs = start.inputs?;
             let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
             (start.can_begin)(RunId::fresh(), &any_time.put_into(&inputs))?;
-            self.seal.seal("the input", &mut inputs).map_err(EncodeError::Whole)?;
+            self.encoding().encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
             Ok(Declaration::new(start.saga.name, start.saga.version, inputs, cron))
         };
         NewSchedule { declared: declared(), schedule: Schedule { client: self.clone(), name }, is_rollback: false }
@@ -65,14 +65,14 @@ impl Client {
         action: ScheduleAction,
         (by, why): (&str, &str),
         now: Timestamp,
-    ) -> Result<Option<Loaded>, ClientError> {
+    ) -> Result<Option<LoadedSchedule>, ClientError> {
         // Also one that cannot be read.
         if action == ScheduleAction::Delete {
             return Ok(None);
         }
-        let loaded = Loaded::of(&*self.store, row, now).await?;
+        let loaded = LoadedSchedule::of(&*self.store, row, now).await?;
         let plan = loaded.plan.after(action, by, why, now).map_err(|why| refusal(&row.name, why))?;
-        Ok(plan.map(|plan| Loaded { plan, ..loaded }))
+        Ok(plan.map(|plan| LoadedSchedule { plan, ..loaded }))
     }
 
     #[doc(hidden)]
@@ -163,8 +163,8 @@ impl NewSchedule {
         loop {
             let (before, now) = (find(store, name).await?, store.now().await?);
             let mut loaded = match &before {
-                Some(row) => Loaded::of(store, row, now).await?,
-                None => Loaded::new(Plan::new(declared.clone(), now)),
+                Some(row) => LoadedSchedule::of(store, row, now).await?,
+                None => LoadedSchedule::new(Plan::new(declared.clone(), now)),
             };
             let Declaration { saga, tenant, .. } = &loaded.plan.declared;
             if (saga, tenant) != (&declared.saga, &declared.tenant) {

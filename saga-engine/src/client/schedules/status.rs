@@ -1,6 +1,6 @@
 //! A schedule as people and programs see it. Decides when it counts as overdue.
 
-use super::stored::Loaded;
+use super::stored::LoadedSchedule;
 use crate::client::error::ClientError;
 use saga_model::run::{RunId, Timestamp};
 use saga_model::schedule::{Cron, Missed, Overlap, Pause, ScheduleAction, ScheduledTime};
@@ -49,9 +49,9 @@ impl ScheduleStatus {
 
     #[doc(hidden)]
     pub async fn of(store: &dyn Store, row: ScheduleRow, now: Timestamp) -> Result<ScheduleStatus, ClientError> {
-        let loaded = Loaded::of(store, &row, now).await;
+        let loaded = LoadedSchedule::of(store, &row, now).await;
         let ScheduleRow { name, saga, due, .. } = row;
-        let Loaded { plan, open, .. } = match loaded {
+        let LoadedSchedule { plan, open, .. } = match loaded {
             Err(ClientError::Schedule { why, .. }) => {
                 return Ok(ScheduleStatus { name, saga, problem: Some(why), ..ScheduleStatus::default() });
             }

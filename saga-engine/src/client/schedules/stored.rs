@@ -37,7 +37,7 @@ pub(crate) async fn running_versions(store: &dyn Store, saga: &str) -> Result<Ve
 }
 
 /// A plan that is advanced to the present.
-pub struct Loaded {
+pub struct LoadedSchedule {
     /// The declaration and the backlog.
     pub plan: Plan,
     /// The last run, if it has not ended.
@@ -46,12 +46,16 @@ pub struct Loaded {
     pub(crate) has_skipped: bool,
 }
 
-impl Loaded {
-    pub(crate) fn new(plan: Plan) -> Loaded {
-        Loaded { plan, open: None, has_skipped: false }
+impl LoadedSchedule {
+    pub(crate) fn new(plan: Plan) -> LoadedSchedule {
+        LoadedSchedule { plan, open: None, has_skipped: false }
     }
 
-    pub(crate) async fn of(store: &dyn Store, row: &ScheduleRow, now: Timestamp) -> Result<Loaded, ClientError> {
+    pub(crate) async fn of(
+        store: &dyn Store,
+        row: &ScheduleRow,
+        now: Timestamp,
+    ) -> Result<LoadedSchedule, ClientError> {
         let unreadable =
             |why: String| refusal(&row.name, format!("it cannot be read ({why}): delete it, and declare it again"));
         let mut plan: Plan =
@@ -63,11 +67,11 @@ impl Loaded {
         let open = last.filter(|last| !last.state.is_terminal()).map(|last| last.run);
         let skipped = plan.skipped.clone();
         plan.advance(now, open.is_some()).map_err(|error| unreadable(error.to_string()))?;
-        Ok(Loaded { has_skipped: plan.skipped != skipped, plan, open })
+        Ok(LoadedSchedule { has_skipped: plan.skipped != skipped, plan, open })
     }
 
     pub(crate) fn row(&self, name: &str, now: Timestamp) -> Result<ScheduleRow, ClientError> {
-        let Loaded { plan, open, .. } = self;
+        let LoadedSchedule { plan, open, .. } = self;
         let waits_for = open.filter(|_| plan.has_work() && plan.declared.overlap != Overlap::SideBySide);
         let next = plan
             .upcoming()

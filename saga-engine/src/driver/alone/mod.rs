@@ -92,14 +92,14 @@ impl RunDriver {
             }
             self.recall_rival(shared, &me.member, &blocker).await?;
         }
-        self.journal.held_up = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
+        self.journal.wait_reason = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
         let (now, mut pause) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
-        if shared.random.is_counted() {
+        if shared.random.is_simulated() {
             // A simulated wait can last for years, and each check costs real time.
             pause = pause.max(now.since(self.run.updated));
         }
         let due = until.map_or(now.plus(pause), |until| until.min(now.plus(pause)));
-        shared.skipping.rests(due);
+        shared.paused_time.note_due(due);
         self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
         Err(Stop::Parked)
     }
@@ -111,7 +111,7 @@ impl RunDriver {
         let Some((ancestor, branch)) = rival.lineage().zip(rival.lineage().skip(1)).take(common).last() else {
             return Ok(());
         };
-        let run = match codec::load(&*shared.store, &shared.seal, ancestor).await {
+        let run = match codec::load(&*shared.store, &shared.encoding, ancestor).await {
             Ok(run) => run,
             Err(codec::LoadError::Store(error)) => return Err(error.into()),
             // That run is quarantined, so a person has been told.
@@ -123,7 +123,8 @@ impl RunDriver {
         });
         let Some((call, _)) = unwanted.filter(|_| run.ended().is_none()) else { return Ok(()) };
         for effect in child_effects(&run, &Entry::ChildRecalled { call }) {
-            let recall = family::related_write(self.registered.definition, &run.tenant, effect, |_| None, &shared.seal);
+            let recall =
+                family::related_write(self.registered.definition, &run.tenant, effect, |_| None, &shared.encoding);
             if let Ok(RelatedWrite::Tell(post)) = recall {
                 let once = Some(format!("typed_sagas::recall {branch}"));
                 RunWaker::of(shared).post(InboxPost { once, ..*post }).await?;

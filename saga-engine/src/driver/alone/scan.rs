@@ -11,7 +11,7 @@ use crate::authoring::{Alone, InputReader};
 use crate::runtime::shared::Shared;
 use crate::storage::codec::{self, LoadError};
 use saga_model::decide::State;
-use saga_model::exchange::unpanicked;
+use saga_model::exchange::catch_panic;
 use saga_model::journal::{Entry, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -31,16 +31,17 @@ const CONCURRENCY: usize = 32;
 
 /// The name of the register of the key that these inputs give; `None` if the expression cannot be evaluated.
 pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
-    let value = unpanicked(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
+    let value = catch_panic(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
     Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
 }
 
 /// Reads the ancestors of a run, and returns it as an applicant for the key.
 pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
-    let (mut ancestors, mut parent, seal) = (Vec::new(), run.parent, shared.seal.clone().lenient());
+    let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
     while let Some(known) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
         ancestors.insert(0, known.run);
-        parent = match shared.store.journal(known.run, 0, 1).await?.first().map(|entry| codec::decode(entry, &seal)) {
+        parent = match shared.store.journal(known.run, 0, 1).await?.first().map(|entry| codec::decode(entry, &encoding))
+        {
             Some(Ok(Entry::Started { parent, .. })) => parent,
             _ => None,
         };
@@ -132,15 +133,15 @@ async fn unlisted(
     let alone = shared.registry.alone_of(&row.definition).filter(|_| !row.state.is_terminal());
     let Some(alone) = alone else { return Ok(None) };
     let read = async {
-        let first = shared.seal.journal(&*shared.store, row.run, 0, 1).await?;
-        let Some(run) = codec::fold(None, row.run, &first, &shared.seal)? else { return Ok(None) };
+        let first = shared.encoding.read_journal(&*shared.store, row.run, 0, 1).await?;
+        let Some(run) = codec::fold(None, row.run, &first, &shared.encoding)? else { return Ok(None) };
         let Some(name) = key_name(alone, &run.tenant, run.id, &run.inputs) else { return Ok(None) };
         if (Key { shared, registers, name: &name }).read().await?.1.hold_of(run.id).is_some() {
             return Ok(None);
         }
         let run = match row.length {
             1 => run,
-            _ => codec::load_behind(Some(run), &*shared.store, &shared.seal, row.run).await?,
+            _ => codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?,
         };
         let hold = if run.waits_for_parent().is_some() { Hold::Retained } else { Hold::Pending };
         Ok(Some((applicant(shared, name, &run).await?, (!run.calls.is_empty()).then_some(hold))))

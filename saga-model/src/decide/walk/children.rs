@@ -26,11 +26,11 @@ impl Walk {
         for effect in child_effects(&self.run, entry) {
             match effect {
                 ChildEffect::Begin { .. } => {}
-                ChildEffect::TellParent(_, Command::ChildReported { report, .. }) => self.said.to_parent.push(report),
-                ChildEffect::TellChild(child, Command::Cancel { .. }) => {
+                ChildEffect::SendToParent(_, Command::ChildReported { report, .. }) => self.said.to_parent.push(report),
+                ChildEffect::SendToChild(child, Command::Cancel { .. }) => {
                     *self.said.recalled.entry(call_of(child)).or_default() += 1
                 }
-                ChildEffect::TellChild(child, Command::Release) => {
+                ChildEffect::SendToChild(child, Command::Release) => {
                     *self.said.released.entry(call_of(child)).or_default() += 1
                 }
                 other => panic!("nobody says that: {other:?}"),

@@ -17,13 +17,13 @@ pub fn ask(at: &Situation<'_>) -> Next {
             assert_eq!(run.phase, RunPhase::Forward, "the body is driven on although nothing may go forward");
             assert!(run.open_review().is_none(), "the body is driven on beside a question");
         }
-        Next::Rest { until } | Next::Blocked { until, .. } => {
+        Next::Suspend { until } | Next::Blocked { until, .. } => {
             assert!(until.is_none_or(|until| until > at.now), "a rest that is over at once is a busy loop");
         }
-        Next::Over => assert!(run.ended().is_some(), "over, but not ended"),
+        Next::Ended => assert!(run.ended().is_some(), "over, but not ended"),
         Next::Diverged(why) => assert!(!why.is_empty()),
     }
-    assert_eq!(run.ended().is_some(), decided == Next::Over, "terminal is terminal");
+    assert_eq!(run.ended().is_some(), decided == Next::Ended, "terminal is terminal");
     decided
 }
 

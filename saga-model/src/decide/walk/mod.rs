@@ -39,7 +39,7 @@ pub struct Walk {
     body: Option<Body>,
     at: BodyState,
     /// Attempts whose end has not come.
-    under_way: Vec<Perform>,
+    under_way: Vec<AttemptStart>,
     /// The most that were under way at a time.
     pub(crate) beside: usize,
     pub now: Timestamp,
@@ -112,8 +112,8 @@ impl Walk {
         self.under_way.clear();
     }
 
-    fn perform(&mut self, perform: Perform) {
-        let Perform { call, phase, .. } = perform;
+    fn perform(&mut self, perform: AttemptStart) {
+        let AttemptStart { call, phase, .. } = perform;
         let step = self.run.step(call).unwrap();
         let contract = self.definition.step(&step.step).unwrap();
         let had_output = step.output().is_some();
@@ -192,7 +192,7 @@ impl Walk {
             permits: Permits::default(),
         };
         match ask(&situation) {
-            Next::Over => return true,
+            Next::Ended => return true,
             Next::Write(entries) => {
                 let due = entries.iter().find_map(to_perform);
                 entries.into_iter().for_each(|entry| self.write(entry));
@@ -206,7 +206,7 @@ impl Walk {
                 }
                 self.poll();
             }
-            Next::Rest { until } if !self.under_way.is_empty() => {
+            Next::Suspend { until } if !self.under_way.is_empty() => {
                 // One of them ends, or time passes before that.
                 let among = self.under_way.len();
                 let which = if among > 1 || until.is_some() { usize::from(self.choose(among as u8 + 1)) } else { 0 };
@@ -218,10 +218,10 @@ impl Walk {
                     }
                 }
             }
-            Next::Rest { .. } if self.relative_speaks() => {}
-            Next::Rest { until: Some(until) } => self.now = until.max(self.now),
-            Next::Rest { until: None } if self.run.open_review().is_some() => self.answer_review(),
-            Next::Rest { until: None } => assert!(self.waits_for_relatives(), "rests for ever: {:?}", self.journal),
+            Next::Suspend { .. } if self.relative_speaks() => {}
+            Next::Suspend { until: Some(until) } => self.now = until.max(self.now),
+            Next::Suspend { until: None } if self.run.open_review().is_some() => self.answer_review(),
+            Next::Suspend { until: None } => assert!(self.waits_for_relatives(), "rests for ever: {:?}", self.journal),
             Next::Blocked { on, .. } => panic!("is blocked on {on:?}, although it needs no permit"),
             Next::Diverged(why) => panic!("{why}: {:?}", self.journal),
         }

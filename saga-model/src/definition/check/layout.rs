@@ -7,7 +7,7 @@
 use crate::contract::StepName;
 use crate::definition::const_str::same_text;
 use crate::definition::markers::{BLOCK, BLOCK_FAILED, RACE};
-use crate::definition::node_set::{Follow, States};
+use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::Note;
 use crate::definition::{Definition, LONGEST_BODY, NodeKind};
 
@@ -35,16 +35,16 @@ pub(in crate::definition) struct Layout {
     /// For an `undo` whose node does not name its step: that step, if a note does.
     undone: [u16; LONGEST_BODY],
     /// Those of them that undo no other step.
-    pub(super) undo_one_step: States,
+    pub(super) undo_one_step: NodeSet,
     /// The calls that come after a call of another step with the same name.
-    pub(super) name_clashes: States,
-    pub(super) forks: States,
-    pub(super) races: States,
-    pub(super) blocks: States,
+    pub(super) name_clashes: NodeSet,
+    pub(super) forks: NodeSet,
+    pub(super) races: NodeSet,
+    pub(super) blocks: NodeSet,
     /// The forks with one branch for each item of a collection.
-    pub(super) per_item: States,
-    pub(super) branch_ends: States,
-    pub(super) pivots: States,
+    pub(super) per_item: NodeSet,
+    pub(super) branch_ends: NodeSet,
+    pub(super) pivots: NodeSet,
     /// Whether some step has `requires`.
     pub(super) has_requirements: bool,
 }
@@ -60,14 +60,14 @@ impl Layout {
             namesake: none,
             by_name: [NONE; SLOTS],
             undone: none,
-            undo_one_step: States::NONE,
-            name_clashes: States::NONE,
-            forks: States::NONE,
-            races: States::NONE,
-            blocks: States::NONE,
-            per_item: States::NONE,
-            branch_ends: States::NONE,
-            pivots: States::NONE,
+            undo_one_step: NodeSet::NONE,
+            name_clashes: NodeSet::NONE,
+            forks: NodeSet::NONE,
+            races: NodeSet::NONE,
+            blocks: NodeSet::NONE,
+            per_item: NodeSet::NONE,
+            branch_ends: NodeSet::NONE,
+            pivots: NodeSet::NONE,
             has_requirements: false,
         };
         let (mut index, mut scope, count) = (0, NONE, nodes.len());
@@ -195,8 +195,8 @@ impl Layout {
     }
 
     /// The steps with this name, of any module.
-    pub(super) const fn steps_named(&self, definition: &Definition, name: &str) -> States {
-        let (mut steps, mut step) = (States::NONE, self.by_name[self.slot(definition, name)]);
+    pub(super) const fn steps_named(&self, definition: &Definition, name: &str) -> NodeSet {
+        let (mut steps, mut step) = (NodeSet::NONE, self.by_name[self.slot(definition, name)]);
         while step != NONE {
             (steps, step) = (steps.with(step as usize), self.namesake[step as usize]);
         }
@@ -212,8 +212,8 @@ impl Layout {
     }
 
     /// Those of `nodes` that call one of `steps`.
-    pub(super) const fn calls_of(&self, steps: States, mut nodes: States) -> States {
-        let mut calls = States::NONE;
+    pub(super) const fn calls_of(&self, steps: NodeSet, mut nodes: NodeSet) -> NodeSet {
+        let mut calls = NodeSet::NONE;
         while let Some(call) = nodes.pop() {
             if self.step[call] != NONE && steps.has(self.step[call] as usize) {
                 calls = calls.with(call);
@@ -231,8 +231,8 @@ impl Layout {
     }
 
     /// The nodes of a scope, without its first.
-    pub(super) const fn inside(&self, scope: usize) -> States {
-        States::range(scope + 1, self.last[scope] as usize)
+    pub(super) const fn inside(&self, scope: usize) -> NodeSet {
+        NodeSet::range(scope + 1, self.last[scope] as usize)
     }
 
     pub(super) const fn contains(&self, scope: usize, index: usize) -> bool {
@@ -240,8 +240,8 @@ impl Layout {
     }
 
     /// The ends of a fork's own branches.
-    pub(super) const fn ends_of(&self, fork: usize) -> States {
-        let (mut all, mut own) = (self.branch_ends.and(self.inside(fork)), States::NONE);
+    pub(super) const fn ends_of(&self, fork: usize) -> NodeSet {
+        let (mut all, mut own) = (self.branch_ends.and(self.inside(fork)), NodeSet::NONE);
         while let Some(end) = all.pop() {
             if self.scope[end] as usize == fork {
                 own = own.with(end);
@@ -251,7 +251,7 @@ impl Layout {
     }
 
     /// The nodes that may run at the same time as `index` because of this fork around it.
-    pub(super) const fn other_branches(&self, fork: usize, mut index: usize) -> States {
+    pub(super) const fn other_branches(&self, fork: usize, mut index: usize) -> NodeSet {
         if index == fork || self.per_item.has(fork) {
             return self.inside(fork);
         }
@@ -264,12 +264,12 @@ impl Layout {
         {
             last += 1;
         }
-        self.inside(fork).without(States::range(first as usize, last))
+        self.inside(fork).without(NodeSet::range(first as usize, last))
     }
 
     /// The same for all of `forks` that are around it.
-    pub(super) const fn concurrent_with(&self, index: usize, forks: States) -> States {
-        let (mut others, mut scope) = (States::NONE, self.scope[index]);
+    pub(super) const fn concurrent_with(&self, index: usize, forks: NodeSet) -> NodeSet {
+        let (mut others, mut scope) = (NodeSet::NONE, self.scope[index]);
         while scope != NONE {
             if forks.has(scope as usize) {
                 others = others.or(self.other_branches(scope as usize, index));
@@ -303,7 +303,7 @@ impl Layout {
         let (inside, failed) = (self.inside(block), self.last_of(block));
         let others = self.concurrent_with(index, self.forks.and(inside));
         let next = definition.successors(index, Follow::Done).or(others.without(self.branch_ends));
-        definition.reach(next, States::ALL.without(inside), Follow::Possible).has(failed)
+        definition.reach(next, NodeSet::ALL.without(inside), Follow::Possible).has(failed)
     }
 }
 

@@ -6,7 +6,7 @@ use super::required::{Cause, Missing};
 use super::rules::Violation;
 use crate::contract::StepName;
 use crate::definition::const_str::{Text, same_text};
-use crate::definition::node_set::{Follow, States};
+use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Note, noted};
 use crate::definition::{Lasting, NodeKind};
 
@@ -138,7 +138,7 @@ impl Checked {
             {
                 return self
                     .definition
-                    .reach(States::one(node), States::NONE, Follow::Done)
+                    .reach(NodeSet::one(node), NodeSet::NONE, Follow::Done)
                     .meets(self.analysis.layout.pivots);
             }
         }

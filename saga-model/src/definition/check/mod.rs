@@ -19,7 +19,7 @@ pub use warnings::PartSummary;
 
 use super::const_str::{Text, same_text};
 use super::markers::AGAIN;
-use super::node_set::{States, nodes_where};
+use super::node_set::{NodeSet, nodes_where};
 use super::notes::Note;
 use super::parts::Offsets;
 use super::{Definition, NodeKind};
@@ -35,9 +35,9 @@ pub struct Checked {
     written: Option<(&'static Definition, Offsets)>,
     analysis: Analysis,
     /// The nodes with a violation.
-    broken: States,
+    broken: NodeSet,
     /// The ends of turns that may leave an undo open.
-    open_turns: States,
+    open_turns: NodeSet,
     /// Whether the machine says too little to be checked.
     is_incomplete: bool,
 }
@@ -55,7 +55,7 @@ impl Checked {
             (is_incomplete, rest) = (is_incomplete || matches!(note, Note::Incomplete), others);
         }
         let analysis = Analysis::of(definition, notes);
-        let (mut broken, mut turns, mut open_turns) = (States::NONE, States::NONE, States::NONE);
+        let (mut broken, mut turns, mut open_turns) = (NodeSet::NONE, NodeSet::NONE, NodeSet::NONE);
         let (mut node, count) = (0, if is_incomplete { 0 } else { definition.nodes.len() });
         while node < count {
             if analysis.violation(definition, node).is_some() {
@@ -94,9 +94,9 @@ impl Checked {
         }
     }
 
-    const fn nodes(&self, index: usize) -> States {
+    const fn nodes(&self, index: usize) -> NodeSet {
         let (first, last) = self.span(index);
-        States::range(first, last)
+        NodeSet::range(first, last)
     }
 
     const fn part_at(&self, index: usize) -> Option<&'static Definition> {

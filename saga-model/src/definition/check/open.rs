@@ -7,35 +7,35 @@
 use super::layout::Layout;
 use super::required::failed_block;
 use crate::definition::markers::AGAIN;
-use crate::definition::node_set::{Follow, States};
+use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::{Calls, Note};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
 /// The calls that may have an effect at one place.
 #[derive(Debug, Clone, Copy)]
 struct Open {
-    any: States,
+    any: NodeSet,
     /// Those that may have several, so that one undo is not enough.
-    several: States,
+    several: NodeSet,
 }
 
 impl Open {
-    const NONE: Open = Open { any: States::NONE, several: States::NONE };
+    const NONE: Open = Open { any: NodeSet::NONE, several: NodeSet::NONE };
 
     const fn or(self, other: Open) -> Open {
         Open { any: self.any.or(other.any), several: self.several.or(other.several) }
     }
 
-    const fn only(self, calls: States) -> Open {
+    const fn only(self, calls: NodeSet) -> Open {
         Open { any: self.any.and(calls), several: self.several.and(calls) }
     }
 
-    const fn without(self, calls: States) -> Open {
+    const fn without(self, calls: NodeSet) -> Open {
         Open { any: self.any.without(calls), several: self.several.without(calls) }
     }
 
     /// Removes one effect of these calls, if it is certain which.
-    const fn without_one_of(self, calls: States) -> Open {
+    const fn without_one_of(self, calls: NodeSet) -> Open {
         if self.any.and(calls).len() == 1 && !self.several.meets(calls) { self.without(calls) } else { self }
     }
 }
@@ -46,8 +46,8 @@ pub(super) struct Compound {
     pub(super) first: usize,
     pub(super) last: usize,
     /// An error leaves it on a transition from one of these nodes to one of `handlers`.
-    pub(super) failing: States,
-    pub(super) handlers: States,
+    pub(super) failing: NodeSet,
+    pub(super) handlers: NodeSet,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -65,39 +65,39 @@ pub(super) struct Search<'a> {
     layout: &'a Layout,
     notes: &'a [Note],
     /// The nodes that a [`Note::Settles`] leaves.
-    noted: States,
+    noted: NodeSet,
     mode: Mode,
-    reached: States,
+    reached: NodeSet,
     open: [Open; LONGEST_BODY],
 }
 
 impl<'a> Search<'a> {
     const fn new(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note], mode: Mode) -> Search<'a> {
-        let (mut noted, mut rest) = (States::NONE, notes);
+        let (mut noted, mut rest) = (NodeSet::NONE, notes);
         while let [note, others @ ..] = rest {
             if let Note::Settles { from, .. } = note {
                 noted = noted.with(*from as usize);
             }
             rest = others;
         }
-        Search { definition, layout, notes, noted, mode, reached: States::NONE, open: [Open::NONE; LONGEST_BODY] }
+        Search { definition, layout, notes, noted, mode, reached: NodeSet::NONE, open: [Open::NONE; LONGEST_BODY] }
     }
 
     pub(super) const fn of_turn(definition: &'a Definition, layout: &'a Layout, notes: &'a [Note]) -> Search<'a> {
         let mut search = Search::new(definition, layout, notes, Mode::Turn);
-        search.reached = States::one(0);
+        search.reached = NodeSet::one(0);
         search.run(0, definition.nodes.len() - 1);
         search
     }
 
     /// The calls whose effects may be there at a node.
-    pub(super) const fn open_effects(&self, node: usize) -> States {
+    pub(super) const fn open_effects(&self, node: usize) -> NodeSet {
         self.open[node].any
     }
 
     /// The calls whose undo may be open at `end`, and whose steps the saga does not keep.
-    pub(super) const fn open_undos(&self, end: usize) -> States {
-        let (mut kept, mut notes, open) = (States::NONE, self.notes, self.open[end].any);
+    pub(super) const fn open_undos(&self, end: usize) -> NodeSet {
+        let (mut kept, mut notes, open) = (NodeSet::NONE, self.notes, self.open[end].any);
         while let [note, others @ ..] = notes {
             if let Note::Keeps(name) = note {
                 kept = kept.or(self.layout.steps_named(self.definition, name));
@@ -117,7 +117,7 @@ impl<'a> Search<'a> {
         repeats: bool,
     ) -> bool {
         let mut inside = Search::new(definition, layout, notes, Mode::Inside);
-        inside.reached = States::one(compound.first);
+        inside.reached = NodeSet::one(compound.first);
         inside.run(compound.first, compound.last);
         let mut after = Search::new(definition, layout, notes, Mode::AfterFailure(compound.first));
         let mut failing = compound.failing.and(inside.reached);
@@ -146,22 +146,22 @@ impl<'a> Search<'a> {
         notes: &'a [Note],
         call: usize,
         first: usize,
-    ) -> States {
+    ) -> NodeSet {
         let mut search = Search::new(definition, layout, notes, Mode::AfterFailure(call));
         let mut next = definition.successors(call, Follow::Done);
         while let Some(node) = next.pop() {
-            search.add(node, Open { any: States::one(call), several: States::NONE });
+            search.add(node, Open { any: NodeSet::one(call), several: NodeSet::NONE });
         }
         search.run(first, definition.nodes.len() - 1);
         search.reached
     }
 
     const fn does_harm(&self, compound: usize, repeats: bool) -> bool {
-        let (mut left, mut reached) = (States::NONE, self.reached);
+        let (mut left, mut reached) = (NodeSet::NONE, self.reached);
         while let Some(node) = reached.pop() {
             left = left.or(self.open[node].any);
         }
-        let mut compensable = States::NONE;
+        let mut compensable = NodeSet::NONE;
         while let Some(call) = left.pop() {
             if matches!(self.definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
                 compensable = compensable.with(call);
@@ -177,7 +177,7 @@ impl<'a> Search<'a> {
                 return true;
             }
             let calls_again = kind.contract().is_some()
-                && !self.layout.calls_of(States::one(self.layout.step_at(node)), lasting).is_empty();
+                && !self.layout.calls_of(NodeSet::one(self.layout.step_at(node)), lasting).is_empty();
             if repeats && !lasting.is_empty() && (ends_turn || calls_again) {
                 return true;
             }
@@ -350,7 +350,7 @@ impl<'a> Search<'a> {
                 && to as usize == target
             {
                 let calls = match calls {
-                    Calls::At(call) => States::one(call as usize),
+                    Calls::At(call) => NodeSet::one(call as usize),
                     Calls::Of(name) => self.calls_named(name, open),
                 };
                 open = if all { open.without(calls) } else { open.without_one_of(calls) };
@@ -360,7 +360,7 @@ impl<'a> Search<'a> {
         open
     }
 
-    const fn calls_named(&self, name: &str, open: Open) -> States {
+    const fn calls_named(&self, name: &str, open: Open) -> NodeSet {
         self.layout.calls_of(self.layout.steps_named(self.definition, name), open.any)
     }
 }

@@ -4,7 +4,7 @@
 //! multidatabase systems", ICDCS 1992. Among branches, whichever irreversible call comes first is the pivot.
 
 use super::layout::Layout;
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On, Returned};
 
 /// The node is not reached.
@@ -19,7 +19,7 @@ pub(super) struct Pivots {
     /// An irreversible call that may run at the same time, or [`NO_PIVOT`].
     beside: [u16; LONGEST_BODY],
     /// The calls whose refusal may end the body with an error, although a pivot may have completed.
-    pub(super) refused_too_late: States,
+    pub(super) refused_too_late: NodeSet,
 }
 
 impl Pivots {
@@ -29,9 +29,9 @@ impl Pivots {
         let mut pivots = Pivots {
             before: [UNREACHED; LONGEST_BODY],
             beside: [NO_PIVOT; LONGEST_BODY],
-            refused_too_late: States::NONE,
+            refused_too_late: NodeSet::NONE,
         };
-        let mut refusals = Refusals { failing: None, judged: States::NONE, too_late: States::NONE };
+        let mut refusals = Refusals { failing: None, judged: NodeSet::NONE, too_late: NodeSet::NONE };
         // The fork whose error exits carry the pivot beside a node.
         let exits_of = pivots.mark_branches(definition, layout, &mut refusals);
         pivots.before[0] = NO_PIVOT;
@@ -90,7 +90,7 @@ impl Pivots {
         layout: &Layout,
         refusals: &mut Refusals,
     ) -> [u16; LONGEST_BODY] {
-        let (mut shared, mut marked) = ([NO_PIVOT; LONGEST_BODY], States::NONE);
+        let (mut shared, mut marked) = ([NO_PIVOT; LONGEST_BODY], NodeSet::NONE);
         // A pivot in a race is refused by another rule.
         let mut forks = layout.forks.without(layout.races);
         while let Some(fork) = forks.pop() {
@@ -132,9 +132,9 @@ impl Pivots {
 /// Decides whether the refusal of a call is what makes the body return an error.
 struct Refusals {
     /// The nodes that return an error, and those that lead there without a refusal. Few sagas need them.
-    failing: Option<(States, States)>,
-    judged: States,
-    too_late: States,
+    failing: Option<(NodeSet, NodeSet)>,
+    judged: NodeSet,
+    too_late: NodeSet,
 }
 
 impl Refusals {
@@ -158,7 +158,7 @@ impl Refusals {
             Some(known) => known,
             None => {
                 let errors = nodes_where!(definition, NodeKind::Return(Returned::Err));
-                (errors, definition.leading_to(errors, States::ALL, Follow::Done))
+                (errors, definition.leading_to(errors, NodeSet::ALL, Follow::Done))
             }
         };
         self.failing = Some((errors, failing));
@@ -166,7 +166,7 @@ impl Refusals {
             return false;
         }
         // An error that the body also returns if the call completes is reported where it is returned.
-        let stop = States::ALL.without(failing).with(call);
+        let stop = NodeSet::ALL.without(failing).with(call);
         let anyway = definition.reach(done, stop, Follow::Done);
         !anyway.covers(definition.reach(refused, stop, Follow::Done).and(errors))
     }

@@ -4,11 +4,11 @@ use super::layout::Layout;
 use super::pivots::Pivots;
 use crate::contract::StepName;
 use crate::definition::const_str::{same_text, starts_with};
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, On};
 
 /// For each node, the steps that some path to it has not completed. A step is the node of its first call.
-pub(super) struct Missing([States; LONGEST_BODY]);
+pub(super) struct Missing([NodeSet; LONGEST_BODY]);
 
 /// Why a required step may not have completed.
 #[derive(Debug, Clone, Copy)]
@@ -36,13 +36,13 @@ pub(super) enum Cause {
 impl Missing {
     pub(super) const fn of(definition: &Definition, layout: &Layout, pivots: &Pivots) -> Missing {
         let (nodes, count) = (definition.nodes, definition.nodes.len());
-        let mut missing = [States::NONE; LONGEST_BODY];
-        missing[0] = States::ALL;
+        let mut missing = [NodeSet::NONE; LONGEST_BODY];
+        missing[0] = NodeSet::ALL;
         let mut undos = nodes_where!(definition, kind @ NodeKind::Value(_) if kind.undoes().is_some());
         while let Some(undo) = undos.pop() {
             if pivots.is_reached(undo) {
                 // After its undo, a step has to complete again. Nothing orders the undo and the other branches.
-                let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, States::one(undo));
+                let (undone, mut scope, mut nodes) = (undone_at(definition, layout, undo), undo, NodeSet::one(undo));
                 while let Some(outer) = layout.scope_of(scope) {
                     if layout.forks.has(outer) && !layout.per_item.has(outer) {
                         let others = layout.other_branches(outer, undo);
@@ -77,13 +77,15 @@ impl Missing {
         missing
     }
 
-    const fn on_edge(&self, definition: &Definition, layout: &Layout, from: usize, edge: usize) -> States {
+    const fn on_edge(&self, definition: &Definition, layout: &Layout, from: usize, edge: usize) -> NodeSet {
         let (edge, before) = (&definition.edges[edge], self.0[from]);
         match (&definition.nodes[from].kind, edge.on) {
             (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, On::Refused) if contract.retriable => {
-                States::NONE
+                NodeSet::NONE
             }
-            (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => before.without(States::one(layout.step_at(from))),
+            (NodeKind::Step(_) | NodeKind::Child { .. }, On::Done) => {
+                before.without(NodeSet::one(layout.step_at(from)))
+            }
             // All branches have run, so it is enough that one of them completes a step.
             (NodeKind::BranchEnd, _) if let Some(fork) = layout.scope_of(from) => {
                 let (mut ends, mut in_all) = (layout.ends_of(fork), before);
@@ -134,18 +136,18 @@ impl Missing {
                 None => Cause::NeverCalled,
             };
         };
-        let all = States::range(0, definition.nodes.len() - 1);
-        let (calls, beside) = (layout.calls_of(States::one(step), all), layout.concurrent_with(target, layout.forks));
-        let before = definition.leading_to(States::one(target), States::range(0, target), Follow::Possible);
+        let all = NodeSet::range(0, definition.nodes.len() - 1);
+        let (calls, beside) = (layout.calls_of(NodeSet::one(step), all), layout.concurrent_with(target, layout.forks));
+        let before = definition.leading_to(NodeSet::one(target), NodeSet::range(0, target), Follow::Possible);
         if !before.meets(calls) {
-            return if beside.meets(calls.without(States::range(target, target))) && !is_own(layout, target, calls) {
+            return if beside.meets(calls.without(NodeSet::range(target, target))) && !is_own(layout, target, calls) {
                 Cause::InAnotherBranch
             } else {
                 Cause::CalledLater
             };
         }
-        let leading = definition.leading_to(calls, all.without(States::one(target)), Follow::Possible);
-        let (mut on_a_path, mut node, mut cause) = (States::one(target), target, Cause::BranchFailed);
+        let leading = definition.leading_to(calls, all.without(NodeSet::one(target)), Follow::Possible);
+        let (mut on_a_path, mut node, mut cause) = (NodeSet::one(target), target, Cause::BranchFailed);
         while node > 0 {
             node -= 1;
             if !self.leads_without(definition, layout, node, on_a_path, step) {
@@ -187,7 +189,7 @@ impl Missing {
         definition: &Definition,
         layout: &Layout,
         from: usize,
-        to: States,
+        to: NodeSet,
         step: usize,
     ) -> bool {
         let node = &definition.nodes[from];
@@ -210,16 +212,16 @@ const fn fails_a_fork(definition: &Definition, layout: &Layout, call: usize, tar
 }
 
 /// Whether the calls are only beside `target` because its own branch runs once for each item.
-const fn is_own(layout: &Layout, target: usize, calls: States) -> bool {
+const fn is_own(layout: &Layout, target: usize, calls: NodeSet) -> bool {
     !layout.concurrent_with(target, layout.forks.without(layout.per_item)).meets(calls)
 }
 
-const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> States {
+const fn undone_at(definition: &Definition, layout: &Layout, undo: usize) -> NodeSet {
     match definition.nodes[undo].kind.undoes() {
-        _ if let (Some(step), true) = (layout.noted_step(undo), layout.undo_one_step.has(undo)) => States::one(step),
-        Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => States::ALL,
+        _ if let (Some(step), true) = (layout.noted_step(undo), layout.undo_one_step.has(undo)) => NodeSet::one(step),
+        Some(name) if same_text(name, NodeKind::UNKNOWN_STEP) => NodeSet::ALL,
         Some(name) => layout.steps_named(definition, name),
-        None => States::NONE,
+        None => NodeSet::NONE,
     }
 }
 

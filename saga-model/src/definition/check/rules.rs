@@ -4,7 +4,7 @@ use super::layout::Layout;
 use super::pivots::Pivots;
 use super::required::Missing;
 use crate::definition::markers::{ANSWERS, SHOWS};
-use crate::definition::node_set::{Follow, States};
+use crate::definition::node_set::{Follow, NodeSet};
 use crate::definition::notes::Note;
 use crate::definition::{Definition, LONGEST_BODY, NodeKind, Returned};
 
@@ -127,7 +127,7 @@ impl Analysis {
     const fn of_undo(&self, definition: &Definition, undo: usize, step: &str) -> Option<Violation> {
         let noted = self.layout.noted_step(undo);
         let mut steps =
-            if let Some(step) = noted { States::one(step) } else { self.layout.steps_named(definition, step) };
+            if let Some(step) = noted { NodeSet::one(step) } else { self.layout.steps_named(definition, step) };
         while let Some(step) = steps.pop() {
             if matches!(definition.nodes[step].kind, NodeKind::Step(contract) if !contract.is_compensable()) {
                 return Some(Violation::NothingToUndo { step, is_local: noted.is_none() });
@@ -141,7 +141,7 @@ impl Analysis {
 
     const fn of_told(&self, definition: &Definition, node: usize) -> Option<Violation> {
         let Some(scope) = self.layout.revoking_scope(definition, node) else { return None };
-        let mut before = definition.leading_to(States::one(node), self.layout.inside(scope), Follow::Possible);
+        let mut before = definition.leading_to(NodeSet::one(node), self.layout.inside(scope), Follow::Possible);
         while let Some(call) = before.pop() {
             if matches!(definition.nodes[call].kind.contract(), Some(contract) if contract.is_compensable()) {
                 return Some(Violation::ToldBeforeUndo { scope, call });

@@ -2,7 +2,7 @@
 
 use crate::definition::check::Checked;
 use crate::definition::check::open::{Compound, Search};
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
@@ -35,11 +35,11 @@ impl Checked {
         let ((first, last), layout) = (self.span(index), &self.analysis.layout);
         if let (Some(part), Some((written, offsets))) = (self.part_at(index), &self.written) {
             let (mut returns, mut failing) =
-                (nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)), States::NONE);
+                (nodes_where!(part, NodeKind::Return(Returned::Err | Returned::Either)), NodeSet::NONE);
             while let Some(node) = returns.pop() {
                 failing = failing.with(first + node);
             }
-            let (mut next, mut handlers) = (written.successors(index, Follow::Refused), States::NONE);
+            let (mut next, mut handlers) = (written.successors(index, Follow::Refused), NodeSet::NONE);
             while let Some(node) = next.pop() {
                 handlers = handlers.with(offsets.first(node));
             }
@@ -55,8 +55,8 @@ impl Checked {
         Some(Compound {
             first,
             last,
-            failing: States::range(first, end),
-            handlers: States::ALL.without(layout.inside(first)),
+            failing: NodeSet::range(first, end),
+            handlers: NodeSet::ALL.without(layout.inside(first)),
         })
     }
 
@@ -79,7 +79,7 @@ impl Checked {
             }
             let beside = layout.concurrent_with(call, layout.forks.and(inside));
             let next = definition.successors(call, Follow::Done).or(beside);
-            has_a_later_one |= definition.reach(next, States::ALL.without(inside), Follow::Possible).meets(refusable);
+            has_a_later_one |= definition.reach(next, NodeSet::ALL.without(inside), Follow::Possible).meets(refusable);
         }
         // The block may undo by itself.
         has_a_later_one && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
@@ -91,11 +91,11 @@ impl Checked {
         let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);
         let (inside, ends) = (layout.inside(block), nodes_where!(definition, NodeKind::Return(Returned::Ok)));
         let own = nodes_where!(definition, kind if kind.has_an_undo()).and(inside);
-        let after_its_own = definition.reach(own, States::ALL.without(inside), Follow::Possible);
+        let after_its_own = definition.reach(own, NodeSet::ALL.without(inside), Follow::Possible);
         let mut undos = nodes_where!(definition, kind if kind.undoes().is_some()).and(inside).without(after_its_own);
         while let Some(undo) = undos.pop() {
             if layout.can_fail_after(definition, block, undo) {
-                return definition.after(States::one(layout.last_of(block)), Follow::Possible).meets(ends);
+                return definition.after(NodeSet::one(layout.last_of(block)), Follow::Possible).meets(ends);
             }
         }
         false
@@ -113,9 +113,9 @@ impl Checked {
         while let Some(node) = nodes.pop() {
             if definition.nodes[node].kind.family().starts_a_final_effect {
                 let beside = self.analysis.layout.concurrent_with(node, self.analysis.layout.forks);
-                let later = definition.after(States::one(node), Follow::Done).or(definition.reach(
+                let later = definition.after(NodeSet::one(node), Follow::Done).or(definition.reach(
                     beside,
-                    States::NONE,
+                    NodeSet::NONE,
                     Follow::Possible,
                 ));
                 let may_time_out = definition.deadline.is_some()

@@ -7,7 +7,7 @@ use super::latest;
 use crate::contract::Reversibility;
 use crate::definition::check::Checked;
 use crate::definition::check::open::Search;
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 use crate::definition::{NodeKind, Returned};
 
@@ -41,10 +41,10 @@ impl Checked {
             // A call that never leads to success is part of giving up, as a fee is.
             let mut calls = latest(calls.and(succeeding));
             while let Some(call) = calls.pop() {
-                let later = self.ahead(call, Follow::Done, States::NONE, Follow::Possible);
-                let is_repeated =
-                    later.meets(States::range(0, call)) && definition.after(States::one(call), Follow::Done).has(call);
-                let later = later.without(States::range(0, call));
+                let later = self.ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible);
+                let is_repeated = later.meets(NodeSet::range(0, call))
+                    && definition.after(NodeSet::one(call), Follow::Done).has(call);
+                let later = later.without(NodeSet::range(0, call));
                 let (skips, has_a_setback) = (later.meets(skipped), later.meets(setbacks));
                 let gives_up =
                     if names_a_failure { skips || has_a_setback && !is_repeated } else { skips && has_a_setback };
@@ -60,17 +60,17 @@ impl Checked {
     #[doc(hidden)]
     pub const fn declines_a_request(&self, index: usize) -> bool {
         let place = self.span(index).0;
-        let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(States::range(0, place)), 0);
+        let (mut requests, mut request) = (noted!(self.notes, Note::Request).and(NodeSet::range(0, place)), 0);
         while let Some(later) = requests.pop() {
             request = later;
         }
         let open = Search::of_turn(self.definition, &self.analysis.layout, self.notes).open_undos(place);
-        let mut calls = latest(open.and(States::range(request, place)));
+        let mut calls = latest(open.and(NodeSet::range(request, place)));
         let setbacks = self.setbacks(place, self.leading_to(place, Follow::Possible));
         while let Some(call) = calls.pop() {
             if self
-                .ahead(call, Follow::Done, States::NONE, Follow::Possible)
-                .without(States::range(0, call))
+                .ahead(call, Follow::Done, NodeSet::NONE, Follow::Possible)
+                .without(NodeSet::range(0, call))
                 .meets(setbacks)
                 && self.has_completed_at(call, place)
             {
@@ -90,7 +90,7 @@ impl Checked {
         while let Some(call) = calls.pop() {
             let refused = definition.successors(call, Follow::Refused);
             // A part reports its own fallbacks.
-            let first = self.ahead(call, Follow::Refused, effects, Follow::Done).without(States::range(0, call));
+            let first = self.ahead(call, Follow::Refused, effects, Follow::Done).without(NodeSet::range(0, call));
             let fallbacks = first.and(effects).without(nodes);
             if fallbacks.is_empty()
                 || definition.reach(refused, fallbacks, Follow::Done).meets(ends)
@@ -108,23 +108,23 @@ impl Checked {
     }
 
     /// The nodes of a fork or a block, or else of the whole body.
-    const fn nodes_in(&self, scope: Option<usize>) -> States {
+    const fn nodes_in(&self, scope: Option<usize>) -> NodeSet {
         match scope {
             Some(scope) => self.analysis.layout.inside(scope),
-            None => States::ALL,
+            None => NodeSet::ALL,
         }
     }
 
     /// The nodes that follow one of the outcomes of a call, before a loop around it begins again.
-    const fn ahead(&self, call: usize, outcome: Follow, stop: States, follow: Follow) -> States {
-        self.definition.reach(self.definition.successors(call, outcome), stop.or(States::range(0, call)), follow)
+    const fn ahead(&self, call: usize, outcome: Follow, stop: NodeSet, follow: Follow) -> NodeSet {
+        self.definition.reach(self.definition.successors(call, outcome), stop.or(NodeSet::range(0, call)), follow)
     }
 
     /// Whether every path to `place` has completed the call. All branches of a `join!` count as one path.
     pub(super) const fn has_completed_at(&self, call: usize, place: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         if definition.nodes[call].kind.can_be_refused()
-            && self.ahead(call, Follow::Refused, States::NONE, Follow::Possible).has(place)
+            && self.ahead(call, Follow::Refused, NodeSet::NONE, Follow::Possible).has(place)
         {
             return false;
         }
@@ -136,7 +136,7 @@ impl Checked {
                 let (inside, ends) = (layout.inside(scope), layout.ends_of(scope));
                 let others = if layout.per_item.has(scope) { ends } else { layout.other_branches(scope, passed) };
                 let first = definition.successors(scope, Follow::Possible).without(others);
-                let stop = States::ALL.without(inside).with(passed);
+                let stop = NodeSet::ALL.without(inside).with(passed);
                 let has_one_winner = layout.races.has(scope) && !self.fails_fast(scope);
                 if has_one_winner || definition.reach(first, stop, Follow::Possible).meets(ends) {
                     return false;
@@ -145,22 +145,22 @@ impl Checked {
             }
             inner = scope;
         }
-        !definition.reach(States::one(0), States::one(passed), Follow::Possible).has(place)
+        !definition.reach(NodeSet::one(0), NodeSet::one(passed), Follow::Possible).has(place)
     }
 
     /// `place`, and the earlier nodes that lead there.
-    const fn leading_to(&self, place: usize, follow: Follow) -> States {
-        self.definition.leading_to(States::one(place), States::range(0, place), follow)
+    const fn leading_to(&self, place: usize, follow: Follow) -> NodeSet {
+        self.definition.leading_to(NodeSet::one(place), NodeSet::range(0, place), follow)
     }
 
     /// The nodes from which the scope can end without a refusal, and without giving up.
-    const fn succeeding(&self, scope: Option<usize>) -> States {
+    const fn succeeding(&self, scope: Option<usize>) -> NodeSet {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let mut within = self.nodes_in(scope).without(noted!(self.notes, Note::GivesUp));
         let ends = match scope {
             Some(block) if layout.blocks.has(block) => {
-                within = within.without(States::one(layout.last_of(block)));
-                States::ALL.without(layout.inside(block))
+                within = within.without(NodeSet::one(layout.last_of(block)));
+                NodeSet::ALL.without(layout.inside(block))
             }
             Some(fork) => layout.ends_of(fork),
             None => nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either)),
@@ -169,10 +169,10 @@ impl Checked {
     }
 
     /// Those of `calls` whose completion does not lead forward to one of `nodes`.
-    const fn without_a_step_into(&self, mut calls: States, nodes: States) -> States {
-        let mut kept = States::NONE;
+    const fn without_a_step_into(&self, mut calls: NodeSet, nodes: NodeSet) -> NodeSet {
+        let mut kept = NodeSet::NONE;
         while let Some(call) = calls.pop() {
-            if !self.definition.successors(call, Follow::Done).without(States::range(0, call)).meets(nodes) {
+            if !self.definition.successors(call, Follow::Done).without(NodeSet::range(0, call)).meets(nodes) {
                 kept = kept.with(call);
             }
         }
@@ -181,7 +181,7 @@ impl Checked {
 
     /// Of the nodes that are `leading` to `place`: the waits for a signal, and the calls that lead there only if they are
     /// refused. A refused mail spoils nothing.
-    const fn setbacks(&self, place: usize, leading: States) -> States {
+    const fn setbacks(&self, place: usize, leading: NodeSet) -> NodeSet {
         let (definition, without_refusals) = (self.definition, self.leading_to(place, Follow::Done));
         let harmless =
             nodes_where!(definition, NodeKind::Step(step) if matches!(step.reversibility, Reversibility::Kept));

@@ -11,7 +11,7 @@ mod waits;
 pub use summary::PartSummary;
 
 use crate::definition::check::Checked;
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 
 impl Checked {
     /// Whether there is no error. Nothing is reported on top of one.
@@ -27,7 +27,7 @@ impl Checked {
             Some(compound) => (compound.first, compound.last),
             None => self.span(index),
         };
-        nodes_where!(self.definition, kind if kind.family().lasting.is_some()).meets(States::range(first, last))
+        nodes_where!(self.definition, kind if kind.family().lasting.is_some()).meets(NodeSet::range(first, last))
     }
 
     /// Whether `undo_on_error!` is a remedy there.
@@ -36,8 +36,8 @@ impl Checked {
         !self.stays(index)
     }
 
-    const fn successors_of(&self, mut nodes: States) -> States {
-        let mut next = States::NONE;
+    const fn successors_of(&self, mut nodes: NodeSet) -> NodeSet {
+        let mut next = NodeSet::NONE;
         while let Some(node) = nodes.pop() {
             next = next.or(self.definition.successors(node, Follow::Done));
         }
@@ -45,17 +45,17 @@ impl Checked {
     }
 
     /// The nodes that a run reaches if no call is refused.
-    const fn without_refusals(&self) -> States {
-        let (definition, start) = (self.definition, States::one(0));
+    const fn without_refusals(&self) -> NodeSet {
+        let (definition, start) = (self.definition, NodeSet::one(0));
         // There is a `Joined` for each way in which the branches may end together.
-        let ends = self.analysis.layout.branch_ends.without(definition.reach(start, States::NONE, Follow::Done));
+        let ends = self.analysis.layout.branch_ends.without(definition.reach(start, NodeSet::NONE, Follow::Done));
         let joined = self.successors_of(ends);
         definition.reach(start, joined, Follow::Done).without(joined)
     }
 }
 
 /// The last few of these calls. Each costs a pass over the definition, and one is enough for a warning.
-const fn latest(mut calls: States) -> States {
+const fn latest(mut calls: NodeSet) -> NodeSet {
     while calls.len() > 8 {
         calls.pop();
     }

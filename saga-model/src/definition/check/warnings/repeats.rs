@@ -5,7 +5,7 @@ use crate::definition::check::Checked;
 use crate::definition::check::open::Search;
 use crate::definition::check::required::is_loop;
 use crate::definition::markers::AGAIN;
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
@@ -23,9 +23,9 @@ impl Checked {
     #[doc(hidden)]
     pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
-        let (first, outside) = (States::one(self.span(index).0), States::ALL.without(nodes));
+        let (first, outside) = (NodeSet::one(self.span(index).0), NodeSet::ALL.without(nodes));
         let mut steps = latest(nodes_where!(definition, NodeKind::Step(step) if step.is_compensable()).and(nodes));
-        let mut certain = States::NONE;
+        let mut certain = NodeSet::NONE;
         while let Some(step) = steps.pop() {
             if layout.concurrent_with(step, layout.races).is_empty()
                 && !definition.reach(first, outside.with(step), Follow::Done).meets(outside)
@@ -45,13 +45,13 @@ impl Checked {
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
         let effects =
             nodes_where!(definition, kind if kind.can_be_refused() && (kind.has_an_undo() || kind.family().has_pivot));
-        let (mut calls, mut handled) = (latest(effects.and(self.nodes(index))), States::NONE);
+        let (mut calls, mut handled) = (latest(effects.and(self.nodes(index))), NodeSet::NONE);
         while let Some(call) = calls.pop() {
             let branch = layout.concurrent_with(call, layout.per_item.without(layout.races));
             let refused = definition.successors(call, Follow::Refused).and(branch);
-            let later_signals = definition.after(States::one(call), Follow::Possible).and(signals);
+            let later_signals = definition.after(NodeSet::one(call), Follow::Possible).and(signals);
             if definition
-                .reach(refused, States::ALL.without(branch), Follow::Done)
+                .reach(refused, NodeSet::ALL.without(branch), Follow::Done)
                 .and(branch)
                 .meets(layout.branch_ends)
                 && !definition.after(later_signals, Follow::Possible).has(call)
@@ -62,16 +62,16 @@ impl Checked {
         self.outlasts_an_iteration(handled, index, true)
     }
 
-    const fn outlasts_an_iteration(&self, effects: States, index: usize, is_a_retry: bool) -> bool {
+    const fn outlasts_an_iteration(&self, effects: NodeSet, index: usize, is_a_retry: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
         let heads = nodes_where!(definition, NodeKind::Branch(label) if is_loop(label));
         // A part reports its own loops, and its own failure has another warning.
-        let heads = if self.is_half_done(index, true) { States::NONE } else { heads.without(self.nodes(index)) };
+        let heads = if self.is_half_done(index, true) { NodeSet::NONE } else { heads.without(self.nodes(index)) };
         let mut calls = effects.and(happy).and(self.nodes(index));
         while let Some(call) = calls.pop() {
-            let (mut heads, next) = (heads.and(States::range(0, call)), definition.successors(call, Follow::Done));
+            let (mut heads, next) = (heads.and(NodeSet::range(0, call)), definition.successors(call, Follow::Done));
             while let Some(head) = heads.pop() {
-                let stop = States::range(0, head).or(States::ALL.without(happy));
+                let stop = NodeSet::range(0, head).or(NodeSet::ALL.without(happy));
                 if (is_a_retry || !definition.reach(next, stop, Follow::Done).has(head))
                     && Search::lasting(definition, &self.analysis.layout, self.notes, call, head).has(head)
                 {
@@ -89,16 +89,18 @@ impl Checked {
         let (definition, happy) = (self.definition, self.without_refusals());
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let kept = match ends.meets(happy) {
-            true => States::NONE,
+            true => NodeSet::NONE,
             false => Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(self.span(index).0),
         };
         let mut pivots = self.analysis.layout.pivots.or(latest(kept)).and(happy);
         while let Some(pivot) = pivots.pop() {
             let next = definition.successors(pivot, Follow::Done);
-            if definition.reach(next, States::NONE, Follow::Possible).meets(self.nodes(index))
-                && !definition.reach(next, States::ALL.without(happy), Follow::Done).meets(ends)
+            if definition.reach(next, NodeSet::NONE, Follow::Possible).meets(self.nodes(index))
+                && !definition.reach(next, NodeSet::ALL.without(happy), Follow::Done).meets(ends)
                 && (has_same_input
-                    || !definition.reach(States::one(0), States::one(pivot), Follow::Possible).meets(self.nodes(index)))
+                    || !definition
+                        .reach(NodeSet::one(0), NodeSet::one(pivot), Follow::Possible)
+                        .meets(self.nodes(index)))
             {
                 return true;
             }
@@ -116,7 +118,7 @@ impl Checked {
         let mut pivots = latest(layout.pivots.and(nodes_where!(definition, kind if kind.can_be_refused())));
         while let Some(pivot) = pivots.pop() {
             if !layout.concurrent_with(pivot, layout.per_item).is_empty()
-                && definition.after(States::one(pivot), Follow::Refused).meets(self.nodes(index))
+                && definition.after(NodeSet::one(pivot), Follow::Refused).meets(self.nodes(index))
                 && definition
                     .reach(definition.successors(pivot, Follow::Done), calls.or(again), Follow::Done)
                     .meets(ends)
@@ -139,7 +141,7 @@ impl Checked {
         )
         .without(nodes_where!(definition, kind if kind.is_mark(AGAIN)));
         let again = nodes_where!(definition, kind if kind.is_mark(AGAIN));
-        definition.reach(States::one(0), news.or(again), Follow::Done).meets(ends)
+        definition.reach(NodeSet::one(0), news.or(again), Follow::Done).meets(ends)
             && !definition.reach(news, again, Follow::Possible).meets(ends)
             && !nodes_where!(definition, NodeKind::Signal { .. }).meets(news)
             && definition.reach(self.analysis.layout.pivots, again, Follow::Done).meets(self.nodes(index))
@@ -152,10 +154,10 @@ impl Checked {
         let (definition, end) = (self.definition, self.span(index).0);
         let kept = Search::of_turn(definition, &self.analysis.layout, self.notes).open_effects(end);
         let effects = nodes_where!(definition, kind if kind.is_detached()).or(self.analysis.layout.pivots).or(kept);
-        let mut effects = latest(effects.and(States::range(0, end)));
+        let mut effects = latest(effects.and(NodeSet::range(0, end)));
         while let Some(effect) = effects.pop() {
             if self.has_completed_at(effect, end)
-                && definition.after(States::one(effect), Follow::Done).meets(self.nodes(other))
+                && definition.after(NodeSet::one(effect), Follow::Done).meets(self.nodes(other))
             {
                 return true;
             }
@@ -166,14 +168,14 @@ impl Checked {
     /// Whether every turn starts an endless saga here, before it has learned anything new.
     #[doc(hidden)]
     pub const fn detaches_in_each_turn(&self, index: usize) -> bool {
-        let (definition, start) = (self.definition, States::one(0));
+        let (definition, start) = (self.definition, NodeSet::one(0));
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let signals = nodes_where!(definition, NodeKind::Signal { .. });
         let news = nodes_where!(definition, NodeKind::Step(step) if step.is_read_only()).or(signals);
         let endless = nodes_where!(definition, kind @ NodeKind::Child { definition: saga, .. } if kind.is_detached() && saga.is_endless());
         let mut starts = endless.and(self.nodes(index)).and(definition.reach(start, news, Follow::Done));
         while let Some(node) = starts.pop() {
-            if !definition.reach(start, States::one(node), Follow::Possible).meets(ends) {
+            if !definition.reach(start, NodeSet::one(node), Follow::Possible).meets(ends) {
                 return true;
             }
         }
@@ -186,13 +188,13 @@ impl Checked {
         let (definition, end) = (self.definition, self.span(index).0);
         let ends = nodes_where!(definition, kind if kind.is_mark(AGAIN));
         let can_complete = definition
-            .reach(States::one(0), ends, Follow::Possible)
+            .reach(NodeSet::one(0), ends, Follow::Possible)
             .meets(nodes_where!(definition, NodeKind::Return(Returned::Ok | Returned::Either)));
         let waits = nodes_where!(definition, NodeKind::Signal { .. } | NodeKind::Sleep);
         let children = nodes_where!(definition, kind @ NodeKind::Child { .. } if !kind.is_detached());
         let waits = waits.or(children);
         let after_a_wait = definition.after(waits, Follow::Possible);
-        let (start, end_itself) = (States::one(0), States::one(end));
+        let (start, end_itself) = (NodeSet::one(0), NodeSet::one(end));
         let retries_at_once = has_same_input
             && definition.reach(start, waits, Follow::Possible).meets(end_itself)
             && !definition.reach(start, waits, Follow::Done).meets(ends);

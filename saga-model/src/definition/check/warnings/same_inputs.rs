@@ -6,7 +6,7 @@ use crate::definition::check::open::Search;
 use crate::definition::check::required::is_loop;
 use crate::definition::const_str::same_text;
 use crate::definition::markers::{AGAIN, SINCE};
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Inputs, Note};
 use crate::definition::{NodeKind, Returned};
 
@@ -81,8 +81,8 @@ impl Checked {
     }
 
     /// The calls here whose inputs are known, and that must not be made twice by mistake.
-    const fn effects_with_inputs(&self, index: usize, may_be_used: bool, must_be_invariant: bool) -> States {
-        let (nodes, mut notes, mut calls) = (self.nodes(index), self.notes, States::NONE);
+    const fn effects_with_inputs(&self, index: usize, may_be_used: bool, must_be_invariant: bool) -> NodeSet {
+        let (nodes, mut notes, mut calls) = (self.nodes(index), self.notes, NodeSet::NONE);
         while let [note, others @ ..] = notes {
             if let Note::Call { call, inputs, is_unused } = note
                 && nodes.has(*call as usize)
@@ -112,7 +112,7 @@ impl Checked {
     }
 
     /// The first node of the innermost loop or `all!` around a call, and its other nodes, if every iteration makes the call.
-    const fn iteration_around(&self, call: usize) -> Option<(usize, States)> {
+    const fn iteration_around(&self, call: usize) -> Option<(usize, NodeSet)> {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let next = definition.successors(call, Follow::Done);
         let mut head = call;
@@ -122,13 +122,14 @@ impl Checked {
                 let is_always_called = self.is_joined(head) && self.is_always_called(head, call);
                 return if is_always_called { Some((head, layout.inside(head))) } else { None };
             }
-            let before = States::range(0, head);
+            let before = NodeSet::range(0, head);
             if matches!(definition.nodes[head].kind, NodeKind::Branch(label) if is_loop(label))
                 && definition.reach(next, before, Follow::Done).has(head)
             {
                 let first = definition.successors(head, Follow::Done);
                 let may_be_skipped = definition.reach(first, before.with(call), Follow::Done).has(head);
-                let iteration = definition.leading_to(States::one(head), States::ALL.without(before), Follow::Possible);
+                let iteration =
+                    definition.leading_to(NodeSet::one(head), NodeSet::ALL.without(before), Follow::Possible);
                 return if may_be_skipped { None } else { Some((head, iteration)) };
             }
         }
@@ -147,7 +148,7 @@ impl Checked {
         let ends = layout.ends_of(fork);
         let others = if layout.per_item.has(fork) { ends } else { layout.other_branches(fork, call) };
         let first = definition.successors(fork, Follow::Done).without(others);
-        !definition.reach(first, States::ALL.without(layout.inside(fork)).with(call), Follow::Done).meets(ends)
+        !definition.reach(first, NodeSet::ALL.without(layout.inside(fork)).with(call), Follow::Done).meets(ends)
     }
 
     const fn run_side_by_side(&self, first: usize, second: usize) -> bool {
@@ -170,9 +171,9 @@ impl Checked {
     /// detached saga that may still be running.
     const fn run_in_sequence(&self, first: usize, second: usize) -> bool {
         let definition = self.definition;
-        let (next, earlier) = (definition.successors(first, Follow::Done), States::range(0, first));
+        let (next, earlier) = (definition.successors(first, Follow::Done), NodeSet::range(0, first));
         let reached = definition.reach(next, earlier.with(second), Follow::Done);
-        let between = definition.reach(next, earlier.with(second), Follow::Possible).and(States::range(first, second));
+        let between = definition.reach(next, earlier.with(second), Follow::Possible).and(NodeSet::range(first, second));
         if !between.has(second) || between.meets(nodes_where!(definition, kind if kind.undoes().is_some())) {
             return false;
         }

@@ -1,7 +1,7 @@
 //! What the warnings about the call of a step ask of a part.
 
 use crate::contract::{DEFAULT_TIMEOUT, Idempotency, Reversibility, StepContract};
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{Definition, NodeKind, Returned};
 
 /// What the warnings about the call of a step ask of a part instead. Used by generated code.
@@ -51,7 +51,7 @@ impl PartSummary {
             has_a_pivot: part.has_pivot(),
             may_be_there_twice: !unknown.is_empty(),
             only_reads: reads.covers(calls) && !reads.is_empty(),
-            can_fail: part.reach(States::one(0), States::NONE, Follow::Possible).meets(errors),
+            can_fail: part.reach(NodeSet::one(0), NodeSet::NONE, Follow::Possible).meets(errors),
             awaits_a_signal: !nodes_where!(part, NodeKind::Signal { .. }).is_empty(),
         }
     }

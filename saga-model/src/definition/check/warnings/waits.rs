@@ -4,7 +4,7 @@ use crate::definition::NodeKind;
 use crate::definition::check::Checked;
 use crate::definition::const_str::same_text;
 use crate::definition::markers::{AGAIN, ANSWERS};
-use crate::definition::node_set::{Follow, States, nodes_where};
+use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::notes::{Note, noted};
 
 impl Checked {
@@ -19,7 +19,7 @@ impl Checked {
         let ends = layout.ends_of(fork);
         let joins = self.successors_of(ends);
         let calls = nodes_where!(definition, NodeKind::Step(_) | NodeKind::Child { .. });
-        let unreached = ends.without(definition.reach(States::one(fork), ends, Follow::Possible));
+        let unreached = ends.without(definition.reach(NodeSet::one(fork), ends, Follow::Possible));
         self.successors_of(unreached).covers(joins)
             && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
     }
@@ -33,7 +33,7 @@ impl Checked {
         while let Some(join) = joins.pop() {
             let mut waits = noted!(self.notes, Note::Forever).and(layout.inside(join));
             while let Some(wait) = waits.pop() {
-                let (others, outside) = (layout.other_branches(join, wait), States::ALL.without(layout.inside(join)));
+                let (others, outside) = (layout.other_branches(join, wait), NodeSet::ALL.without(layout.inside(join)));
                 let first = definition.successors(join, Follow::Possible).and(others);
                 let stop = outside.or(signals).or(layout.ends_of(join));
                 // A race around the wait may end it.
@@ -56,7 +56,7 @@ impl Checked {
         let mut forks = layout.per_item.without(layout.races).and(self.nodes(index));
         while let Some(fork) = forks.pop() {
             let (waits, outside) =
-                (noted!(self.notes, Note::Forever).and(layout.inside(fork)), States::ALL.without(layout.inside(fork)));
+                (noted!(self.notes, Note::Forever).and(layout.inside(fork)), NodeSet::ALL.without(layout.inside(fork)));
             if layout.concurrent_with(fork, layout.races).is_empty()
                 && definition.reach(waits, outside.or(calls).or(layout.ends_of(fork)), Follow::Possible).meets(outside)
             {
@@ -75,7 +75,7 @@ impl Checked {
         while let Some(wait) = own.pop() {
             // A part reports its own branches. Of two waits, the later one is reported.
             let forks = layout.forks.without(nodes);
-            let mut others = waits.and(layout.concurrent_with(wait, forks)).and(States::range(0, wait));
+            let mut others = waits.and(layout.concurrent_with(wait, forks)).and(NodeSet::range(0, wait));
             while let Some(other) = others.pop() {
                 let is_rival = other == wait || layout.concurrent_with(wait, forks.without(layout.per_item)).has(other);
                 if is_rival
@@ -98,7 +98,7 @@ impl Checked {
             NodeKind::Step(_) | NodeKind::Child { .. } | NodeKind::Signal { .. } | NodeKind::Value(_) | NodeKind::Fork
         );
         let first =
-            definition.reach(States::one(self.span(index).0), sources.or(States::ALL.without(nodes)), Follow::Done);
+            definition.reach(NodeSet::one(self.span(index).0), sources.or(NodeSet::ALL.without(nodes)), Follow::Done);
         first.and(nodes).meets(noted!(self.notes, Note::Matches))
     }
 
@@ -113,17 +113,17 @@ impl Checked {
             while let Some(race) = layout.scope_of(scope) {
                 scope = race;
                 // A part reports a race that it repeats itself.
-                let end = States::one(layout.last_of(race));
+                let end = NodeSet::one(layout.last_of(race));
                 let is_reported =
-                    nodes.has(race) && definition.reach(end, States::ALL.without(nodes), Follow::Possible).has(race);
+                    nodes.has(race) && definition.reach(end, NodeSet::ALL.without(nodes), Follow::Possible).has(race);
                 if layout.races.without(layout.per_item).has(race) && !is_reported {
-                    let outside = States::ALL.without(layout.inside(race));
-                    let work = definition.reach(States::one(wait), outside, Follow::Done).without(outside);
-                    let later = definition.after(States::one(layout.last_of(race)), Follow::Possible);
+                    let outside = NodeSet::ALL.without(layout.inside(race));
+                    let work = definition.reach(NodeSet::one(wait), outside, Follow::Done).without(outside);
+                    let later = definition.after(NodeSet::one(layout.last_of(race)), Follow::Possible);
                     let signals = nodes_where!(definition, NodeKind::Signal { .. });
                     let same =
                         nodes_where!(definition, NodeKind::Signal { name, .. } if same_text(name, self.signal(wait)));
-                    if work.without(States::one(wait)).meets(effects.or(signals))
+                    if work.without(NodeSet::one(wait)).meets(effects.or(signals))
                         && later.meets(same.or(nodes_where!(definition, kind if kind.is_mark(AGAIN))))
                     {
                         return true;
@@ -140,7 +140,7 @@ impl Checked {
         let mut requests = noted!(self.notes, Note::Request).and(self.nodes(index));
         while let Some(request) = requests.pop() {
             let answers = nodes_where!(self.definition, kind if kind.is_mark(ANSWERS));
-            if !self.definition.after(States::one(request), Follow::Possible).meets(answers) {
+            if !self.definition.after(NodeSet::one(request), Follow::Possible).meets(answers) {
                 return true;
             }
         }
