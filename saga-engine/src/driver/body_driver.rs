@@ -1,4 +1,5 @@
-//! The driver's part for the user's body. Decides what stands for a value that cannot be journaled; `runtime/body.rs` polls the future.
+//! The driver's part for the user's body. Decides what stands for a value that cannot be journaled; `runtime/body.rs`
+//! polls the future.
 
 use crate::runtime::body::{Body, NO_ERROR};
 use crate::storage::encoding::Encoding;

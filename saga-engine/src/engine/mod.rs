@@ -99,11 +99,11 @@ impl<P: Send + Sync + 'static> Engine<P> {
         &self.worker.shared.worker
     }
 
-    /// Stops the worker. It claims no more runs, gives running attempts up to `grace` to end, and hands its runs over to other workers. An
-    /// attempt that it interrupts does not count as failed, and a stop never undoes a run.
+    /// Stops the worker. It claims no more runs, gives running attempts up to `grace` to end, and hands its runs over
+    /// to other workers. An attempt that it interrupts does not count as failed, and a stop never undoes a run.
     ///
-    /// Returns `false` if other workers have to wait for the end of a lease. Runs that you start on this engine afterwards are stored, and
-    /// other workers run them.
+    /// Returns `false` if other workers have to wait for the end of a lease. Runs that you start on this engine
+    /// afterwards are stored, and other workers run them.
     pub async fn stop(&self, grace: Duration) -> bool {
         let grace = grace.min(LONGEST);
         self.worker.shared.stop(Instant::now() + grace);

@@ -9,7 +9,8 @@ use crate::journal::{
 };
 use crate::run::CallNumber;
 
-/// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child says for its call.
+/// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child
+/// says for its call.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
         _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
@@ -26,7 +27,8 @@ pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     })
 }
 
-/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if it is unknown.
+/// Returns the entries that consume a directive, or `None` while it has to wait. `directive` is `None` if it is
+/// unknown.
 fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -> Option<Vec<Entry>> {
     let dismissed = |why: String| Entry::Dismissed { item, why };
     let moved = |calls: u32| (at.run.calls.len() != calls as usize).then(|| "it has moved on since the preview".into());
@@ -116,8 +118,8 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause that
-/// its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
+/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause
+/// that its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match item.directive()? {
         Directive::Report(report) => effect_reports::take_before_abandoning(at, item.number, report),

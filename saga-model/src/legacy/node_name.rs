@@ -1,7 +1,8 @@
 //! Undo and marker nodes of a definition, encoded in the name of a [`NodeKind::Value`].
 //!
 //! `NodeKind` is exhaustive, and fingerprints cover these names. `now` and `new_uuid` are real values. A name with a
-//! space is one of `definition::markers`. Any other name is the step that the node undoes, or `undo` if that is unknown.
+//! space is one of `definition::markers`. Any other name is the step that the node undoes, or `undo` if that is
+//! unknown.
 
 use crate::contract::outline::split;
 use crate::definition::NodeKind;
