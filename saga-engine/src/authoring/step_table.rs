@@ -33,6 +33,7 @@ type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;
 
 /// The steps of one saga, each with its environment. No type of the user appears from here on, so the engine is compiled once, and
 /// not again in each program.
+#[derive(Clone)]
 pub(crate) struct BoundSteps {
     steps: BTreeMap<&'static str, Arc<dyn AnyStep>>,
     pub(crate) extras: BTreeMap<&'static str, super::Extras>,

@@ -351,16 +351,10 @@ impl UntypedEngine<'_> {
         wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>,
     ) -> EngineBuilder<()> {
         EngineBuilder {
-            store,
-            environment: Arc::new(()),
             registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
-            twice: None,
-            settings: Settings::default(),
-            notifier: None,
-            encoding: Encoding::default(),
             // In a simulation, it must not start threads or read the system's clock either.
             random: if self.worker.shared.random.is_simulated() { Random::deterministic(0) } else { Random::default() },
-            simulates_events: false,
+            ..Engine::builder(store, ())
         }
     }
 }

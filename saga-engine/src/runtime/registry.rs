@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// One registered saga.
+#[derive(Clone)]
 pub(crate) struct RegisteredSaga {
     pub(crate) definition: &'static Definition,
     pub(crate) row: DefinitionRow,
@@ -208,27 +209,8 @@ impl Registry {
 
     /// The same sagas with another hand on each step.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
-        let wrapped = |saga: &RegisteredSaga| {
-            Arc::new(RegisteredSaga {
-                definition: saga.definition,
-                row: saga.row.clone(),
-                steps: saga.steps.wrapped(wrap),
-                after_undo: saga.after_undo,
-                labels: saga.labels,
-                build: saga.build,
-                begins: saga.begins,
-                output: saga.output,
-                input_shapes: saga.input_shapes,
-                output_shape: saga.output_shape,
-                signals: saga.signals.clone(),
-                asked: saga.asked.clone(),
-                label_names: saga.label_names,
-                alone: saga.alone,
-                inherits_alone: saga.inherits_alone,
-                limited: saga.limited.clone(),
-                saga: saga.saga,
-            })
-        };
+        let wrapped =
+            |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
         Registry { sagas: self.sagas.iter().map(|(row, saga)| (row.clone(), wrapped(saga))).collect() }
     }
 

@@ -35,15 +35,10 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 /// What the tasks of one worker share.
+#[derive(Clone)]
 pub(super) struct Worker {
     pub(super) shared: Arc<Shared>,
     parked: Arc<ParkedRuns>,
-}
-
-impl Clone for Worker {
-    fn clone(&self) -> Self {
-        Worker { shared: self.shared.clone(), parked: self.parked.clone() }
-    }
 }
 
 impl Worker {

@@ -35,9 +35,7 @@ impl ParkedRuns {
     pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner).take(run)
     }
-}
 
-impl ParkedRuns {
     pub(super) fn keep(&self, driver: Box<RunDriver>) {
         let (run, size) = (driver.id(), driver.size());
         if size > self.most {

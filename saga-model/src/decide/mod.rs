@@ -41,16 +41,12 @@ pub use effect_reports as reported;
 
 pub use actions::{actions_aside, legal_actions};
 pub use children::child_effects;
-pub use command::ChildEffect;
-pub use command::{Command, Item};
+pub use command::{ChildEffect, Command, Item};
 pub use inbox::left;
 pub use outcome::{Outcome, outcome};
-pub use permits::Blocker;
-pub use permits::LimitedCall;
-pub use permits::Permits;
+pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
-pub use requests::check_open_call;
-pub use requests::recorded_answer;
+pub use requests::{check_open_call, recorded_answer};
 pub use summary::{RunSummary, State};
 pub use unknown_outcome::has_forgotten;
 

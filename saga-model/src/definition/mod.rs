@@ -30,17 +30,11 @@ pub use fingerprint::Fingerprint;
 #[cfg(feature = "fuzzing")]
 pub use flow::DEADLINE;
 pub use flow::{Fault, Flow};
-pub use markers::ANSWERS;
-pub use markers::SHOWS;
-pub use markers::SINCE;
+pub use markers::{ANSWERS, SHOWS, SINCE};
 pub use node_set::LONGEST_BODY;
-pub use parts::Spliced;
-pub use parts::SplicedNotes;
-pub use parts::part_node;
+pub use parts::{Spliced, SplicedNotes, part_node};
 pub use stored::{Promise, Shape, StoredDefinition, StoredEdge, StoredNode};
-pub use values::SignalNotes;
-pub use values::StepNotes;
-pub use values::Values;
+pub use values::{SignalNotes, StepNotes, Values};
 
 use crate::contract::{Reversibility, StepContract};
 use core::time::Duration;

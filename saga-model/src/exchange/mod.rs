@@ -7,13 +7,11 @@
 mod failure;
 mod inputs;
 
-pub use failure::BLOB_STORE_FAILED;
-pub use failure::catch_panic;
-pub use failure::cut;
-pub use failure::display_safely;
-pub use failure::{Failure, FailureReport, Found, StepError, StepErrorRecord, Unanswered};
-pub use inputs::WrittenInputs;
-pub use inputs::{DecodeError, EncodeError};
+pub use failure::{
+    BLOB_STORE_FAILED, Failure, FailureReport, Found, StepError, StepErrorRecord, Unanswered, catch_panic, cut,
+    display_safely,
+};
+pub use inputs::{DecodeError, EncodeError, WrittenInputs};
 
 use crate::payload::{Payload, PayloadError};
 use crate::run::{CallNumber, RunId, Timestamp};

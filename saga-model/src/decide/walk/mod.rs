@@ -16,8 +16,7 @@ mod children;
 mod invariants;
 mod world;
 
-pub use invariants::ask;
-pub use invariants::consistent;
+pub use invariants::{ask, consistent};
 pub use world::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, world};
 
 use super::*;
