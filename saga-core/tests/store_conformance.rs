@@ -1,4 +1,4 @@
-//! The memory store passes the suite that every store must pass.
+//! The store conformance suite, run against the memory store.
 #![cfg(feature = "conformance")]
 
 use saga_core::store::conformance::{Fresh, run, suite};
@@ -6,7 +6,7 @@ use saga_core::store::{ManualClock, MemoryStore, VirtualClock};
 use std::collections::HashSet;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_memory_store_keeps_the_contract() {
+async fn the_memory_store_passes_the_conformance_suite() {
     run(async || {
         let clock = ManualClock::at(Fresh::START);
         Fresh::with_operators(MemoryStore::with_clock(clock.clone())).with_clock(clock)
@@ -15,7 +15,7 @@ async fn the_memory_store_keeps_the_contract() {
 }
 
 #[test]
-fn cases_have_names_of_their_own_and_expect_something() {
+fn every_case_has_a_unique_name_and_an_expectation() {
     let suite = suite();
     let names: HashSet<&str> = suite.iter().map(|case| case.name).collect();
     assert_eq!(names.len(), suite.len());
@@ -24,6 +24,6 @@ fn cases_have_names_of_their_own_and_expect_something() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_suite_is_passed_also_by_a_clock_of_its_own() {
+async fn the_suite_passes_without_a_manual_clock() {
     run(async || Fresh::with_operators(MemoryStore::with_clock(VirtualClock::start()))).await;
 }

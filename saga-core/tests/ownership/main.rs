@@ -1,53 +1,56 @@
-//! Claim, lease, fence, append and take-over, in every order in which two workers can do them to two runs.
+//! Model checking of run ownership: every interleaving of claims, renewals, appends and takeovers by two workers on two
+//! runs.
 //!
-//! Exhaustive within its bounds: each run is granted and appended to a few times, one of the workers dies at most once. What bounds do
-//! to a proof: a mistake that needs a longer history than these is not found here.
+//! The search is exhaustive within its bounds: each run is granted and appended to a few times, and at most one worker
+//! dies. A bug that needs a longer history is not found.
 #![cfg(feature = "conformance")]
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test, and all of what it calls")]
-#![allow(clippy::print_stdout, reason = "how much was walked is part of the answer")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
+#![allow(clippy::print_stdout, reason = "the size of the state space is part of the result")]
 
 mod world;
 
 use saga_core::store::{Page, RunFilter, Store, WorkerId};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 use std::hash::{Hash, Hasher};
-use world::{Action, LEASE, ModelState, RUNS, Seldom, Truth, Worker, answer, append, body, claim, clock};
+use world::{Action, ExpectedRun, LEASE, ModelState, RUNS, RareEvent, Worker, append, body, claim, clock, ready};
 
-/// The entries of each journal, `started` included.
+/// The maximum length of each run's journal, including the `started` entry.
 const ENTRIES: [u64; 2] = [3, 2];
 
-/// What can make a difference to anything that happens later: time counts from now, and history only where it is written down.
+/// The part of a state that can affect later transitions, by which states are deduplicated. Times are relative to the
+/// current tick.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-struct Seen<'a> {
+struct CanonicalState<'a> {
     workers: [&'a Worker; 2],
     dead: Option<(usize, &'a Worker)>,
-    wrong: bool,
-    runs: [SeenRun; 2],
-    /// Which of two runs that are both due was due first.
+    violation: bool,
+    runs: [CanonicalRun; 2],
+    /// The order in which the runs became due, if both are due.
     first: Option<std::cmp::Ordering>,
 }
 
-/// The epoch, who has it, how many ticks are left, and the length of the journal.
-type SeenRun = (u64, Option<(usize, u8)>, i64, usize);
+/// A run's epoch, its holder, the ticks until it is due, and the length of its journal.
+type CanonicalRun = (u64, Option<(usize, u8)>, i64, usize);
 
 impl ModelState {
-    /// Whichever of the two workers is called the first: a world and its mirror image go on alike.
-    fn seen(&self) -> Seen<'_> {
-        self.seen_with(0).min(self.seen_with(1))
+    /// Returns the canonical form. The workers are interchangeable, so a state equals the one with the workers swapped.
+    fn canonical(&self) -> CanonicalState<'_> {
+        self.canonical_with(0).min(self.canonical_with(1))
     }
 
-    fn seen_with(&self, first: usize) -> Seen<'_> {
-        let due = |truth: &Truth| truth.held.map(|(_, _, until)| until).or(truth.free).map(i64::from);
-        let left = |truth: &Truth| due(truth).map_or(i64::MAX, |due| (due - i64::from(self.ticks)).max(0));
-        let run = |truth: &Truth| {
-            let holder = truth.held.map(|(worker, start, _)| (worker ^ first, start));
-            (truth.epoch, holder, left(truth), truth.accepted.len())
+    fn canonical_with(&self, first: usize) -> CanonicalState<'_> {
+        let due =
+            |expected: &ExpectedRun| expected.held.map(|(_, _, until)| until).or(expected.due_since).map(i64::from);
+        let left = |expected: &ExpectedRun| due(expected).map_or(i64::MAX, |due| (due - i64::from(self.ticks)).max(0));
+        let run = |expected: &ExpectedRun| {
+            let holder = expected.held.map(|(worker, incarnation, _)| (worker ^ first, incarnation));
+            (expected.epoch, holder, left(expected), expected.accepted.len())
         };
-        let [one, other] = &self.truth;
-        Seen {
+        let [one, other] = &self.expected;
+        CanonicalState {
             workers: [&self.workers[first], &self.workers[1 - first]],
             dead: self.dead.as_ref().map(|(worker, dead)| (worker ^ first, dead)),
-            wrong: self.wrong.is_some(),
+            violation: self.violation.is_some(),
             runs: [run(one), run(other)],
             first: (left(one) == 0 && left(other) == 0).then(|| due(one).cmp(&due(other))),
         }
@@ -56,18 +59,18 @@ impl ModelState {
 
 impl PartialEq for ModelState {
     fn eq(&self, other: &ModelState) -> bool {
-        self.seen() == other.seen()
+        self.canonical() == other.canonical()
     }
 }
 
 impl Hash for ModelState {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.seen().hash(hasher);
+        self.canonical().hash(hasher);
     }
 }
 
 struct Ownership {
-    /// How often each run is granted: one of them back to whom it was taken from.
+    /// The maximum number of grants for each run. Three grants let a run return to the worker that lost it.
     grants: [u64; 2],
 }
 
@@ -82,13 +85,13 @@ impl Model for Ownership {
     fn actions(&self, world: &ModelState, actions: &mut Vec<Action>) {
         for worker in 0..2 {
             for (run, entries) in ENTRIES.into_iter().enumerate() {
-                let believes = world.workers[worker].believes[run];
-                match believes {
+                let beliefs = world.workers[worker].beliefs[run];
+                match beliefs {
                     None => actions.push(Action::Create { worker, run }),
                     Some((_, length)) if length < entries => actions.push(Action::Append { worker, run }),
                     Some(_) => {}
                 }
-                if believes.is_some() {
+                if beliefs.is_some() {
                     actions.push(Action::Release { worker, run });
                 }
             }
@@ -99,7 +102,7 @@ impl Model for Ownership {
         }
         if let Some((_, dead)) = &world.dead {
             actions.push(Action::LateRenew);
-            let sent = |run: &usize| dead.believes[*run].is_some_and(|(_, length)| length < ENTRIES[*run]);
+            let sent = |run: &usize| dead.beliefs[*run].is_some_and(|(_, length)| length < ENTRIES[*run]);
             actions.extend((0..2).filter(sent).map(|run| Action::LateAppend { run }));
         }
         actions.push(Action::Tick);
@@ -108,37 +111,39 @@ impl Model for Ownership {
     fn next_state(&self, world: &ModelState, action: Action) -> Option<ModelState> {
         let after = world.after(action);
         if (0..2).all(|run| {
-            after.truth[run].epoch == self.grants[run] && after.truth[run].accepted.len() as u64 == ENTRIES[run]
+            after.expected[run].epoch == self.grants[run] && after.expected[run].accepted.len() as u64 == ENTRIES[run]
         }) {
-            Seldom::note(Seldom::AllGrantedAndWritten);
+            RareEvent::record(RareEvent::AllGrantedAndWritten);
         }
         Some(after)
     }
 
     fn within_boundary(&self, world: &ModelState) -> bool {
-        world.truth.iter().zip(self.grants).all(|(truth, grants)| truth.epoch <= grants)
+        world.expected.iter().zip(self.grants).all(|(expected, grants)| expected.epoch <= grants)
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
-            Property::always("every answer is the one that ownership demands", |_, world: &ModelState| {
-                world.wrong.is_none()
+            Property::always("every store response matches the reference model", |_, world: &ModelState| {
+                world.violation.is_none()
             }),
             Property::always("one worker for each epoch, and epochs only grow", |_, world: &ModelState| {
-                world.truth.iter().all(|truth| {
-                    truth.accepted.is_sorted_by_key(|(epoch, ..)| *epoch)
-                        && truth.accepted.windows(2).all(|two| two[0].0 != two[1].0 || two[0] == two[1])
+                world.expected.iter().all(|expected| {
+                    expected.accepted.is_sorted_by_key(|(epoch, ..)| *epoch)
+                        && expected.accepted.windows(2).all(|two| two[0].0 != two[1].0 || two[0] == two[1])
                 })
             }),
             Property::always("no entry is lost, overwritten or out of sequence", |_, world: &ModelState| {
-                (0..2).all(|run| journal_is_true(world, run))
+                (0..2).all(|run| journal_matches_model(world, run))
             }),
-            Property::always("whoever has a run is whom it was granted to", |_, world: &ModelState| {
-                let rows = answer(world.store.list(RunFilter::default(), Page::first(9)));
-                let owner = |run: usize| world.truth[run].held.map(|(worker, start, _)| world::identity(worker, start));
+            Property::always("each run is held by the worker that it was granted to", |_, world: &ModelState| {
+                let rows = ready(world.store.list(RunFilter::default(), Page::first(9)));
+                let owner = |run: usize| {
+                    world.expected[run].held.map(|(worker, incarnation, _)| world::worker_id(worker, incarnation))
+                };
                 rows.iter().all(|row| {
                     let run = usize::from(row.run == RUNS[1]);
-                    row.worker == owner(run) && row.fence == world.truth[run].epoch
+                    row.worker == owner(run) && row.fence == world.expected[run].epoch
                 })
             }),
             Property::always(
@@ -149,28 +154,29 @@ impl Model for Ownership {
     }
 }
 
-fn journal_is_true(world: &ModelState, run: usize) -> bool {
-    let journal = answer(world.store.journal(RUNS[run], 0, 100));
-    let accepted = &world.truth[run].accepted;
+fn journal_matches_model(world: &ModelState, run: usize) -> bool {
+    let journal = ready(world.store.journal(RUNS[run], 0, 100));
+    let accepted = &world.expected[run].accepted;
     journal.len() == accepted.len()
-        && journal.iter().zip(accepted).zip(1..).all(|((entry, (epoch, worker, start)), sequence)| {
-            entry.sequence == sequence && entry.body == body(*epoch, *worker, *start)
+        && journal.iter().zip(accepted).zip(1..).all(|((entry, (epoch, worker, incarnation)), sequence)| {
+            entry.sequence == sequence && entry.body == body(*epoch, *worker, *incarnation)
         })
 }
 
-/// In a copy of the store, later: a stranger gets every run, writes to it, and everybody else is refused.
+/// Checks, in a fork of the store after all leases have expired, that a new worker can claim and append to every run,
+/// and that all earlier fences are rejected.
 fn can_be_taken_over(world: &ModelState) -> bool {
     let later = world.store.fork(clock(world.ticks + LEASE));
     let claimed = claim(&later, WorkerId("stranger/1".to_owned()), 9);
-    let there = world.truth.iter().filter(|truth| truth.epoch > 0).count();
+    let created = world.expected.iter().filter(|expected| expected.epoch > 0).count();
     let believed = |run: usize| {
         let workers = world.workers.iter().chain(world.dead.iter().map(|(_, dead)| dead));
-        workers.filter_map(move |worker| worker.believes[run])
+        workers.filter_map(move |worker| worker.beliefs[run])
     };
-    claimed.len() == there
+    claimed.len() == created
         && claimed.iter().all(|(run, fence, length)| {
             let stale = |(fence, _): (u64, u64)| append(&later, *run, fence, *length, Some(Vec::new())).is_err();
-            *fence == world.truth[*run].epoch + 1
+            *fence == world.expected[*run].epoch + 1
                 && believed(*run).all(stale)
                 && append(&later, *run, *fence, *length, Some(Vec::new())).is_ok()
                 && believed(*run).all(stale)
@@ -178,13 +184,13 @@ fn can_be_taken_over(world: &ModelState) -> bool {
 }
 
 #[test]
-fn no_order_of_operations_gives_a_run_two_owners_or_loses_an_entry() {
+fn no_interleaving_gives_a_run_two_owners_or_loses_an_entry() {
     let is_short = std::env::var_os("SAGA_SHORT_TESTS").is_some();
-    let (grants, fewest) = if is_short { ([3, 1], 10_000) } else { ([3, 2], 90_000) };
+    let (grants, min_states) = if is_short { ([3, 1], 10_000) } else { ([3, 2], 90_000) };
     let checker = Ownership { grants }.checker().threads(2).finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     let (states, steps, depth) = (checker.unique_state_count(), checker.state_count(), checker.max_depth());
-    println!("{states} states, {steps} steps between them, {depth} deep");
+    println!("{states} states, {steps} transitions, depth {depth}");
     checker.assert_properties();
-    assert!(Seldom::missed().is_empty(), "the walk never met {:?}", Seldom::missed());
-    assert!(states > fewest, "only {states} states: the walk is not what it was");
+    assert!(RareEvent::missed().is_empty(), "the search never reached {:?}", RareEvent::missed());
+    assert!(states > min_states, "only {states} states: the search space has shrunk");
 }

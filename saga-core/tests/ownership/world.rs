@@ -1,11 +1,12 @@
-//! Two workers, two runs and the memory store itself: what each worker believes, what it can do, and what must be answered.
+//! The state of the ownership model: two workers, two runs and a real memory store.
 //!
-//! Every action is a real operation of the store. Beside it stands the truth, kept in the plainest way from what was granted so
-//! far; an answer that differs from what the truth demands is written down in `wrong`. The truth must not read the store.
+//! Each action calls the store and updates a simple reference model, `ExpectedRun`, which tracks the grants so far. A
+//! response that differs from the reference model is recorded as a violation. The reference model must never read the
+//! store.
 
 use saga_core::RunId;
 use saga_core::Timestamp;
-use saga_core::decide::{RunSummary, State as Standing};
+use saga_core::decide::{RunSummary, State};
 use saga_core::definition::Fingerprint;
 use saga_core::store::{
     Append, Claim, DefinitionRow, Due, LeaseAction, ManualClock, MemoryStore, NewEntry, NewRun, Refused, Store,
@@ -16,38 +17,39 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 pub(crate) const TICK: Duration = Duration::from_secs(1);
-/// In ticks: two, so that leases of one worker can end at different times.
+/// The lease duration in ticks. With two ticks, a worker's leases can expire at different times.
 pub(crate) const LEASE: u32 = 2;
 pub(crate) const RUNS: [RunId; 2] = [RunId(uuid::Uuid::from_u128(1)), RunId(uuid::Uuid::from_u128(2))];
 
-/// What can happen.
+/// A transition of the model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Action {
     /// A worker starts a run with a key, and claims it.
     Create { worker: usize, run: usize },
-    /// A worker asks for one run that is due.
+    /// A worker claims at most one due run.
     Claim { worker: usize },
-    /// A worker prolongs its leases.
+    /// A worker renews its leases.
     Renew { worker: usize },
-    /// A worker appends an entry under the fence that it believes in.
+    /// A worker appends an entry with the last fence that it was given.
     Append { worker: usize, run: usize },
-    /// A worker gives a run back.
+    /// A worker releases a run.
     Release { worker: usize, run: usize },
-    /// A worker dies; its successor has another identity. What it had sent may still arrive.
+    /// A worker crashes and restarts with a new ID. Its requests in flight may still arrive.
     Crash { worker: usize },
-    /// A worker leaves in order; the same.
+    /// A worker shuts down cleanly and restarts with a new ID. Its requests in flight may still arrive.
     Leave { worker: usize },
-    /// An append that a dead worker had sent arrives, perhaps once more.
+    /// An append from a dead worker arrives, possibly as a duplicate.
     LateAppend { run: usize },
-    /// A renewal that a dead worker had sent arrives.
+    /// A renewal from a dead worker arrives.
     LateRenew,
-    /// Time passes.
+    /// The clock advances by one tick.
     Tick,
 }
 
-/// What a walk that is worth something must have met. Beside the states: in them it would only multiply them.
+/// A situation that the search must reach at least once. These are tracked globally, because storing them in the state
+/// would multiply the state space.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Seldom {
+pub(crate) enum RareEvent {
     TakenOver,
     LateAccepted,
     LateRefused,
@@ -55,37 +57,37 @@ pub(crate) enum Seldom {
     AllGrantedAndWritten,
 }
 
-static MET: [AtomicBool; 5] = [const { AtomicBool::new(false) }; 5];
+static REACHED: [AtomicBool; 5] = [const { AtomicBool::new(false) }; 5];
 
-impl Seldom {
-    pub(crate) fn note(self) {
-        MET[self as usize].store(true, Ordering::Relaxed);
+impl RareEvent {
+    pub(crate) fn record(self) {
+        REACHED[self as usize].store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn missed() -> Vec<Seldom> {
-        let all = [Seldom::TakenOver, Seldom::LateAccepted, Seldom::LateRefused, Seldom::StaleRenewal];
-        let all = all.into_iter().chain([Seldom::AllGrantedAndWritten]);
-        all.filter(|seldom| !MET[*seldom as usize].load(Ordering::Relaxed)).collect()
+    pub(crate) fn missed() -> Vec<RareEvent> {
+        let all = [RareEvent::TakenOver, RareEvent::LateAccepted, RareEvent::LateRefused, RareEvent::StaleRenewal];
+        let all = all.into_iter().chain([RareEvent::AllGrantedAndWritten]);
+        all.filter(|event| !REACHED[*event as usize].load(Ordering::Relaxed)).collect()
     }
 }
 
-/// What one start of a worker believes of each run: the fence and the length of the journal.
+/// One incarnation of a worker, with the fence and journal length that it last saw for each run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Worker {
-    pub(crate) start: u8,
-    pub(crate) believes: [Option<(u64, u64)>; 2],
+    pub(crate) incarnation: u8,
+    pub(crate) beliefs: [Option<(u64, u64)>; 2],
 }
 
-/// The truth about one run.
+/// The reference model of one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Truth {
-    /// How often it was granted.
+pub(crate) struct ExpectedRun {
+    /// The number of times that the run has been granted.
     pub(crate) epoch: u64,
-    /// To whom, and until which tick, unless it was given back.
+    /// The holder's index and incarnation, and the tick at which its lease expires. `None` after a release.
     pub(crate) held: Option<(usize, u8, u32)>,
-    /// Due since this tick, if nobody has it.
-    pub(crate) free: Option<u32>,
-    /// What was accepted: under which epoch, from whom.
+    /// The tick at which the run was released, while no worker holds it.
+    pub(crate) due_since: Option<u32>,
+    /// The epoch, worker index and incarnation of each accepted entry.
     pub(crate) accepted: Vec<(u64, usize, u8)>,
 }
 
@@ -94,43 +96,43 @@ pub(crate) struct ModelState {
     pub(crate) store: MemoryStore,
     pub(crate) ticks: u32,
     pub(crate) workers: [Worker; 2],
-    /// The one start that has ended: something of it may still be on its way.
+    /// The incarnation that has died, if any. Its requests may still be in flight.
     pub(crate) dead: Option<(usize, Worker)>,
-    pub(crate) truth: [Truth; 2],
-    pub(crate) wrong: Option<String>,
+    pub(crate) expected: [ExpectedRun; 2],
+    pub(crate) violation: Option<String>,
 }
 
 pub(crate) fn clock(ticks: u32) -> ManualClock {
     ManualClock::at(Timestamp(0).plus(TICK * ticks))
 }
 
-/// The memory store answers at once.
-pub(crate) fn answer<T>(mut future: StoreFuture<'_, T>) -> T {
+/// Returns the result of a memory store request, which is always ready at the first poll.
+pub(crate) fn ready<T>(mut future: StoreFuture<'_, T>) -> T {
     match future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(answer) => answer.unwrap(),
+        Poll::Ready(result) => result.unwrap(),
         Poll::Pending => panic!("the memory store does not wait"),
     }
 }
 
-pub(crate) fn identity(worker: usize, start: u8) -> WorkerId {
-    WorkerId(format!("w{worker}/{start}"))
+pub(crate) fn worker_id(worker: usize, incarnation: u8) -> WorkerId {
+    WorkerId(format!("w{worker}/{incarnation}"))
 }
 
 fn definition() -> DefinitionRow {
     DefinitionRow { saga: "saga".to_owned(), version: 1, fingerprint: Fingerprint(1) }
 }
 
-fn head() -> RunSummary {
-    RunSummary { state: Standing::Running, step: None, why: None, error: None, past_pivot: false, until: None }
+fn summary() -> RunSummary {
+    RunSummary { state: State::Running, step: None, why: None, error: None, past_pivot: false, until: None }
 }
 
-pub(crate) fn body(epoch: u64, worker: usize, start: u8) -> Vec<u8> {
-    format!("{epoch} {worker} {start}").into_bytes()
+pub(crate) fn body(epoch: u64, worker: usize, incarnation: u8) -> Vec<u8> {
+    format!("{epoch} {worker} {incarnation}").into_bytes()
 }
 
 pub(crate) fn claim(store: &MemoryStore, worker: WorkerId, limit: u32) -> Vec<(usize, u64, u64)> {
     let claim = Claim::new(worker, TICK * LEASE, limit, vec![definition()]);
-    let claimed = answer(store.claim(claim)).into_iter();
+    let claimed = ready(store.claim(claim)).into_iter();
     claimed.map(|claimed| (index(claimed.row.run), claimed.row.fence, claimed.row.length)).collect()
 }
 
@@ -149,14 +151,14 @@ pub(crate) fn append(
         fence,
         length,
         entries,
-        head: head(),
+        head: summary(),
         inbox_seen: None,
         inbox_taken: Vec::new(),
         reviews: Vec::new(),
         relatives: Vec::new(),
         then,
     };
-    answer(store.commit(vec![Write::Append(append)])).remove(0).map(drop)
+    ready(store.commit(vec![Write::Append(append)])).remove(0).map(drop)
 }
 
 fn index(run: RunId) -> usize {
@@ -170,172 +172,186 @@ impl ModelState {
             ticks: 0,
             workers: Default::default(),
             dead: None,
-            truth: Default::default(),
-            wrong: None,
+            expected: Default::default(),
+            violation: None,
         }
     }
 
-    /// The world after one more action, with a store of its own.
+    /// Returns the state after `action`, with its own fork of the store.
     pub(crate) fn after(&self, action: Action) -> ModelState {
         let ticks = self.ticks + u32::from(action == Action::Tick);
         let mut world = ModelState { store: self.store.fork(clock(ticks)), ticks, ..self.clone() };
         match action {
             Action::Create { worker, run } => world.create(worker, run),
-            Action::Claim { worker } => world.claims(worker),
+            Action::Claim { worker } => world.claim(worker),
             Action::Renew { worker } => {
-                let kept = world.renews(worker, self.workers[worker].start);
+                let kept = world.renew(worker, self.workers[worker].incarnation);
                 let lost = |run: &usize| !kept.contains(run);
-                (0..2).filter(lost).for_each(|run| world.workers[worker].believes[run] = None);
+                (0..2).filter(lost).for_each(|run| world.workers[worker].beliefs[run] = None);
             }
             Action::Append { worker, run } => {
-                let believes = &mut world.workers[worker].believes[run];
-                let Some((fence, length)) = *believes else { return world };
-                *believes = Some((fence, length + 1));
-                world.appends(worker, self.workers[worker].start, run, (fence, length));
+                let beliefs = &mut world.workers[worker].beliefs[run];
+                let Some((fence, length)) = *beliefs else { return world };
+                *beliefs = Some((fence, length + 1));
+                world.append(worker, self.workers[worker].incarnation, run, (fence, length));
             }
-            Action::Release { worker, run } => world.releases(worker, run),
-            Action::Crash { worker } => world.ends(worker),
+            Action::Release { worker, run } => world.release(worker, run),
+            Action::Crash { worker } => world.restart(worker),
             Action::Leave { worker } => {
-                let start = world.workers[worker].start;
-                answer(world.store.leave(&identity(worker, start)));
-                for truth in &mut world.truth {
-                    if truth.held.is_some_and(|(holder, of, _)| (holder, of) == (worker, start)) {
-                        (truth.held, truth.free) = (None, Some(ticks));
+                let incarnation = world.workers[worker].incarnation;
+                ready(world.store.leave(&worker_id(worker, incarnation)));
+                for expected in &mut world.expected {
+                    if expected.held.is_some_and(|(holder, holder_incarnation, _)| {
+                        (holder, holder_incarnation) == (worker, incarnation)
+                    }) {
+                        (expected.held, expected.due_since) = (None, Some(ticks));
                     }
                 }
-                world.ends(worker);
+                world.restart(worker);
             }
             Action::LateAppend { run } => {
                 let Some((worker, dead)) = &self.dead else { return world };
-                let Some(believed) = dead.believes[run] else { return world };
-                let accepted = world.appends(*worker, dead.start, run, believed);
-                Seldom::note(if accepted { Seldom::LateAccepted } else { Seldom::LateRefused });
+                let Some(believed) = dead.beliefs[run] else { return world };
+                let accepted = world.append(*worker, dead.incarnation, run, believed);
+                RareEvent::record(if accepted { RareEvent::LateAccepted } else { RareEvent::LateRefused });
             }
             Action::LateRenew => {
                 let Some((worker, dead)) = &self.dead else { return world };
-                world.renews(*worker, dead.start);
+                world.renew(*worker, dead.incarnation);
             }
             Action::Tick => {}
         }
         world
     }
 
-    fn demand(&mut self, holds: bool, why: impl FnOnce() -> String) {
-        if !holds && self.wrong.is_none() {
-            self.wrong = Some(why());
+    /// Records the first violation.
+    fn check(&mut self, holds: bool, describe: impl FnOnce() -> String) {
+        if !holds && self.violation.is_none() {
+            self.violation = Some(describe());
         }
     }
 
     fn grant(&mut self, worker: usize, run: usize) {
-        let (start, until) = (self.workers[worker].start, self.ticks + LEASE);
-        let truth = &mut self.truth[run];
-        (truth.epoch, truth.held, truth.free) = (truth.epoch + 1, Some((worker, start, until)), None);
-        self.workers[worker].believes[run] = Some((truth.epoch, truth.accepted.len() as u64));
+        let (incarnation, until) = (self.workers[worker].incarnation, self.ticks + LEASE);
+        let expected = &mut self.expected[run];
+        (expected.epoch, expected.held, expected.due_since) =
+            (expected.epoch + 1, Some((worker, incarnation, until)), None);
+        self.workers[worker].beliefs[run] = Some((expected.epoch, expected.accepted.len() as u64));
     }
 
     fn create(&mut self, worker: usize, run: usize) {
-        let start = self.workers[worker].start;
+        let incarnation = self.workers[worker].incarnation;
         let new = NewRun {
             tenant: String::new(),
             run: RUNS[run],
             key: format!("key {run}"),
-            owner: "desk".to_owned(),
+            owner: "support".to_owned(),
             definition: definition(),
             input_digest: "digest".to_owned(),
             input_size: 2,
-            entries: vec![NewEntry { kind: "started", call: None, step: None, body: body(1, worker, start) }],
-            head: head(),
-            claim: Some((identity(worker, start), TICK * LEASE)),
+            entries: vec![NewEntry { kind: "started", call: None, step: None, body: body(1, worker, incarnation) }],
+            head: summary(),
+            claim: Some((worker_id(worker, incarnation), TICK * LEASE)),
             then: LeaseAction::Keep,
         };
-        let written = answer(self.store.commit(vec![Write::Create(new)])).remove(0);
-        let first = self.truth[run].epoch == 0;
-        let right = if first {
+        let written = ready(self.store.commit(vec![Write::Create(new)])).remove(0);
+        let first = self.expected[run].epoch == 0;
+        let is_correct = if first {
             matches!(written, Ok(Written::Created { .. }))
         } else {
             matches!(written, Ok(Written::Existing(_)))
         };
-        self.demand(right, || format!("a key was answered with {written:?}"));
+        self.check(is_correct, || format!("creating a run returned {written:?}"));
         if first {
-            self.truth[run].accepted.push((1, worker, start));
+            self.expected[run].accepted.push((1, worker, incarnation));
             self.grant(worker, run);
         }
     }
 
-    fn claims(&mut self, worker: usize) {
-        let start = self.workers[worker].start;
-        let claimed = claim(&self.store, identity(worker, start), 1);
+    fn claim(&mut self, worker: usize) {
+        let incarnation = self.workers[worker].incarnation;
+        let claimed = claim(&self.store, worker_id(worker, incarnation), 1);
         let ticks = self.ticks;
-        // Nobody is given what he has: he may be working on it.
-        let due = move |truth: &Truth| match (truth.held, truth.free) {
-            (Some((holder, of, until)), _) => (holder, of) != (worker, start) && until <= ticks,
-            (None, free) => free.is_some_and(|since| since <= ticks),
+        // A worker never gets a run that it already holds, because it may still be working on it.
+        let due = move |expected: &ExpectedRun| match (expected.held, expected.due_since) {
+            (Some((holder, holder_incarnation, until)), _) => {
+                (holder, holder_incarnation) != (worker, incarnation) && until <= ticks
+            }
+            (None, due_since) => due_since.is_some_and(|since| since <= ticks),
         };
-        let any = self.truth.iter().any(due);
-        self.demand(claimed.len() == usize::from(any), || format!("{claimed:?} was claimed, and due was {any}"));
+        let any = self.expected.iter().any(due);
+        self.check(claimed.len() == usize::from(any), || format!("claimed {claimed:?}; a run was due: {any}"));
         for (run, fence, length) in claimed {
-            let truth = &self.truth[run];
-            let right = due(truth) && fence == truth.epoch + 1 && length == truth.accepted.len() as u64;
-            let taken = truth.held.is_some();
-            self.demand(right, || format!("run {run} was granted with fence {fence} and length {length}"));
+            let expected = &self.expected[run];
+            let is_correct = due(expected) && fence == expected.epoch + 1 && length == expected.accepted.len() as u64;
+            let taken = expected.held.is_some();
+            self.check(is_correct, || format!("run {run} was granted with fence {fence} and length {length}"));
             self.grant(worker, run);
             if taken {
-                Seldom::note(Seldom::TakenOver);
+                RareEvent::record(RareEvent::TakenOver);
             }
         }
     }
 
-    /// The runs that the worker still has.
-    fn renews(&mut self, worker: usize, start: u8) -> Vec<usize> {
-        let leases = answer(self.store.renew(&identity(worker, start), TICK * LEASE));
+    /// Renews a worker's leases, and returns the runs that it still holds.
+    fn renew(&mut self, worker: usize, incarnation: u8) -> Vec<usize> {
+        let leases = ready(self.store.renew(&worker_id(worker, incarnation), TICK * LEASE));
         let kept: Vec<(usize, u64)> = leases.iter().map(|lease| (index(lease.run), lease.fence)).collect();
-        let mine = |truth: &Truth| truth.held.is_some_and(|(holder, of, _)| (holder, of) == (worker, start));
+        let mine = |expected: &ExpectedRun| {
+            expected
+                .held
+                .is_some_and(|(holder, holder_incarnation, _)| (holder, holder_incarnation) == (worker, incarnation))
+        };
         let owned: Vec<(usize, u64)> =
-            (0..2).filter(|run| mine(&self.truth[*run])).map(|run| (run, self.truth[run].epoch)).collect();
-        self.demand(kept == owned, || format!("w{worker}/{start} has {owned:?}, and renewed {kept:?}"));
+            (0..2).filter(|run| mine(&self.expected[*run])).map(|run| (run, self.expected[run].epoch)).collect();
+        self.check(kept == owned, || format!("w{worker}/{incarnation} has {owned:?}, and renewed {kept:?}"));
         let believed = &self.workers[worker];
-        if believed.start == start && (0..2).any(|run| believed.believes[run].is_some() && !mine(&self.truth[run])) {
-            Seldom::note(Seldom::StaleRenewal);
+        if believed.incarnation == incarnation
+            && (0..2).any(|run| believed.beliefs[run].is_some() && !mine(&self.expected[run]))
+        {
+            RareEvent::record(RareEvent::StaleRenewal);
         }
         for (run, _) in owned {
-            self.truth[run].held = Some((worker, start, self.ticks + LEASE));
+            self.expected[run].held = Some((worker, incarnation, self.ticks + LEASE));
         }
         kept.into_iter().map(|(run, _)| run).collect()
     }
 
-    /// Whether it was accepted.
-    fn appends(&mut self, worker: usize, start: u8, run: usize, (fence, length): (u64, u64)) -> bool {
-        let written = append(&self.store, run, fence, length, Some(body(fence, worker, start)));
-        let truth = &self.truth[run];
-        let owns = truth.held.is_some() && truth.epoch == fence;
-        let right = owns && truth.accepted.len() as u64 == length;
-        let wanted = match (owns, &written) {
-            (true, Err(Refused::WrongLength { .. })) => !right,
+    /// Appends an entry, and returns whether the store accepted it.
+    fn append(&mut self, worker: usize, incarnation: u8, run: usize, (fence, length): (u64, u64)) -> bool {
+        let written = append(&self.store, run, fence, length, Some(body(fence, worker, incarnation)));
+        let expected = &self.expected[run];
+        let owns = expected.held.is_some() && expected.epoch == fence;
+        let is_correct = owns && expected.accepted.len() as u64 == length;
+        let matches_model = match (owns, &written) {
+            (true, Err(Refused::WrongLength { .. })) => !is_correct,
             (false, Err(Refused::StaleFence { .. })) => true,
-            (_, written) => right && written.is_ok(),
+            (_, written) => is_correct && written.is_ok(),
         };
-        self.demand(wanted, || format!("w{worker}/{start} under {fence} at {length} was answered {written:?}"));
+        self.check(matches_model, || {
+            format!("w{worker}/{incarnation} appended with fence {fence} at {length}: {written:?}")
+        });
         if written.is_ok() {
-            self.truth[run].accepted.push((fence, worker, start));
-        } else if self.workers[worker].start == start {
-            self.workers[worker].believes[run] = None;
+            self.expected[run].accepted.push((fence, worker, incarnation));
+        } else if self.workers[worker].incarnation == incarnation {
+            self.workers[worker].beliefs[run] = None;
         }
         written.is_ok()
     }
 
-    fn releases(&mut self, worker: usize, run: usize) {
-        let Some((fence, length)) = self.workers[worker].believes[run].take() else { return };
+    fn release(&mut self, worker: usize, run: usize) {
+        let Some((fence, length)) = self.workers[worker].beliefs[run].take() else { return };
         let written = append(&self.store, run, fence, length, None);
-        let owns = self.truth[run].held.is_some() && self.truth[run].epoch == fence;
-        self.demand(written.is_ok() == owns, || format!("w{worker} released under {fence}: {written:?}"));
+        let owns = self.expected[run].held.is_some() && self.expected[run].epoch == fence;
+        self.check(written.is_ok() == owns, || format!("w{worker} released with fence {fence}: {written:?}"));
         if written.is_ok() {
-            (self.truth[run].held, self.truth[run].free) = (None, Some(self.ticks));
+            (self.expected[run].held, self.expected[run].due_since) = (None, Some(self.ticks));
         }
     }
 
-    fn ends(&mut self, worker: usize) {
-        let start = self.workers[worker].start + 1;
-        let dead = std::mem::replace(&mut self.workers[worker], Worker { start, ..Worker::default() });
+    fn restart(&mut self, worker: usize) {
+        let incarnation = self.workers[worker].incarnation + 1;
+        let dead = std::mem::replace(&mut self.workers[worker], Worker { incarnation, ..Worker::default() });
         self.dead = Some((worker, dead));
     }
 }

@@ -16,7 +16,7 @@ pub async fn import(cx: &mut Saga) -> Result<(), StepError<BlobError>> {
 }
 
 #[test]
-fn failures_of_the_blob_store_do_not_use_up_the_retries() {
+fn blob_store_failures_do_not_consume_retries() {
     let summary = explore(import).faults(0).prove();
     assert!(summary.ends.keys().all(|end| end.starts_with("completed")), "{summary}");
     explore(import).faults(1).prove();
@@ -62,11 +62,11 @@ pub async fn payroll(cx: &mut Saga, month: u32) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn an_effect_before_a_failure_of_the_blob_store_is_undone_in_a_child() {
+fn a_child_undoes_an_effect_that_precedes_a_blob_store_failure() {
     explore(trip).environment(World::clone).child::<booking>().blobs(1_000).everything().faults(1).prove();
 }
 
 #[test]
-fn an_effect_before_a_failure_of_the_blob_store_is_not_doubled_in_any_turn() {
+fn a_blob_store_failure_doubles_no_effect_in_any_turn() {
     explore(|| payroll(1)).environment(World::clone).blobs(1_000).everything().events(0).faults(1).prove();
 }

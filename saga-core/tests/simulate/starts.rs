@@ -1,23 +1,23 @@
-//! The ways in which a run is started, with faults at every point.
+//! Transactional, delayed and scheduled starts, with a fault at every point.
 
-use super::{Decision, Unhappy, reserve, walk};
+use super::{ApprovalError, Decision, exploration, reserve};
 use saga_core::schedule::Overlap;
 use saga_core::simulate::{World, explore};
 use saga_core::time::days;
 use saga_core::{Saga, saga, signal};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-#[saga(version = 1, owner = "desk")]
-pub async fn numbered(cx: &mut Saga, number: u32) -> Result<u32, Unhappy> {
+#[saga(version = 1, owner = "support")]
+pub async fn numbered(cx: &mut Saga, number: u32) -> Result<u32, ApprovalError> {
     reserve(cx).await?;
-    signal::<Decision>(cx).within(days(1)).await.ok_or(Unhappy::No)?;
+    signal::<Decision>(cx).within(days(1)).await.ok_or(ApprovalError::Rejected)?;
     Ok(number)
 }
 
 #[test]
-fn a_caller_that_repeats_its_transaction_starts_one_run() {
-    let one_run = || walk().in_a_transaction().check("there is one run", |end| end.children.is_empty());
-    assert!(one_run().faults(1).prove().schedules > walk().faults(1).prove().schedules);
+fn a_retried_transaction_starts_one_run() {
+    let one_run = || exploration().in_a_transaction().check("there is one run", |end| end.children.is_empty());
+    assert!(one_run().faults(1).prove().schedules > exploration().faults(1).prove().schedules);
     for (schedule, end) in [
         ("0=receive-0 1=reply-lost 2=die-before", "completed, there: reserve, publish"),
         ("0=cancel 1=reply-lost", "cancelled, there: nothing"),
@@ -27,7 +27,7 @@ fn a_caller_that_repeats_its_transaction_starts_one_run() {
 }
 
 #[test]
-fn an_input_that_changes_when_the_caller_repeats_its_transaction_is_found() {
+fn an_input_that_changes_between_transaction_retries_is_found() {
     let count = AtomicU32::new(0);
     let changing = explore(move || numbered(count.fetch_add(1, Ordering::Relaxed))).environment(World::clone);
     let found = changing.in_a_transaction().faults(1).run().unwrap_err().to_string();
@@ -36,12 +36,12 @@ fn an_input_that_changes_when_the_caller_repeats_its_transaction_is_found() {
 
 #[test]
 fn a_delay_longer_than_the_deadline_survives_every_fault() {
-    let summary = walk().after(days(8)).faults(1).prove();
+    let summary = exploration().after(days(8)).faults(1).prove();
     assert!(summary.ends.contains_key("completed, there: reserve, publish"), "{summary}");
 }
 
 #[test]
-fn each_time_of_a_schedule_gets_its_run_whichever_worker_dies() {
+fn each_scheduled_time_gets_its_run_despite_worker_crashes() {
     for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
         let summary = explore(|| numbered(1))
             .environment(World::clone)

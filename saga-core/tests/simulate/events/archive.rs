@@ -1,4 +1,4 @@
-//! Archiving beside open parents and open turns, and the labels of turns.
+//! Archiving while a parent or a later turn is still open, and the labels of turns.
 
 use super::*;
 use saga_core::simulate::explore;
@@ -12,8 +12,11 @@ pub async fn after_sale(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn archiving_leaves_what_an_open_parent_needs() {
-    assert_played(&explore(after_sale).child::<delivery>().signal(Paid).everything().faults(0).prove(), &["archive"]);
+fn archiving_keeps_the_children_of_an_open_parent() {
+    assert_simulated(
+        &explore(after_sale).child::<delivery>().signal(Paid).everything().faults(0).prove(),
+        &["archive"],
+    );
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -26,8 +29,8 @@ pub async fn member(cx: &mut Saga, turn: u32) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn archiving_leaves_the_state_that_an_open_turn_shows() {
-    assert_played(&explore(|| member(1)).signal(Paid).everything().faults(0).prove(), &["archive"]);
+fn archiving_keeps_the_state_that_an_open_turn_shows() {
+    assert_simulated(&explore(|| member(1)).signal(Paid).everything().faults(0).prove(), &["archive"]);
 }
 
 #[saga(version = 1, owner = "shop", labels(customer: String = customer))]

@@ -20,13 +20,13 @@ pub async fn payroll(cx: &mut Saga, accounts: Vec<u32>) -> Result<(), PlainFailu
 }
 
 #[test]
-fn siblings_with_one_key_take_turns() {
-    assert_played(&explore(|| payroll(vec![7, 7])).child::<deposit>().everything().faults(0).prove(), &["compete"]);
+fn siblings_with_the_same_key_run_one_at_a_time() {
+    assert_simulated(&explore(|| payroll(vec![7, 7])).child::<deposit>().everything().faults(0).prove(), &["compete"]);
 }
 
 #[test]
 fn a_key_has_one_holder_whatever_fails() {
-    assert_played(&explore(|| deposit(7)).everything().faults(1).prove(), &["compete"]);
+    assert_simulated(&explore(|| deposit(7)).everything().faults(1).prove(), &["compete"]);
 }
 
 #[saga(version = 1, owner = "devices", alone(device))]
@@ -37,7 +37,7 @@ pub async fn poller(cx: &mut Saga, device: u32) -> Result<(), PlainFailure> {
 
 #[test]
 fn an_endless_saga_keeps_its_key_from_turn_to_turn() {
-    assert_played(&explore(|| poller(1)).everything().faults(0).prove(), &["compete"]);
+    assert_simulated(&explore(|| poller(1)).everything().faults(0).prove(), &["compete"]);
 }
 
 #[saga(version = 1, owner = "payments", alone(account))]
@@ -49,12 +49,12 @@ pub async fn closing(cx: &mut Saga, account: u32) -> Result<(), PlainFailure> {
 
 #[test]
 fn the_oldest_run_gets_the_key() {
-    assert_played(&explore(|| closing(7)).child::<deposit>().everything().faults(0).prove(), &["compete"]);
+    assert_simulated(&explore(|| closing(7)).child::<deposit>().everything().faults(0).prove(), &["compete"]);
 }
 
 const TERMINAL: Limit = Limit::named("terminal").at_once(1);
 
-#[step(compensable(undo = take_back), idempotent, limit = TERMINAL)]
+#[step(compensable(undo = undo_nothing), idempotent, limit = TERMINAL)]
 pub async fn card(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(3)
 }
@@ -69,8 +69,8 @@ pub async fn invoice(cx: &mut Saga) -> Result<bool, PlainFailure> {
 }
 
 #[test]
-fn the_timer_of_a_race_runs_while_another_branch_waits_at_a_limit() {
-    assert_played(&explore(invoice).everything().faults(0).prove(), &["compete"]);
+fn a_timer_runs_while_another_branch_waits_at_a_limit() {
+    assert_simulated(&explore(invoice).everything().faults(0).prove(), &["compete"]);
 }
 
 #[saga(version = 1, owner = "billing")]
@@ -80,8 +80,8 @@ pub async fn card_and_room(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_step_without_a_limit_does_not_wait_behind_one_at_its_limit() {
-    assert_played(&explore(card_and_room).everything().faults(0).prove(), &["compete"]);
+fn a_step_at_its_limit_does_not_block_an_unlimited_step() {
+    assert_simulated(&explore(card_and_room).everything().faults(0).prove(), &["compete"]);
 }
 
 #[saga(version = 1, owner = "billing")]
@@ -91,11 +91,11 @@ pub async fn card_only(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_limit_is_neither_exceeded_nor_leaked_and_own_checks_see_no_competitor() {
+fn permits_are_never_exceeded_or_leaked_and_custom_checks_ignore_competitors() {
     let card = explore(card_only).check("an undone run has left nothing", |end| {
         end.children.is_empty() && (end.state != State::Cancelled || end.world.keys().is_empty())
     });
-    assert_played(&card.everything().faults(1).prove(), &["compete"]);
+    assert_simulated(&card.everything().faults(1).prove(), &["compete"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -107,13 +107,13 @@ pub async fn reminder(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_rate_is_free_again_after_a_clean_restart() {
-    assert_played(&explore(reminder).everything().faults(0).prove(), &["restart"]);
+fn a_rate_limit_recovers_after_a_clean_restart() {
+    assert_simulated(&explore(reminder).everything().faults(0).prove(), &["restart"]);
 }
 
 const GATEWAY: Limit = Limit::named("gateway").at_once(5);
 
-#[step(compensable(undo = take_back), idempotent, limit = GATEWAY)]
+#[step(compensable(undo = undo_nothing), idempotent, limit = GATEWAY)]
 pub async fn transfer(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(3)
 }

@@ -1,4 +1,4 @@
-//! Deploys of a version that continues another, with old and new workers at once, and rollbacks.
+//! Deploys of a version that uses `continues`, including rollbacks and old and new workers that run at the same time.
 
 use super::*;
 use saga_core::simulate::explore;
@@ -87,21 +87,21 @@ mod v2 {
 }
 
 #[test]
-fn an_old_worker_does_not_complete_what_a_new_one_has_taken_further() {
+fn an_old_worker_does_not_complete_a_run_advanced_by_new_code() {
     let summary = explore(v2::sale).deploy_from(v1::sale).signal(Paid).faults(0).prove();
-    assert_played(&summary, &["deploy", "overlap", "rollback"]);
+    assert_simulated(&summary, &["deploy", "overlap", "rollback"]);
     assert!(!summary.skipped.contains(&"deploys"), "{summary}");
 }
 
 #[test]
-fn a_delayed_start_that_is_repeated_after_the_deploy_gets_its_run() {
+fn a_delayed_start_repeated_after_a_deploy_finds_its_run() {
     let delayed = explore(v2::sale).deploy_from(v1::sale).after(hours(1));
-    assert_played(&delayed.signal(Paid).faults(0).prove(), &["deploy"]);
+    assert_simulated(&delayed.signal(Paid).faults(0).prove(), &["deploy"]);
 }
 
 #[test]
-fn the_review_of_a_removed_ask_ends_with_its_wait() {
-    assert_played(&explore(v2::text).deploy_from(v1::text).signal(v2::Approved).faults(0).prove(), &["deploy"]);
+fn the_review_of_a_removed_ask_closes_with_its_wait() {
+    assert_simulated(&explore(v2::text).deploy_from(v1::text).signal(v2::Approved).faults(0).prove(), &["deploy"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -112,7 +112,7 @@ pub async fn checkout(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_child_that_has_gained_a_pivot_is_not_deployed_under_its_old_parent() {
+fn a_child_cannot_gain_a_pivot_under_its_old_parent() {
     let checkout = explore(checkout).child::<v2::hold>().old_child::<v1::hold>().signal(Paid);
     let found = checkout.faults(0).run().unwrap_err();
     assert!(found.fault.contains("cannot start: `hold` v2 would run the children of `checkout`"), "{found}");
@@ -127,19 +127,19 @@ pub async fn market(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_child_is_deployed_under_its_open_parent() {
     let market = explore(market).child::<v2::sale>().old_child::<v1::sale>().signal_of::<v2::sale, _>(Paid);
-    assert_played(&market.faults(0).prove(), &["deploy", "overlap", "rollback"]);
+    assert_simulated(&market.faults(0).prove(), &["deploy", "overlap", "rollback"]);
 }
 
 #[test]
-fn an_added_key_counts_the_open_runs() {
+fn an_added_exclusive_key_applies_to_open_runs() {
     let top_up = explore(|| v2::top_up(7)).deploy_from(|| v1::top_up(7)).signal(Paid);
-    assert_played(&top_up.faults(0).prove(), &["deploy", "compete"]);
+    assert_simulated(&top_up.faults(0).prove(), &["deploy", "compete"]);
 }
 
 #[test]
-fn an_added_deadline_holds_for_the_open_runs() {
+fn an_added_deadline_applies_to_open_runs() {
     let lease = explore(v2::lease).deploy_from(v1::lease).signal(Paid).signal(Packed);
-    assert_played(&lease.events(0).faults(0).prove(), &["deploy"]);
+    assert_simulated(&lease.events(0).faults(0).prove(), &["deploy"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::{Decision, approval};
 use saga_core::simulate::{World, explore};
 
 #[test]
-fn the_summary_lists_what_the_saga_uses_and_was_not_played() {
+fn the_summary_lists_relevant_features_that_were_skipped() {
     let plain = explore(competition::card_only).faults(0).prove();
     let skipped =
         ["provider reports", "disputes", "pauses", "rewinds", "review decisions", "competition for limits", "adoption"];
@@ -16,7 +16,7 @@ fn the_summary_lists_what_the_saga_uses_and_was_not_played() {
 }
 
 #[test]
-fn the_summary_lists_a_signal_of_a_child_that_the_test_does_not_send() {
+fn the_summary_lists_an_unsent_signal_of_a_child() {
     let summary = explore(pauses::purchase).child::<pauses::deposit_later>().faults(0).prove();
     assert!(summary.skipped.contains(&"signals that the test does not send"), "{summary}");
 }
@@ -39,32 +39,32 @@ fn a_schedule_with_events_is_found_and_replayed() {
 }
 
 #[test]
-fn random_schedules_mix_events_and_faults_and_repeat_with_their_seed() {
+fn random_schedules_mix_events_and_are_reproducible_by_seed() {
     let walk = || explore(order_with_child).child::<payment>().signal(Packed).events(0).faults(0).walks(100, 5).prove();
     let [mut one, mut two] = [walk(), walk()];
-    assert_played(&one, &["pause", "rewind", "report-missing", "mark"]);
+    assert_simulated(&one, &["pause", "rewind", "report-missing", "mark"]);
     (one.took, two.took) = Default::default();
     assert_eq!(one, two);
 }
 
 #[test]
-fn events_meet_a_run_that_starts_in_a_transaction_or_later() {
+fn events_apply_to_transactional_and_delayed_starts() {
     let order = || explore(order).signal(Packed).everything().faults(0);
-    assert_played(&order().in_a_transaction().prove(), &["pause", "rewind"]);
-    assert_played(&order().after(saga_core::time::hours(1)).prove(), &["pause", "rewind"]);
+    assert_simulated(&order().in_a_transaction().prove(), &["pause", "rewind"]);
+    assert_simulated(&order().after(saga_core::time::hours(1)).prove(), &["pause", "rewind"]);
 }
 
 #[test]
-fn events_meet_the_runs_of_a_schedule() {
+fn events_apply_to_scheduled_runs() {
     use saga_core::schedule::Overlap;
     for overlap in [Overlap::Skip, Overlap::Wait, Overlap::SideBySide] {
         let summary = explore(payment).on_a_schedule(overlap).everything().faults(0).prove();
-        assert_played(&summary, &["pause", "report-missing"]);
+        assert_simulated(&summary, &["pause", "report-missing"]);
         assert_eq!(summary.skipped, ["pauses of the saga", "adoption"]);
     }
 }
 
-#[step(compensable(undo = take_back), verifiable(check = find_deposit, settle = "10s"), idempotent(key), allow(misused_key))]
+#[step(compensable(undo = undo_nothing), verifiable(check = find_deposit, settle = "10s"), idempotent(key), allow(misused_key))]
 pub async fn take_deposit(cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(cx.key().len() as u64)
 }

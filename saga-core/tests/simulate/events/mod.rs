@@ -1,5 +1,5 @@
-//! Sagas in which features meet, explored with `everything()`. Each test also asserts that the events which it is about
-//! were played.
+//! Interactions between features, explored with `everything()`. Each test also asserts that the events it targets were
+//! simulated.
 
 mod archive;
 mod competition;
@@ -7,18 +7,18 @@ mod deploys;
 mod disconnects;
 mod exploration;
 mod pauses;
-mod people;
 mod reports;
 mod rewinds;
+mod signals;
 
 use saga_core::simulate::Summary;
 use saga_core::{Made, PlainFailure, Saga, Signal, StepCx, UndoCx, child, saga, signal, step};
 use serde::{Deserialize, Serialize};
 
 #[track_caller]
-fn assert_played(summary: &Summary, events: &[&str]) {
+fn assert_simulated(summary: &Summary, events: &[&str]) {
     for event in events {
-        assert!(summary.events.contains_key(event), "`{event}` was not played: {summary}");
+        assert!(summary.events.contains_key(event), "`{event}` was not simulated: {summary}");
     }
 }
 
@@ -32,17 +32,17 @@ pub struct Paid;
 #[signal(ask = "editors")]
 pub struct Approved;
 
-#[step(compensable(undo = take_back), not_idempotent, unknown = review, retry(times = 3, base = "1s"))]
+#[step(compensable(undo = undo_nothing), not_idempotent, unknown = review, retry(times = 3, base = "1s"))]
 pub async fn charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(1)
 }
 
-#[step(compensable(undo = take_back), idempotent)]
+#[step(compensable(undo = undo_nothing), idempotent)]
 pub async fn reserve(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(2)
 }
 
-pub async fn take_back(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
+pub async fn undo_nothing(_cx: &UndoCx, _made: Made<'_, u64>) -> Result<(), PlainFailure> {
     Ok(())
 }
 

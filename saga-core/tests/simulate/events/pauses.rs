@@ -19,9 +19,9 @@ pub async fn purchase(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_pause_holds_the_children_of_its_run() {
+fn pausing_a_run_also_pauses_its_children() {
     let purchase = explore(purchase).child::<deposit_later>().signal_of::<deposit_later, _>(Paid);
-    assert_played(&purchase.everything().faults(0).prove(), &["pause", "resume", "operator-cancel"]);
+    assert_simulated(&purchase.everything().faults(0).prove(), &["pause", "resume", "operator-cancel"]);
 }
 
 #[saga(version = 1, owner = "shop", deadline = "1d")]
@@ -32,8 +32,8 @@ pub async fn refusal(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_cancel_or_the_deadline_ends_a_pause_in_an_unwind() {
-    assert_played(&explore(refusal).everything().faults(0).prove(), &["pause", "operator-cancel"]);
+fn a_cancel_or_deadline_ends_a_pause_during_an_unwind() {
+    assert_simulated(&explore(refusal).everything().faults(0).prove(), &["pause", "operator-cancel"]);
 }
 
 const TEXTS: Limit = Limit::named("texts").rate(1, seconds(60));
@@ -51,6 +51,6 @@ pub async fn two_texts(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_paused_saga_holds_a_run_that_waits_at_a_limit() {
-    assert_played(&explore(two_texts).everything().faults(0).prove(), &["pause-saga"]);
+fn pausing_a_saga_stops_a_run_that_waits_at_a_limit() {
+    assert_simulated(&explore(two_texts).everything().faults(0).prove(), &["pause-saga"]);
 }

@@ -5,9 +5,9 @@ use saga_core::again;
 use saga_core::simulate::explore;
 
 #[test]
-fn a_payment_that_is_missing_in_a_child_stops_the_parent() {
+fn a_missing_payment_in_a_child_stops_the_parent() {
     let summary = explore(order_with_child).child::<payment>().signal(Packed).everything().faults(0).prove();
-    assert_played(&summary, &["report-missing", "correct"]);
+    assert_simulated(&summary, &["report-missing", "correct"]);
 }
 
 #[saga(version = 1, owner = "warehouse")]
@@ -25,17 +25,17 @@ pub async fn order_of_siblings(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_payment_that_is_missing_in_a_child_stops_its_sibling() {
+fn a_missing_payment_in_a_child_stops_its_sibling() {
     let siblings = explore(order_of_siblings).child::<payment>().child::<packing>().signal_of::<packing, _>(Packed);
-    assert_played(&siblings.everything().faults(0).prove(), &["report-missing"]);
+    assert_simulated(&siblings.everything().faults(0).prove(), &["report-missing"]);
 }
 
 #[test]
-fn reports_and_disputes_meet_every_fault_of_an_order() {
+fn reports_and_disputes_are_combined_with_every_fault() {
     let summary = explore(order).signal(Packed).everything().faults(1).prove();
     let events =
         ["dispute-and-report", "report-other-output", "report-failed", "report-failed-untimed", "settle-applied"];
-    assert_played(&summary, &events);
+    assert_simulated(&summary, &events);
 }
 
 #[step(irreversible, not_idempotent, unknown = review, retriable)]
@@ -51,12 +51,12 @@ pub async fn payout(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn a_repeated_failure_report_does_not_pay_out_twice() {
-    assert_played(&explore(payout).events(0).faults(2).prove(), &["settle-failed"]);
+    assert_simulated(&explore(payout).events(0).faults(2).prove(), &["settle-failed"]);
 }
 
 #[test]
 fn a_late_failure_report_does_not_refuse_a_payment_that_was_made() {
-    assert_played(&explore(payment).events(0).faults(2).prove(), &["settle-failed"]);
+    assert_simulated(&explore(payment).events(0).faults(2).prove(), &["settle-failed"]);
 }
 
 #[saga(version = 1, owner = "shop", keeps(charge), allow(busy_loop))]
@@ -67,5 +67,5 @@ pub async fn subscription(cx: &mut Saga, month: u32) -> Result<(), PlainFailure>
 
 #[test]
 fn a_report_reaches_a_later_turn() {
-    assert_played(&explore(|| subscription(1)).events(0).faults(2).prove(), &["settle-applied"]);
+    assert_simulated(&explore(|| subscription(1)).events(0).faults(2).prove(), &["settle-applied"]);
 }

@@ -1,4 +1,4 @@
-//! Rewinds: what they undo, repeat and drop.
+//! Rewinds: the effects that they undo or repeat, and the signals that they drop.
 
 use super::*;
 use saga_core::simulate::explore;
@@ -20,7 +20,7 @@ pub async fn tour(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_rewind_does_not_repeat_the_detached_run_of_a_child() {
     let tour = explore(tour).child::<booking>().child::<delivery>().signal(Packed);
-    assert_played(&tour.everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&tour.everything().faults(0).prove(), &["rewind"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -37,11 +37,11 @@ pub async fn announced(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn the_preview_names_what_a_child_repeats() {
-    assert_played(&explore(announced).child::<notice>().signal(Packed).everything().faults(0).prove(), &["rewind"]);
+fn the_preview_lists_the_effects_that_a_child_repeats() {
+    assert_simulated(&explore(announced).child::<notice>().signal(Packed).everything().faults(0).prove(), &["rewind"]);
 }
 
-#[step(compensable(undo = take_back), idempotent, approval = "two")]
+#[step(compensable(undo = undo_nothing), idempotent, approval = "two")]
 pub async fn large_charge(_cx: &StepCx) -> Result<u64, PlainFailure> {
     Ok(5_000)
 }
@@ -62,7 +62,7 @@ pub async fn large_order(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_rewind_needs_two_people_if_a_step_of_a_child_does() {
     let order = explore(large_order).child::<large_payment>().signal(Packed);
-    assert_played(&order.everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&order.everything().faults(0).prove(), &["rewind"]);
 }
 
 #[step(irreversible, not_idempotent, unknown = review)]
@@ -79,12 +79,12 @@ pub async fn large_transfer(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn abandoning_needs_two_people_if_a_step_of_a_child_does() {
-    assert_played(&explore(large_transfer).child::<large_payment>().everything().faults(1).prove(), &["abandon"]);
+    assert_simulated(&explore(large_transfer).child::<large_payment>().everything().faults(1).prove(), &["abandon"]);
 }
 
 #[step(compensable(undo = unpack), idempotent)]
 pub async fn pack(cx: &StepCx, _slot: Done<reserve>) -> Result<bool, PlainFailure> {
-    // The scale is wrong the first time.
+    // Only the first call reports "too heavy". After a rewind, the step has a different key.
     Ok(cx.key().contains(":1:"))
 }
 
@@ -107,7 +107,7 @@ pub async fn parcel(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn a_rewind_does_not_build_on_a_released_reservation() {
-    assert_played(&explore(parcel).signal(Packed).everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&explore(parcel).signal(Packed).everything().faults(0).prove(), &["rewind"]);
 }
 
 #[step(verifiable(check = find_post), may_stay, idempotent)]
@@ -131,14 +131,14 @@ pub async fn consumers(cx: &mut Saga) -> Result<(), PlainFailure> {
 #[test]
 fn a_rewind_over_a_chain_of_consumers_quarantines_nothing() {
     let consumers = explore(consumers).output::<post>(|| ()).signal(Packed);
-    assert_played(&consumers.everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&consumers.everything().faults(0).prove(), &["rewind"]);
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(answer = u32)]
 pub struct Extend;
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn rental(cx: &mut Saga) -> Result<(), PlainFailure> {
     quote(cx).await?;
     let (_extend, reply) = request::<Extend>(cx).forever().await;
@@ -149,7 +149,7 @@ pub async fn rental(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn a_request_that_a_rewind_drops_is_unanswered() {
-    assert_played(&explore(rental).signal(Extend).everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&explore(rental).signal(Extend).everything().faults(0).prove(), &["rewind"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -161,8 +161,8 @@ pub async fn prepaid(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn a_signal_that_a_rewind_drops_can_be_sent_again_under_its_id() {
-    assert_played(&explore(prepaid).signal(Paid).everything().faults(0).prove(), &["rewind", "resend"]);
+fn a_signal_dropped_by_a_rewind_can_be_resent_with_its_id() {
+    assert_simulated(&explore(prepaid).signal(Paid).everything().faults(0).prove(), &["rewind", "resend"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -176,5 +176,5 @@ pub async fn tracked(cx: &mut Saga) -> Result<(), PlainFailure> {
 
 #[test]
 fn the_shown_state_follows_a_rewind() {
-    assert_played(&explore(tracked).signal(Packed).everything().faults(0).prove(), &["rewind"]);
+    assert_simulated(&explore(tracked).signal(Packed).everything().faults(0).prove(), &["rewind"]);
 }

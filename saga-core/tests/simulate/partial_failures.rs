@@ -1,12 +1,12 @@
 //! Parts and branches that fail half-way, `undo_on_error!`, and irreversible steps in branches.
 
-use super::Gone;
-use super::beside::{car, room};
+use super::RemoteError;
+use super::branches::{car, room};
 use saga_core::simulate::{End, World, explore};
 use saga_core::{RunsOn, time::hours, undo_on_error};
 use saga_core::{Saga, SagaType, Start, StepCx, StepError, all, child, first, join, part, saga, sleep, step};
 
-type Failed = StepError<Gone>;
+type Failed = StepError<RemoteError>;
 
 #[part]
 async fn book(cx: &mut Saga) -> Result<(), Failed> {
@@ -15,12 +15,13 @@ async fn book(cx: &mut Saga) -> Result<(), Failed> {
     Ok(())
 }
 
-/// The compiler warns of each of these. `allow(half_done)` would also turn off the simulator's check.
-#[allow(deprecated)]
+/// The compiler warns about each of these sagas. They do not use `allow(half_done)`, which would also turn off the
+/// simulator's check.
+#[allow(deprecated, reason = "the simulator must find what the compiler warns about")]
 mod half_done {
     use super::*;
 
-    #[saga(version = 1, owner = "desk", parts(book))]
+    #[saga(version = 1, owner = "support", parts(book))]
     pub async fn retries_a_part(cx: &mut Saga) -> Result<(), Failed> {
         if book(cx).await.is_err() {
             book(cx).await?;
@@ -28,7 +29,7 @@ mod half_done {
         Ok(())
     }
 
-    #[saga(version = 1, owner = "desk")]
+    #[saga(version = 1, owner = "support")]
     pub async fn falls_back_after_a_join(cx: &mut Saga) -> Result<(), Failed> {
         if join!(cx, { room(cx, 1).await }, { car(cx).await }).await.is_err() {
             room(cx, 2).await?;
@@ -36,12 +37,12 @@ mod half_done {
         Ok(())
     }
 
-    #[saga(version = 1, owner = "desk")]
+    #[saga(version = 1, owner = "support")]
     pub async fn completes_after_all(cx: &mut Saga) -> Result<bool, Failed> {
         Ok(all!(cx, number in [1, 2] => { room(cx, number).await }).await.is_ok())
     }
 
-    #[saga(version = 1, owner = "desk", parts(book))]
+    #[saga(version = 1, owner = "support", parts(book))]
     pub async fn completes_after_a_race(cx: &mut Saga) -> Result<bool, Failed> {
         Ok(first!(cx, { book(cx).await }, {
             sleep(cx, hours(1)).await;
@@ -57,7 +58,7 @@ fn fault<S: SagaType + RunsOn<World>>(start: impl Fn() -> Start<S> + Send + Sync
 }
 
 #[test]
-fn an_effect_that_a_failed_compound_leaves_is_reported() {
+fn an_effect_left_by_a_partial_failure_is_reported() {
     let doubled = fault(half_done::retries_a_part);
     assert!(doubled.starts_with("`room`") && doubled.contains("it took effect again"), "{doubled}");
     for kept in [
@@ -69,18 +70,18 @@ fn an_effect_that_a_failed_compound_leaves_is_reported() {
     }
 }
 
-#[saga(version = 1, owner = "desk", allow(half_done))]
-pub async fn keeps_what_it_got(cx: &mut Saga) -> Result<bool, Failed> {
+#[saga(version = 1, owner = "support", allow(half_done))]
+pub async fn keeps_partial_results(cx: &mut Saga) -> Result<bool, Failed> {
     Ok(all!(cx, number in [1, 2] => { room(cx, number).await }).await.is_ok())
 }
 
 #[test]
-fn a_saga_may_declare_that_such_effects_stay() {
-    let summary = explore(keeps_what_it_got).environment(World::clone).faults(1).prove();
+fn allow_half_done_lets_such_effects_stay() {
+    let summary = explore(keeps_partial_results).environment(World::clone).faults(1).prove();
     assert!(summary.ends.contains_key("completed, there: room"), "{summary}");
 }
 
-#[saga(version = 1, owner = "desk", parts(book))]
+#[saga(version = 1, owner = "support", parts(book))]
 pub async fn retries_cleanly(cx: &mut Saga) -> Result<(), Failed> {
     if undo_on_error!(cx, { book(cx).await }).await.is_err() {
         undo_on_error!(cx, { join!(cx, { room(cx, 1).await }, { car(cx).await }).await }).await?;
@@ -96,25 +97,25 @@ fn a_block_that_fails_is_undone_before_the_body_continues() {
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn ship(cx: &StepCx<World>, _parcel: u32) -> Result<(), Gone> {
+pub async fn ship(cx: &StepCx<World>, _parcel: u32) -> Result<(), RemoteError> {
     cx.env().apply(cx.key());
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn ships_in_parallel(cx: &mut Saga) -> Result<Vec<bool>, Failed> {
     car(cx).await?;
     all!(cx, parcel in [1, 2] => { Ok(ship(cx, parcel).await.is_ok()) }).await
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn shipment(cx: &mut Saga, parcel: u32) -> Result<(), Failed> {
     room(cx, parcel).await?;
     ship(cx, parcel).await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn ships_by_children(cx: &mut Saga) -> Result<Vec<bool>, Failed> {
     car(cx).await?;
     all!(cx, parcel in [1, 2] => { Ok(child(cx, shipment(parcel)).await.is_ok()) }).await
@@ -141,11 +142,11 @@ fn a_cancel_undoes_nothing_once_any_branch_has_passed_its_pivot() {
 }
 
 #[step(read_only, idempotent)]
-pub async fn count_guests(_cx: &StepCx) -> Result<u32, Gone> {
+pub async fn count_guests(_cx: &StepCx) -> Result<u32, RemoteError> {
     Ok(3)
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn books_for_guests(cx: &mut Saga) -> Result<u32, Failed> {
     let guests = count_guests(cx).await?;
     Ok(*room(cx, *guests).await?)

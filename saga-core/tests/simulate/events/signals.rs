@@ -1,4 +1,4 @@
-//! Answers by people, adopted runs, and deduplication IDs.
+//! Signals: answers by people, adopted runs that wait for one, and deduplication IDs.
 
 use super::*;
 use saga_core::simulate::explore;
@@ -23,7 +23,7 @@ pub async fn article(cx: &mut Saga) -> Result<bool, PlainFailure> {
 
 #[test]
 fn a_late_answer_does_not_win_a_race() {
-    assert_played(&explore(article).signal(Approved).everything().faults(0).prove(), &["answer", "answer-late"]);
+    assert_simulated(&explore(article).signal(Approved).everything().faults(0).prove(), &["answer", "answer-late"]);
 }
 
 #[saga(version = 1, owner = "platform")]
@@ -34,9 +34,9 @@ pub async fn submission(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn an_adopted_run_asks_for_the_answer_that_it_waits_for() {
+fn an_adopted_run_opens_a_review_for_its_pending_answer() {
     let summary = explore(submission).signal(Approved).everything().faults(0).prove();
-    assert_played(&summary, &["adopt", "adopt-in-doubt", "answer"]);
+    assert_simulated(&summary, &["adopt", "adopt-in-doubt", "answer"]);
 }
 
 #[saga(version = 1, owner = "shop")]
@@ -47,6 +47,6 @@ pub async fn two_signals(cx: &mut Saga) -> Result<(), PlainFailure> {
 }
 
 #[test]
-fn another_message_under_a_used_id_is_not_dropped_silently() {
-    assert_played(&explore(two_signals).signal(Paid).signal(Packed).everything().faults(0).prove(), &["resend"]);
+fn a_different_signal_with_a_used_id_is_not_silently_dropped() {
+    assert_simulated(&explore(two_signals).signal(Paid).signal(Packed).everything().faults(0).prove(), &["resend"]);
 }
