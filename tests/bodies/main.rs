@@ -1,4 +1,5 @@
-//! Plays each generated saga with up to one fault, for different inputs, and says in a line each what must not be.
+//! Simulates each generated saga with several inputs and up to one fault. Prints one tab-separated line for each
+//! result, which `cargo xtask bodies` parses.
 
 mod prelude;
 include!("bodies.rs");
@@ -6,8 +7,8 @@ include!("bodies.rs");
 use saga_core::simulate::{End, World, explore};
 use saga_core::{RunsOn, SagaType, Start};
 
-/// Whether each publication that requires a reservation had one.
-fn has_what_it_requires(end: &End) -> bool {
+/// Returns whether each `publish_any` that completed was preceded by a reservation that was not undone.
+fn requirements_are_met(end: &End) -> bool {
     let publications = end.run.steps().filter(|(_, step)| step.step == "publish_any" && step.output().is_some());
     publications.into_iter().all(|(publication, _)| {
         let before = end.run.steps().filter(|(call, _)| *call < publication);
@@ -15,20 +16,20 @@ fn has_what_it_requires(end: &End) -> bool {
     })
 }
 
-/// Whether the body returned no error behind its pivot.
-fn keeps_to_its_pivot(end: &End) -> bool {
+/// Returns whether the body avoided returning an error after its pivot.
+fn has_no_error_after_pivot(end: &End) -> bool {
     end.review.as_ref().is_none_or(|review| review.last.code.as_deref() != Some("err_after_pivot"))
 }
 
 fn play<S: SagaType + RunsOn<World>>(name: &str, order: fn(bool, Result<u64, u64>) -> Start<S>) {
     for (flag, given) in [(false, Ok(1)), (true, Err(2)), (true, Ok(1))] {
-        let walk = explore(move || order(flag, given)).environment(World::clone).faults(1).at_most(20_000);
-        let walk = walk.check("a step has what it requires", has_what_it_requires);
-        match walk.check("no error is returned behind the pivot", keeps_to_its_pivot).run() {
+        let exploration = explore(move || order(flag, given)).environment(World::clone).faults(1).at_most(20_000);
+        let exploration = exploration.check("the requirements of each step are met", requirements_are_met);
+        match exploration.check("no error is returned after the pivot", has_no_error_after_pivot).run() {
             Ok(summary) => println!("played\t{name}\t{}", summary.schedules),
             Err(found) => {
-                let words = found.fault.replace(['\n', '\t'], " ");
-                println!("found\t{name}\t{words}\tflag: {flag}, a: {given:?}, schedule: {}", found.schedule);
+                let message = found.fault.replace(['\n', '\t'], " ");
+                println!("found\t{name}\t{message}\tflag: {flag}, a: {given:?}, schedule: {}", found.schedule);
                 return;
             }
         }

@@ -1,4 +1,4 @@
-//! The steps of the generated bodies: one of each class, which all work in the simulated world.
+//! The steps that generated bodies call: one of each class, all acting on the simulated world.
 
 pub use saga_core::simulate::World;
 pub use saga_core::{Done, Failure, Found, Saga, StepCx, StepError, saga, step};
@@ -36,7 +36,7 @@ pub async fn release(cx: &StepCx<World>, _made: Option<&u64>) -> Result<(), Refu
     Ok(())
 }
 
-/// Needs the reservation.
+/// Borrows the evidence of a reservation.
 #[step(compensable(undo = tear_off), idempotent(key), retry(times = 2))]
 pub async fn label(cx: &StepCx<World>, _slot: &Done<reserve>) -> Result<u64, Refused> {
     apply(cx)
@@ -47,25 +47,25 @@ pub async fn tear_off(cx: &StepCx<World>, _slot: &Done<reserve>, _made: Option<&
     Ok(())
 }
 
-/// The pivot.
+/// A pivot without requirements.
 #[step(irreversible, idempotent(key), retry(times = 2))]
 pub async fn publish(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
 
-/// The pivot that requires a reservation, and does not say which.
+/// A pivot that requires any earlier reservation.
 #[step(irreversible, idempotent(key), retry(times = 2), requires(reserve))]
 pub async fn publish_any(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)
 }
 
-/// The pivot that takes the reservation over.
+/// A pivot that consumes the evidence of a reservation.
 #[step(irreversible, idempotent(key), retry(times = 2))]
 pub async fn publish_reserved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Refused> {
     apply(cx)
 }
 
-/// May follow a pivot.
+/// A retriable step, which may follow a pivot.
 #[step(verifiable(check = find_thanks), idempotent(key), retriable, retry(times = 2))]
 pub async fn thank(cx: &StepCx<World>) -> Result<u64, Refused> {
     apply(cx)

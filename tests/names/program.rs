@@ -1,4 +1,5 @@
-//! A program with everything that the macros write. Each project around it has the library under another name, as `super::sagas`.
+//! A program that exercises the code that the macros generate. Each crate in this folder includes it, and imports the
+//! library as `super::sagas` from a different dependency name.
 
 use super::sagas::time::days;
 use super::sagas::{
@@ -6,76 +7,77 @@ use super::sagas::{
 };
 use serde::{Deserialize, Serialize};
 
-/// The other side.
+/// A stub of the remote service.
 #[derive(Debug)]
 pub struct Airline;
 
 impl Airline {
-    fn book(&self, who: &str, key: &str) -> String {
-        format!("{who} {key}")
+    fn book(&self, passenger: &str, key: &str) -> String {
+        format!("{passenger} {key}")
     }
 }
 
-/// What an engine has.
+/// The environment of the engine.
 #[derive(Debug, Environment)]
-pub struct Everything {
-    /// For the steps.
+pub struct Services {
+    /// The service that the steps call.
     pub airline: Airline,
 }
 
-/// Why the other side did not do it.
+/// An error from the airline.
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum AirlineError {
-    /// It said no.
+    /// The flight has no free seat.
     #[failure(refused, code = "full", reference = flight)]
     #[error("flight {flight} is full")]
     Full {
-        /// Which.
+        /// The flight number.
         flight: u32,
     },
 }
 
-/// What the traveller says.
+/// The traveller's confirmation.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(name = "go")]
 pub struct Go;
 
-/// Compensable and verifiable.
+/// Reserves a seat. The step is both compensable and verifiable.
 #[step(compensable(undo = release, needs = output), verifiable(check = find), idempotent(key), retry(times = 2), timeout = "5s")]
-pub async fn reserve(cx: &StepCx<Airline>, flight: u32, who: &str) -> Result<String, AirlineError> {
-    if flight == 0 { Err(AirlineError::Full { flight }) } else { Ok(cx.env().book(who, cx.key())) }
+pub async fn reserve(cx: &StepCx<Airline>, flight: u32, passenger: &str) -> Result<String, AirlineError> {
+    if flight == 0 { Err(AirlineError::Full { flight }) } else { Ok(cx.env().book(passenger, cx.key())) }
 }
 
-/// Its undo.
-pub async fn release(_: &StepCx<Airline>, _flight: u32, _who: &str, _made: &String) -> Result<(), AirlineError> {
+/// Undoes `reserve`.
+pub async fn release(_: &StepCx<Airline>, _flight: u32, _passenger: &str, _made: &String) -> Result<(), AirlineError> {
     Ok(())
 }
 
-/// Its check.
-pub async fn find(_: &StepCx<Airline>, _flight: u32, _who: &str) -> Result<Found<String>, AirlineError> {
+/// Checks whether `reserve` took effect.
+pub async fn find(_: &StepCx<Airline>, _flight: u32, _passenger: &str) -> Result<Found<String>, AirlineError> {
     Ok(Found::NotApplied)
 }
 
-/// The pivot.
+/// Confirms a reserved seat. This is the pivot.
 #[step(irreversible, idempotent)]
 pub async fn confirm(_: &StepCx<Airline>, seat: Done<reserve>) -> Result<usize, AirlineError> {
     Ok(seat.len())
 }
 
-/// A child.
-#[saga(version = 1, owner = "travel desk")]
+/// A saga that `trip` runs as a child.
+#[saga(version = 1, owner = "travel")]
 pub async fn hotel(_cx: &mut Saga, nights: u32) -> Result<u32, String> {
     Ok(nights)
 }
 
-/// A saga with steps side by side, a child and waits.
-#[saga(version = 1, owner = "travel desk", deadline = "7d")]
-pub async fn trip(cx: &mut Saga, who: String) -> Result<usize, StepError<AirlineError>> {
-    let (there, _back) = join!(cx, { reserve(cx, 1, &who).await }, { reserve(cx, 2, &who).await }).await?;
+/// A saga with concurrent steps, a child and waits.
+#[saga(version = 1, owner = "travel", deadline = "7d")]
+pub async fn trip(cx: &mut Saga, passenger: String) -> Result<usize, StepError<AirlineError>> {
+    let (outbound, _inbound) =
+        join!(cx, { reserve(cx, 1, &passenger).await }, { reserve(cx, 2, &passenger).await }).await?;
     let _ = child(cx, hotel(2)).await;
     sleep(cx, std::time::Duration::ZERO).await;
     let _: Option<Go> = signal::<Go>(cx).within(days(1)).await;
-    Ok(confirm(cx, there).await?.into_inner())
+    Ok(confirm(cx, outbound).await?.into_inner())
 }
 
 #[cfg(test)]
@@ -85,8 +87,8 @@ mod tests {
     use std::sync::Arc;
 
     #[tokio::test]
-    async fn a_trip_runs_whatever_the_library_is_called() -> Result<(), Box<dyn std::error::Error>> {
-        let builder = Engine::builder(Arc::new(MemoryStore::new()), Everything { airline: Airline });
+    async fn a_saga_runs_under_any_dependency_name() -> Result<(), Box<dyn std::error::Error>> {
+        let builder = Engine::builder(Arc::new(MemoryStore::new()), Services { airline: Airline });
         let engine = builder.saga::<trip>().saga::<hotel>().start().await?;
         let run = engine.start(trip("Ada".to_owned())).await?;
         run.send(Go).await?;

@@ -1,4 +1,4 @@
-//! What the compile tests share: `tests/compile.rs` runs the cases under `ui`, and they import this.
+//! The prelude shared by the compile-fail cases in `ui` and the programs in `tests/accepted`.
 
 #[path = "../ui/support/prelude.rs"]
 pub mod prelude;

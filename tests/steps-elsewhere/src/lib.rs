@@ -1,12 +1,12 @@
-//! Steps of another crate: their contracts travel with them.
+//! Steps in a separate crate, to test that step contracts are checked across crate boundaries.
 
 use saga_core::{Failure, StepCx, step};
 use serde::{Deserialize, Serialize};
 
-/// Why the post refuses.
+/// An error from the postal service.
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum PostError {
-    /// No such address.
+    /// The recipient's address does not exist.
     #[error("no such address")]
     #[failure(refused)]
     NoAddress,
@@ -29,7 +29,7 @@ pub async fn burn(_cx: &StepCx) -> Result<(), PostError> {
     Ok(())
 }
 
-/// Tells everyone; goes on until it is done.
+/// Publishes an announcement. The step is retried until it succeeds.
 #[step(irreversible, idempotent, retriable)]
 pub async fn announce(_cx: &StepCx) -> Result<(), PostError> {
     Ok(())

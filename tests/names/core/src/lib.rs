@@ -1,4 +1,4 @@
-//! Only `saga-core` is in Cargo.toml.
+//! A crate that depends only on `saga-core`.
 
 #[path = "../../program.rs"]
 pub mod program;

@@ -1,4 +1,4 @@
-//! `typed-sagas` has another name in Cargo.toml.
+//! A crate that renames its `typed-sagas` dependency.
 
 #[path = "../../program.rs"]
 pub mod program;

@@ -1,4 +1,4 @@
-//! Only `typed-sagas` is in Cargo.toml.
+//! A crate that depends only on `typed-sagas`.
 
 #[path = "../../program.rs"]
 pub mod program;
