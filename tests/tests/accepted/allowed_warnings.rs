@@ -24,9 +24,9 @@ pub async fn as_many_as_possible(cx: &mut Saga, ids: Vec<u64>) -> Result<bool, R
 // ANCHOR_END: allowed
 
 #[saga(version = 1, owner = "me", allow(busy_loop, dropped_answer))]
-pub async fn two_at_once(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn allows_two_warnings(cx: &mut Saga) -> Result<(), Refusal> {
     look(cx).await?;
-    again(cx, two_at_once()).await
+    again(cx, allows_two_warnings()).await
 }
 
 #[derive(Debug, Serialize, Deserialize, Signal)]

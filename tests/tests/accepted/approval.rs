@@ -1,4 +1,4 @@
-//! The example of the design, whole.
+//! The complete approval example.
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Done, Failure, Found, Saga, Signal, StepCx, StepError, saga, signal, step, time::days};
@@ -50,7 +50,7 @@ pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Resu
     cx.env().reserve(cx.key(), submission).await
 }
 
-/// Safe when there is nothing to release.
+/// Succeeds even if no slot was reserved.
 pub async fn release_slot(
     _cx: &StepCx<Gateway>,
     _submission: &Submission,
@@ -88,7 +88,7 @@ pub async fn approval(cx: &mut Saga, submission: Submission) -> Result<Publicati
 }
 
 #[test]
-fn the_saga_of_the_design_knows_its_steps_and_signals() {
+fn the_definition_lists_its_steps_and_signals() {
     let start = approval(Submission("x".into()));
     drop(start);
     let definition = <approval as typed_sagas::SagaType>::DEFINITION;

@@ -1,19 +1,20 @@
-//! Children: one by one, side by side, in a loop, and of another module.
+//! Children: sequential, concurrent, in a loop, and from another module.
 
 use saga_tests::prelude::*;
-use typed_sagas::{SagaType, child as begin, definition::NodeKind};
+use typed_sagas::{SagaType, child as renamed_child, definition::NodeKind};
 
 mod elsewhere {
     use saga_tests::prelude::*;
 
-    /// Nothing in it can be refused.
+    /// None of its steps can be refused.
     #[saga(version = 2, owner = "others")]
     pub async fn announcement(cx: &mut Saga) -> Result<(), Refusal> {
         Ok(announce(cx).await.map(drop)?)
     }
 }
 
-/// Side by side, in a loop, by another name, from a module; the pivot last.
+/// Calls children in a loop, in branches, through a qualified path and from another module. The last child has the
+/// pivot.
 #[saga(version = 1, owner = "me")]
 pub async fn tour(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Failed> {
     let mut sum = 0;
@@ -31,10 +32,10 @@ pub async fn tour(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Failed> {
     Ok(sum)
 }
 
-/// The children of its child are none of its own; the pivot among them is.
+/// Grandchildren are not listed as children, but a pivot among them is also a pivot of this saga.
 #[saga(version = 1, owner = "me")]
 pub async fn season(cx: &mut Saga) -> Result<u64, Outer> {
-    let _unused = begin::<tour>;
+    let _unused = renamed_child::<tour>;
     Ok(child(cx, tour(vec![1])).await?)
 }
 
@@ -43,7 +44,7 @@ pub async fn season(cx: &mut Saga) -> Result<u64, Outer> {
 pub struct Outer(#[from] StepError<Failed>);
 
 #[test]
-fn children_are_known_as_such() {
+fn the_definition_lists_its_children() {
     let children: Vec<_> =
         tour::DEFINITION.children().map(|child| (child.name, child.version, child.has_pivot())).collect();
     let reservation = ("reservation", 1, false);

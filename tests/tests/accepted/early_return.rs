@@ -1,4 +1,4 @@
-//! Early returns: errors before the pivot, `Ok` also after it.
+//! Early returns: an error before the pivot, and `Ok` anywhere.
 
 use saga_tests::prelude::*;
 
@@ -7,7 +7,7 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     if id == 0 {
         return Err(Refusal::No);
     }
-    checked(id)?;
+    validate(id)?;
     publish(cx, id).await?;
     if id > 9 {
         return Ok(());
@@ -16,6 +16,6 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     Ok(())
 }
 
-fn checked(id: u64) -> Result<(), Refusal> {
+fn validate(id: u64) -> Result<(), Refusal> {
     if id > 99 { Err(Refusal::No) } else { Ok(()) }
 }

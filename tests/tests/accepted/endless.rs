@@ -1,4 +1,4 @@
-//! A turn settles each undo: by an undo, or behind an irreversible step.
+//! Endless sagas in which each turn either undoes its compensable effects or passes a pivot.
 
 use saga_tests::prelude::*;
 use typed_sagas::{again, undo};
@@ -16,10 +16,10 @@ pub async fn order(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn behind_the_pivot(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
+pub async fn after_the_pivot(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     let slot = reserve(cx, id).await?;
     publish_reserved(cx, slot).await?;
     let _extra = reserve(cx, id).await.ok();
     sleep(cx, days(1)).await;
-    again(cx, behind_the_pivot(id + 1)).await
+    again(cx, after_the_pivot(id + 1)).await
 }

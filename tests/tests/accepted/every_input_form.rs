@@ -1,4 +1,4 @@
-//! Inputs by value and by reference, slices and texts, raw names, and every property.
+//! A step with every property and every form of input: values, references, slices, strings and raw identifiers.
 
 use saga_tests::prelude::*;
 
@@ -22,11 +22,11 @@ pub async fn pay(
     slot: &Done<reserve>,
     mut total: u64,
 ) -> Result<u64, Refused> {
-    total += items.iter().sum::<u64>() + **slot + card.len() as u64 + sent(cx.key());
+    total += items.iter().sum::<u64>() + **slot + card.len() as u64 + send(cx.key());
     Ok(total + u64::from(r#type.is_some()))
 }
 
-fn sent(key: &str) -> u64 {
+fn send(key: &str) -> u64 {
     key.len() as u64
 }
 

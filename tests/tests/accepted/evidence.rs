@@ -1,4 +1,4 @@
-//! Evidence by reference stays, by value it is consumed.
+//! Evidence can be borrowed any number of times, and is consumed when it is passed by value.
 
 use saga_tests::prelude::*;
 

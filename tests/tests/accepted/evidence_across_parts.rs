@@ -1,4 +1,4 @@
-//! Evidence is followed into and out of parts, out of a race, and from one list into another.
+//! The checks track evidence into and out of parts, out of a race, and from one list into another.
 
 use saga_tests::prelude::*;
 use typed_sagas::{PlainFailure, again, child, first, part, undo};

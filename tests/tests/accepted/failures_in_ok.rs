@@ -24,7 +24,7 @@ pub async fn undone_first(cx: &mut Saga) -> Result<Status, Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn the_value_names_what_stays(cx: &mut Saga) -> Result<Status, Refusal> {
+pub async fn returns_the_remaining_effect(cx: &mut Saga) -> Result<Status, Refusal> {
     let slot = reserve(cx, 1).await?;
     if reserve(cx, 2).await.is_err() {
         return Ok(Status::Declined(*slot));
@@ -77,7 +77,7 @@ async fn if_available(cx: &mut Saga) -> Result<bool, Refusal> {
 }
 
 #[saga(version = 1, owner = "me", parts(if_available))]
-pub async fn the_part_has_made_nothing(cx: &mut Saga) -> Result<bool, Refusal> {
+pub async fn part_without_an_effect(cx: &mut Saga) -> Result<bool, Refusal> {
     reserve(cx, 0).await?;
     let is_upgraded = if_available(cx).await?;
     publish(cx, u64::from(is_upgraded)).await?;
@@ -161,13 +161,13 @@ pub async fn started_in_the_first_turn(cx: &mut Saga, year: u32) -> Result<(), R
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn unwrapped_where_it_is_there(cx: &mut Saga, is_member: bool) -> Result<Option<u64>, Refusal> {
+pub async fn guarded_unwrap(cx: &mut Saga, is_member: bool) -> Result<Option<u64>, Refusal> {
     let bonus = if is_member { Some(5) } else { None };
     publish(cx, 1).await?;
     if !is_member {
         return Ok(None);
     }
-    #[allow(clippy::unwrap_used, reason = "it is no way out of the body")]
+    #[allow(clippy::unwrap_used, reason = "shows that `unwrap` does not count as an exit from the body")]
     let points = bonus.unwrap();
     Ok(Some(points))
 }
@@ -183,7 +183,7 @@ pub async fn fees_add_up(cx: &mut Saga) -> Result<bool, Refusal> {
     Ok(false)
 }
 
-/// Has the name of the trait with which the macro warns.
+/// Has the same name as the trait that the macro uses to emit warnings.
 #[derive(Serialize, Deserialize, Signal)]
 #[signal(matching = parcel)]
 pub struct Warning {

@@ -1,4 +1,4 @@
-//! `if let` and `is_err` part the flow as `match` does.
+//! The flow analysis treats `if let` and `is_err` like `match`.
 
 use saga_tests::prelude::*;
 

@@ -1,4 +1,4 @@
-//! A labelled block that is left with a value.
+//! Labelled blocks that break with a value.
 
 use saga_tests::prelude::*;
 

@@ -58,7 +58,7 @@ sagas! {
 }
 
 #[test]
-fn they_are_near_the_limit() {
+fn the_bodies_are_near_the_state_limit() {
     for states in [endless::DEFINITION.nodes.len(), arms::DEFINITION.nodes.len()] {
         assert!(LONGEST_BODY - states < 8, "{states}");
     }

@@ -1,4 +1,4 @@
-//! `let .. else` parts the flow.
+//! The flow analysis understands `let .. else`.
 
 use saga_tests::prelude::*;
 

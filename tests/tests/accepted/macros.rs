@@ -1,4 +1,5 @@
-//! Macros that everybody uses hide nothing, also in loops and behind the pivot; unknown ones are fine where no rule depends on them.
+//! Well-known macros are accepted anywhere, including in loops and after the pivot. Unknown macros are accepted where
+//! no rule depends on their expansion.
 
 use saga_tests::prelude::*;
 
@@ -13,7 +14,7 @@ pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<String, Refusal> {
     assert!(!ids.is_empty(), "none");
     for id in &ids {
         let twice = doubled!(*id);
-        tracing::info!(id, ?ids, twice = %twice, "looks at {}", id);
+        tracing::info!(id, ?ids, twice = %twice, "checking {}", id);
         let found = look(cx).await.map(|found| *found);
         if !matches!(found, Ok(true)) {
             continue;

@@ -1,4 +1,4 @@
-//! A step whose refusal is handled: the pivot lies only on the path where it completed.
+//! A `match` on the result of a pivot: only the `Ok` arm is past the pivot.
 
 use saga_tests::prelude::*;
 

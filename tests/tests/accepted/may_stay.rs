@@ -1,4 +1,4 @@
-//! A mail: it may stay when the run is undone, and nobody can look it up.
+//! A `may_stay` step, such as sending mail, needs neither an undo nor a check.
 
 use saga_tests::prelude::*;
 

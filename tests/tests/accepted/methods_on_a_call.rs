@@ -1,4 +1,4 @@
-//! Methods behind an awaited call keep what is known of it.
+//! The flow analysis tracks the result of a step through chained method calls.
 
 use saga_tests::prelude::*;
 
@@ -8,11 +8,11 @@ pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     publish_reserved(cx, slot).await.map(|done| done.into_inner()).map_err(|refused| refused.into())
 }
 
-/// The key is sent by what a text is made of.
+/// The key is passed on inside a `format!` argument.
 #[step(irreversible, idempotent(key))]
 pub async fn order_number(cx: &StepCx<Gateway>) -> Result<String, Refused> {
-    fn sent(key: &str) -> usize {
+    fn send(key: &str) -> usize {
         key.len()
     }
-    Ok(format!("order {}", sent(cx.key())))
+    Ok(format!("order {}", send(cx.key())))
 }

@@ -1,4 +1,5 @@
-//! What the macros accept: every case compiles without a warning, and where it says so, its definition is what was written.
+//! Correct programs that the macros must accept. Each compiles without a warning, and some also test the generated
+//! definition.
 #![deny(deprecated)]
 #![allow(
     dead_code,
@@ -12,20 +13,23 @@
     clippy::redundant_pattern_matching,
     clippy::too_many_arguments,
     clippy::unit_arg,
-    reason = "most cases are there to compile, and show what people write"
+    reason = "most cases only need to compile, and they imitate user code"
 )]
 
 pub mod allowed_warnings;
 pub mod approval;
 pub mod best_effort;
-pub mod branches;
 pub mod children;
+pub mod concurrent_branches;
+pub mod conditionals;
 pub mod early_return;
 pub mod endless;
 pub mod every_input_form;
 pub mod evidence;
 mod evidence_across_parts;
+pub mod explicit_undo;
 pub mod failures_in_ok;
+pub mod handled_effects;
 pub mod if_let_on_a_step;
 pub mod labelled_blocks;
 pub mod largest;
@@ -39,8 +43,8 @@ pub mod named_by_a_macro;
 pub mod names_like_macros;
 pub mod names_of_generated_code;
 pub mod no_false_warnings;
+pub mod nonempty_loops;
 pub mod ordinary_code;
-pub mod own_now;
 pub mod parallel_pivots;
 pub mod parts;
 pub mod people_and_money;
@@ -50,20 +54,17 @@ pub mod renamed_imports;
 pub mod requests;
 pub mod required_steps;
 pub mod result_in_a_variable;
-pub mod results_kept_for_later;
 pub mod results_of_branches;
 pub mod saga_in_a_function;
 pub mod same_inputs;
-pub mod seen_to;
 pub mod several_environments;
 pub mod short_keys;
-pub mod side_by_side;
 pub mod steps_of_another_crate;
-pub mod turns;
+pub mod stored_results;
 pub mod twelve_inputs;
+pub mod undo_coercions;
+pub mod undo_context;
 pub mod undo_on_error;
-pub mod undone_on_the_way;
-pub mod undos_that_take_less;
-pub mod undos_with_names;
+pub mod user_defined_now;
 pub mod versions;
 pub mod waits_and_values;

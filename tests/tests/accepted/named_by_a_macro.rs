@@ -1,11 +1,11 @@
-//! One saga per type, each named by a macro; and results behind an alias.
+//! Sagas and steps that `macro_rules!` generates, and a type alias for `Result`.
 
 use saga_tests::prelude::*;
 
-/// As many programs have it.
+/// The usual crate-level alias.
 pub type Result<T, E = Refusal> = std::result::Result<T, E>;
 
-macro_rules! publishes {
+macro_rules! publishing_saga {
     ($name:ident, $input:ident: $type:ty) => {
         #[saga(version = 1, owner = "me")]
         pub async fn $name(cx: &mut Saga, $input: $type) -> Result<()> {
@@ -16,20 +16,20 @@ macro_rules! publishes {
     };
 }
 
-publishes!(of_a_number, number: u32);
-publishes!(of_a_letter, letter: u8);
+publishing_saga!(publish_u32, number: u32);
+publishing_saga!(publish_u8, byte: u8);
 
 #[step(read_only, idempotent)]
-pub async fn count(_cx: &StepCx<Gateway>, of: &str) -> Result<usize, Refused> {
-    Ok(of.len())
+pub async fn count(_cx: &StepCx<Gateway>, text: &str) -> Result<usize, Refused> {
+    Ok(text.len())
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn counts(cx: &mut Saga, of: String) -> Result<usize> {
-    Ok(count(cx, &of).await?.into_inner())
+pub async fn counts(cx: &mut Saga, text: String) -> Result<usize> {
+    Ok(count(cx, &text).await?.into_inner())
 }
 
-macro_rules! reports {
+macro_rules! reporting_step {
     ($name:ident, $given:ty, $other:ty) => {
         #[step(may_stay, idempotent)]
         pub async fn $name(_cx: &StepCx<Gateway>, _given: $given, _other: $other) -> Result<(), Refused> {
@@ -38,7 +38,7 @@ macro_rules! reports {
     };
 }
 
-reports!(report_a_slot, &Done<reserve>, &str);
+reporting_step!(report_a_slot, &Done<reserve>, &str);
 
 #[saga(version = 1, owner = "me")]
 pub async fn reported(cx: &mut Saga) -> Result<(), Refusal> {

@@ -1,4 +1,4 @@
-//! A step or a saga may have any name, also one that generated code might like for itself.
+//! A step or a saga may have any name, including identifiers that the generated code uses.
 
 use saga_tests::prelude::*;
 
@@ -39,7 +39,7 @@ pub async fn saga(cx: &mut Saga, reader: u64) -> Result<u64, Refusal> {
     Ok(act(cx, reader).await?.into_inner())
 }
 
-/// What a closure calls `cx` is not the handle of the saga.
+/// A closure parameter named `cx` shadows the saga context.
 #[saga(version = 1, owner = "me")]
 pub async fn closure(cx: &mut Saga, prices: Vec<u64>) -> Result<u64, Refusal> {
     let sum = prices.iter().map(|cx| cx * 2).sum();

@@ -9,7 +9,7 @@ pub enum Feedback {
     Commented,
 }
 
-/// No answer is a rejection, so the saga continues after each of them.
+/// No variant means a rejection, so the saga may continue after any of them.
 #[saga(version = 1, owner = "me")]
 pub async fn reminder_after_a_timeout(cx: &mut Saga) -> Result<(), Refusal> {
     match signal::<Feedback>(cx).within(days(1)).await {
@@ -121,7 +121,7 @@ pub async fn race_without_a_value(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The loop ends well when its items have run out, so its calls are instalments and no retries.
+/// The saga returns `Ok` when the loop runs out of items, so the calls are instalments, not retries.
 #[saga(version = 1, owner = "me")]
 pub async fn instalments(cx: &mut Saga) -> Result<(), Refusal> {
     for _ in 0..3 {

@@ -1,4 +1,5 @@
-//! Parts within parts, in loops and in races; a requirement that a part meets; an error of a part behind the pivot that the saga lives with.
+//! Parts that are nested, called in loops and in races, satisfy a `requires`, or fail after the pivot with an error
+//! that the saga ignores.
 
 use saga_tests::prelude::*;
 use typed_sagas::{first, part, start_detached, undo};

@@ -62,7 +62,7 @@ pub async fn order(cx: &mut Saga, customer: u64, cart: Cart) -> Result<(), Refus
 // ANCHOR_END: accepted
 
 #[test]
-fn a_signal_knows_who_is_asked_and_in_which_words() {
+fn a_signal_form_has_its_owner_and_doc_comments() {
     let form = Verdict::FORM;
     assert_eq!((form.ask, form.remind, form.two_people), (Some("finance"), Some(seconds(4 * 3600)), true));
     assert_eq!(
@@ -77,7 +77,7 @@ fn a_signal_knows_who_is_asked_and_in_which_words() {
 }
 
 #[test]
-fn steps_and_sagas_know_what_they_declare() {
+fn steps_and_sagas_expose_their_declared_properties() {
     let extras = [invoice::EXTRAS, seat::EXTRAS, capture::EXTRAS].map(Option::unwrap);
     assert_eq!(extras.map(|extras| extras.limit), [Some(BANK), None, Some(BANK)]);
     assert_eq!(extras.map(|extras| extras.two_people_above), [None, None, Some(100_000)]);

@@ -1,4 +1,4 @@
-//! A saga is part of an interface; its steps, and the types in them, need not be.
+//! A public saga may have private steps, with private types.
 
 pub mod shop {
     use saga_tests::prelude::*;
@@ -8,10 +8,10 @@ pub mod shop {
 
     #[step(compensable(undo = refund), idempotent(key))]
     async fn pay(cx: &StepCx, amount: u64) -> Result<Receipt, Refused> {
-        Ok(Receipt(amount + sent(cx.key())))
+        Ok(Receipt(amount + send(cx.key())))
     }
 
-    fn sent(key: &str) -> u64 {
+    fn send(key: &str) -> u64 {
         key.len() as u64
     }
 

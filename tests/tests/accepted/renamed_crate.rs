@@ -1,4 +1,4 @@
-//! saga-core under another name: `crate = path` everywhere.
+//! Every macro accepts `crate = path` for a library that is re-exported under another path.
 
 use saga_tests::prelude::*;
 

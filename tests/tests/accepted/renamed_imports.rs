@@ -1,4 +1,4 @@
-//! Steps and waits under other names keep their own in the journal.
+//! Steps and waits that are imported with `as` keep their original names in the journal.
 
 use saga_tests::prelude::reserve as hold;
 use saga_tests::prelude::*;
@@ -16,7 +16,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 #[test]
-fn what_is_imported_under_another_name_keeps_its_own() {
+fn a_renamed_import_keeps_its_original_name() {
     assert!(order::DEFINITION.step("reserve").is_some());
     assert_eq!(order::DEFINITION.signals(), ["Decision"]);
 }

@@ -1,4 +1,5 @@
-//! A branch answers where no step of its own comes before, also in a loop; a reply goes into a part, and into `join!`.
+//! Requests: a branch of a race may answer before its first step, even in a loop, and a `Reply` may move into a part or
+//! into `join!`.
 
 use saga_tests::prelude::*;
 use typed_sagas::{Reply, answer_request, first, join, part, request, show_state};

@@ -1,4 +1,4 @@
-//! A result that is bound first and matched later, or taken apart by a `let` of the same name.
+//! A step result that is bound to a variable and later matched, or shadowed by its unwrapped value.
 
 use saga_tests::prelude::*;
 
@@ -12,7 +12,7 @@ pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn bound_anew(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn shadowed(cx: &mut Saga) -> Result<(), Refusal> {
     let made = reserve(cx, 1).await;
     let made = made?;
     publish_any(cx).await?;

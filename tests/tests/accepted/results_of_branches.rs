@@ -1,10 +1,11 @@
-//! A branch may give the result of its step: whoever looks at it later knows whether the step took place.
+//! A branch may return the `Result` of its step. The flow analysis uses later checks of that result to tell whether the
+//! step took effect.
 #![deny(deprecated)]
 
 use saga_tests::prelude::*;
 
 #[saga(version = 1, owner = "me")]
-pub async fn asked_behind(cx: &mut Saga) -> Result<bool, Refusal> {
+pub async fn checked_after_the_join(cx: &mut Saga) -> Result<bool, Refusal> {
     let (slot, seen) = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(*look(cx).await?) }).await?;
     slot?;
     publish_any(cx).await?;

@@ -1,4 +1,4 @@
-//! Steps in several environments, and one that needs none, on an engine that has them all.
+//! A saga whose steps need different environments, or none, runs on an engine that provides them all.
 
 use saga_tests::prelude::*;
 
@@ -31,6 +31,6 @@ pub async fn order(cx: &mut Saga) -> Result<u64, Refusal> {
 fn runs_on<P, S: typed_sagas::RunsOn<P>>() {}
 
 #[test]
-fn an_environment_gives_what_several_steps_need() {
+fn a_derived_environment_provides_each_of_its_fields() {
     runs_on::<All, order>();
 }

@@ -17,7 +17,7 @@ pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> 
 }
 // ANCHOR_END: short
 
-/// Only the compiler knows that the imported form is the one that the undo uses.
+/// The macro cannot resolve the imported constant, so it must not assume that the undo uses a different form.
 #[step(compensable(undo = give_back), idempotent(key))]
 pub async fn lend(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, Refused> {
     send_payment(&cx.key_in(IMPORTED), cents).await

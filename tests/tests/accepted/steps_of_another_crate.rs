@@ -1,4 +1,4 @@
-//! A step of another crate brings its contract along.
+//! A saga may call steps of another crate, and their contracts still apply.
 
 use steps_elsewhere::{PostError, announce, burn};
 use typed_sagas::{Saga, SagaType, StepError, saga};

@@ -1,4 +1,4 @@
-//! As many inputs as there may be.
+//! A step and a saga with twelve inputs, which is the maximum.
 
 use saga_tests::prelude::*;
 

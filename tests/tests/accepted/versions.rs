@@ -85,12 +85,12 @@ pub mod loops_and_branches {
 }
 
 #[test]
-fn a_version_continues_all_that_the_one_before_it_continues() {
+fn continues_is_transitive() {
     assert_eq!(order::continued().iter().map(|definition| definition.version).collect::<Vec<_>>(), [2, 1]);
     assert!(v1::order::continued().is_empty());
 }
 
-/// A loop may move into a part, also if the part leaves it in another way.
+/// A loop may move into a part, even if the part exits the loop differently.
 pub mod loop_in_a_part {
     use super::*;
 

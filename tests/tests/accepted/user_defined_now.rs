@@ -1,4 +1,4 @@
-//! A method called `now`, or a function of one's own type, is no clock.
+//! A user-defined method named `now` is not mistaken for a read of the clock.
 
 use saga_tests::prelude::*;
 

@@ -1,4 +1,4 @@
-//! An undo takes its own context, which has no key but that of the effect, and says in words what is known of the output.
+//! Undos that take an `UndoCx`, which has no ambiguous `key()`, and a `Made`, which states whether the output is known.
 
 use saga_tests::prelude::*;
 use typed_sagas::{Made, UndoCx};
@@ -31,7 +31,7 @@ pub async fn recall(cx: &UndoCx, _name: &str, made: &usize) -> Result<(), Refuse
     Ok(())
 }
 
-/// Known in any case, and taken like everywhere.
+/// With `needs = output` the output is always known, but the undo may still take it as `Made`.
 #[step(compensable(undo = give_back, needs = output), unknown = review, idempotent)]
 pub async fn lend(_cx: &StepCx) -> Result<usize, Refused> {
     Ok(1)
@@ -42,7 +42,7 @@ pub async fn give_back(_cx: &UndoCx, made: Made<'_, usize>) -> Result<(), Refuse
     Ok(())
 }
 
-/// One undo for several steps.
+/// A generic undo that several steps share.
 pub async fn nothing_to_do<E, T>(_cx: &StepCx<E>, _made: Option<&T>) -> Result<(), Refused> {
     Ok(())
 }

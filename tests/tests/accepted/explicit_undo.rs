@@ -1,4 +1,4 @@
-//! One effect is given back, and the saga goes on.
+//! Sagas that call `undo` on one effect and then continue.
 
 use saga_tests::prelude::*;
 use typed_sagas::undo;
@@ -16,7 +16,7 @@ pub async fn plan_b(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// What is required of another step holds on.
+/// Undoing this step does not affect a `requires` on a different step.
 #[step(compensable(undo = unpaint), idempotent)]
 pub async fn paint(_cx: &StepCx<Gateway>) -> Result<u64, Refused> {
     Ok(1)
@@ -27,7 +27,7 @@ pub async fn unpaint(_cx: &StepCx<Gateway>, _made: Option<&u64>) -> Result<(), R
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn of_another_step(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn undoes_another_step(cx: &mut Saga) -> Result<(), Refusal> {
     reserve(cx, 1).await?;
     let painted = paint(cx).await?;
     undo(cx, painted).await?;
@@ -35,7 +35,7 @@ pub async fn of_another_step(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Of several, all but the best are given back.
+/// Undoes every reservation except the cheapest.
 #[deny(deprecated)]
 #[saga(version = 1, owner = "me")]
 pub async fn cheapest(cx: &mut Saga, tables: Vec<u64>) -> Result<(), Refusal> {
@@ -59,9 +59,9 @@ pub async fn cheapest(cx: &mut Saga, tables: Vec<u64>) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A branch gives one back while another makes a new one.
+/// One branch undoes a reservation while the other makes a new one.
 #[saga(version = 1, owner = "me")]
-pub async fn swapped_side_by_side(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn swapped_concurrently(cx: &mut Saga) -> Result<(), Refusal> {
     let old = reserve(cx, 1).await?;
     join!(
         cx,
@@ -77,8 +77,8 @@ pub async fn swapped_side_by_side(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 #[test]
-fn the_picture_names_what_is_undone() {
+fn the_diagram_names_the_undone_step() {
     use typed_sagas::SagaType;
-    let drawn = of_another_step::DEFINITION.to_string();
-    assert!(drawn.contains("[/undo paint/]"), "{drawn}");
+    let diagram = undoes_another_step::DEFINITION.to_string();
+    assert!(diagram.contains("[/undo paint/]"), "{diagram}");
 }

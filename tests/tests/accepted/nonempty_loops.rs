@@ -1,9 +1,9 @@
-//! A loop that has a turn for certain does what its body does.
+//! A loop that provably runs at least once satisfies a later `requires`.
 
 use saga_tests::prelude::*;
 
 #[saga(version = 1, owner = "me")]
-pub async fn asked_before(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+pub async fn guarded_loop(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
     if ids.is_empty() {
         return Err(Refusal::No);
     }
@@ -15,7 +15,7 @@ pub async fn asked_before(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn asked_before_branches(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
+pub async fn guarded_branches(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
     if ids.is_empty() {
         return Err(Refusal::No);
     }
@@ -29,7 +29,7 @@ pub async fn asked_before_branches(cx: &mut Saga, ids: Vec<u64>) -> Result<(), R
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn written_out(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn array_literal(cx: &mut Saga) -> Result<(), Refusal> {
     for id in [1, 2] {
         reserve(cx, id).await?;
     }
@@ -38,14 +38,14 @@ pub async fn written_out(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn branches_written_out(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn branches_over_an_array_literal(cx: &mut Saga) -> Result<(), Refusal> {
     all!(cx, id in [1, 2] => { reserve(cx, id).await }).await?;
     publish_any(cx).await?;
     Ok(())
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn counted(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn literal_range(cx: &mut Saga) -> Result<(), Refusal> {
     for id in 1..=3 {
         reserve(cx, id).await?;
     }

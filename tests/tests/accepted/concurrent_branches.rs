@@ -1,4 +1,4 @@
-//! Branches side by side: nested, with a loop and an early return in one, evidence moved into one, and what a branch completed.
+//! Concurrent branches that nest, loop, return early, take ownership of evidence, and return it.
 
 use saga_tests::prelude::*;
 use typed_sagas::SagaType;
@@ -41,11 +41,11 @@ pub async fn order(cx: &mut Saga, ids: Vec<u64>) -> Result<u64, Refusal> {
 }
 
 #[test]
-fn branches_are_known_as_such() {
+fn the_diagram_marks_concurrent_branches() {
     assert!(order::DEFINITION.to_string().contains("side by side"));
 }
 
-/// A branch that is one step needs no `Ok` around it, also where the saga has an error of its own.
+/// A branch that consists of one step needs no `Ok(..?)` wrapper, even if the saga has its own error type.
 #[deny(deprecated)]
 #[saga(version = 1, owner = "me")]
 pub async fn bare(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {

@@ -1,12 +1,13 @@
-//! Right code that looks like a mistake: all effects are seen to, every turn of a loop asks something else, and nothing warns.
+//! Correct programs that resemble leaked effects or pointless loops. Every effect is consumed or undone and every
+//! iteration makes progress, so none causes a warning.
 #![deny(deprecated)]
 
-use super::undone_on_the_way::paint;
+use super::explicit_undo::paint;
 use saga_tests::prelude::*;
 use typed_sagas::undo;
 
 #[saga(version = 1, owner = "me")]
-pub async fn every_way_two_can_end(cx: &mut Saga) -> Result<bool, Refusal> {
+pub async fn matches_every_combination(cx: &mut Saga) -> Result<bool, Refusal> {
     let both = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(reserve(cx, 2).await) }).await?;
     match both {
         (Ok(first), Ok(second)) => {
@@ -23,7 +24,7 @@ pub async fn every_way_two_can_end(cx: &mut Saga) -> Result<bool, Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn those_that_took_place(cx: &mut Saga, tables: Vec<u64>) -> Result<(), Refusal> {
+pub async fn filters_successes(cx: &mut Saga, tables: Vec<u64>) -> Result<(), Refusal> {
     let slots = all!(cx, table in tables => { Ok(reserve(cx, table).await) }).await?;
     for slot in slots.into_iter().filter_map(Result::ok) {
         hand_over(cx, slot).await?;
@@ -32,7 +33,7 @@ pub async fn those_that_took_place(cx: &mut Saga, tables: Vec<u64>) -> Result<()
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn parted(cx: &mut Saga, tables: Vec<u64>) -> Result<usize, Refusal> {
+pub async fn partitioned(cx: &mut Saga, tables: Vec<u64>) -> Result<usize, Refusal> {
     let slots = all!(cx, table in tables => { Ok(reserve(cx, table).await) }).await?;
     let (done, refused): (Vec<_>, Vec<_>) = slots.into_iter().partition(|slot| slot.is_ok());
     for slot in done {
@@ -42,7 +43,7 @@ pub async fn parted(cx: &mut Saga, tables: Vec<u64>) -> Result<usize, Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn taken_out_one_by_one(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn removed_one_by_one(cx: &mut Saga) -> Result<(), Refusal> {
     let mut slots = all!(cx, table in [1, 2] => { reserve(cx, table).await }).await?;
     let second = slots.remove(1);
     let first = slots.remove(0);
@@ -108,7 +109,7 @@ pub async fn page_by_page(cx: &mut Saga) -> Result<u64, Refusal> {
     }
 }
 
-/// What it had taken over is undone with it. What another step did is still there.
+/// Undoing this step also undoes the reservation that it consumed. The effects of other steps remain.
 #[step(compensable(undo = unpack), idempotent)]
 pub async fn pack(_cx: &StepCx<Gateway>, _slot: Done<reserve>, _id: u64) -> Result<u64, Refused> {
     Ok(1)
@@ -133,14 +134,14 @@ pub async fn shown_without_a_parcel(cx: &mut Saga, id: u64) -> Result<(), Refusa
     Ok(())
 }
 
-/// Steps that are still to be written: what they give stands for a request.
+/// A stub step: returning the key counts as using it.
 #[step(irreversible, idempotent(key))]
-pub async fn a_letter(cx: &StepCx, text: &str) -> Result<String, Refused> {
+pub async fn stub(cx: &StepCx, text: &str) -> Result<String, Refused> {
     Ok(format!("{text}, {}", cx.key()))
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn a_slow_letter(cx: &StepCx, text: &str) -> Result<(), Refused> {
+pub async fn slow_stub(cx: &StepCx, text: &str) -> Result<(), Refused> {
     println!("{text}, {}", cx.key());
     tokio::time::sleep(std::time::Duration::from_secs(1)).await;
     Ok(())
@@ -149,21 +150,21 @@ pub async fn a_slow_letter(cx: &StepCx, text: &str) -> Result<(), Refused> {
 type Answer<T, E = Refusal> = Result<T, E>;
 type SagaResult = Result<(), Refusal>;
 
-/// A `Result` may have another name.
+/// The return type may be an alias of `Result`.
 #[saga(version = 1, owner = "me")]
-pub async fn answered(cx: &mut Saga) -> Answer<u64> {
+pub async fn generic_alias(cx: &mut Saga) -> Answer<u64> {
     Ok(reserve(cx, 1).await?.into_inner())
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn named_after_a_result(cx: &mut Saga) -> SagaResult {
+pub async fn plain_alias(cx: &mut Saga) -> SagaResult {
     publish(cx, 1).await?;
     Ok(())
 }
 
-/// Where the answer that is wanted leads to the good end, silence is a no.
+/// Only an approval leads to the publication, so a timeout counts as a rejection.
 #[saga(version = 1, owner = "me")]
-pub async fn only_with_a_yes(cx: &mut Saga) -> Result<bool, Refusal> {
+pub async fn requires_approval(cx: &mut Saga) -> Result<bool, Refusal> {
     let slot = reserve(cx, 1).await?;
     if let Some(Decision::Approve) = signal::<Decision>(cx).within(days(1)).await {
         publish_reserved(cx, slot).await?;
@@ -173,7 +174,7 @@ pub async fn only_with_a_yes(cx: &mut Saga) -> Result<bool, Refusal> {
     Ok(false)
 }
 
-fn no<T>() -> Result<T, Refusal> {
+fn reject<T>() -> Result<T, Refusal> {
     Err(Refusal::No)
 }
 
@@ -181,20 +182,20 @@ fn no<T>() -> Result<T, Refusal> {
 pub async fn refused_by_a_function(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await?;
     let Some(Decision::Approve) = signal::<Decision>(cx).within(days(1)).await else {
-        return no();
+        return reject();
     };
     publish_reserved(cx, slot).await?;
     Ok(())
 }
 
-/// Each turn sends another one, and one of them is enough.
+/// Each iteration texts a different number, and one success is enough.
 #[step(may_stay, not_idempotent)]
 pub async fn text(_cx: &StepCx<Gateway>, phone: &str) -> Result<(), Refused> {
     if phone.is_empty() { Err(Refused) } else { Ok(()) }
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn whoever_can_be_reached(cx: &mut Saga, phones: Vec<String>) -> Result<(), Refusal> {
+pub async fn first_reachable_phone(cx: &mut Saga, phones: Vec<String>) -> Result<(), Refusal> {
     for phone in phones {
         if text(cx, &phone).await.is_ok() {
             return Ok(());
@@ -203,7 +204,7 @@ pub async fn whoever_can_be_reached(cx: &mut Saga, phones: Vec<String>) -> Resul
     Err(Refusal::No)
 }
 
-/// How the loop ended is asked behind it.
+/// The code after the loop checks why the loop ended.
 #[saga(version = 1, owner = "me")]
 pub async fn counted_tries(cx: &mut Saga) -> Result<(), Refusal> {
     let mut tries = 0;
@@ -218,7 +219,7 @@ pub async fn counted_tries(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Each answer changes what follows.
+/// Each possible answer changes what the saga does next.
 #[saga(version = 1, owner = "me")]
 pub async fn answers_that_matter(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await?;
@@ -234,9 +235,9 @@ pub async fn answers_that_matter(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// What was undone is told to people, and the new one is used.
+/// The ID of the undone reservation appears only in a message. The pivot uses the new one.
 #[saga(version = 1, owner = "me")]
-pub async fn another_one(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn replaced_reservation(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await?;
     let mut id = *slot;
     if !*look(cx).await? {
@@ -249,7 +250,7 @@ pub async fn another_one(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The dearer one is given back on either way.
+/// Both branches undo the more expensive reservation.
 #[saga(version = 1, owner = "me")]
 pub async fn the_cheaper_one(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal> {
     let mut best = reserve(cx, 1).await?;
@@ -266,7 +267,7 @@ pub async fn the_cheaper_one(cx: &mut Saga, ids: Vec<u64>) -> Result<(), Refusal
     Ok(())
 }
 
-/// Of two, the second is given back where both are there.
+/// If both reservations succeed, the second is undone.
 #[saga(version = 1, owner = "me")]
 pub async fn one_of_two(cx: &mut Saga) -> Result<(), Refusal> {
     let both = join!(cx, { Ok(reserve(cx, 1).await) }, { Ok(reserve(cx, 2).await) }).await?;

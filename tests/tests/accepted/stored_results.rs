@@ -1,4 +1,5 @@
-//! What became of the pivot is known wherever its result goes: behind a type, a method, a tuple, a `bool`, or what was awaited meanwhile.
+//! The flow analysis tracks the result of a pivot through type annotations, methods, tuples, a `bool`, and other calls
+//! in between.
 
 use saga_tests::prelude::*;
 
@@ -63,18 +64,19 @@ pub async fn by_matches(cx: &mut Saga) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// What a fingerprint covers does not depend on how much can be told: open runs keep their code.
+/// A more precise flow analysis must not change the graph that a fingerprint covers, or open runs would lose their
+/// code.
 #[test]
-fn fingerprints_are_as_they_were() {
+fn flow_analysis_does_not_change_the_fingerprinted_graph() {
     use typed_sagas::SagaType;
     let shape = |definition: &typed_sagas::definition::Definition| (definition.nodes.len(), definition.edges.len());
     assert_eq!(shape(&as_a_bool::DEFINITION), (5, 4), "{}", as_a_bool::DEFINITION);
     assert_eq!(shape(&with_a_type::DEFINITION), (4, 3), "{}", with_a_type::DEFINITION);
 }
 
-/// What a pattern binds may have the name of the result.
+/// A pattern may shadow the variable that holds the result.
 #[saga(version = 1, owner = "me", allow(effect_left_behind))]
-pub async fn bound_again(cx: &mut Saga, quick: bool) -> Result<(), Refusal> {
+pub async fn shadowed_by_match(cx: &mut Saga, quick: bool) -> Result<(), Refusal> {
     let slot = reserve(cx, 1).await;
     match slot {
         Ok(slot) if quick => publish_reserved(cx, slot).await?.into_inner(),
@@ -85,7 +87,7 @@ pub async fn bound_again(cx: &mut Saga, quick: bool) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn bound_again_by_let_else(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn shadowed_by_let_else(cx: &mut Saga) -> Result<(), Refusal> {
     let done = publish(cx, 1).await;
     let Ok(done) = done else { return Err(Refusal::No) };
     done.into_inner();
@@ -93,7 +95,7 @@ pub async fn bound_again_by_let_else(cx: &mut Saga) -> Result<(), Refusal> {
 }
 
 #[saga(version = 1, owner = "me")]
-pub async fn bound_again_by_if_let(cx: &mut Saga) -> Result<(), Refusal> {
+pub async fn shadowed_by_if_let(cx: &mut Saga) -> Result<(), Refusal> {
     let done = publish(cx, 1).await;
     if let Err(done) = done {
         return Err(done.into());

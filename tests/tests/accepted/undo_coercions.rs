@@ -1,4 +1,4 @@
-//! An undo may take the plainer reference that clippy asks for.
+//! An undo or a check may take a deref-coerced reference, such as `&str` for `&String`, as clippy recommends.
 
 use saga_tests::prelude::*;
 
