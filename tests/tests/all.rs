@@ -1,43 +1,23 @@
-//! The tests of whole sagas, as one program: built by themselves, each would bring the library once more.
+//! The integration tests of whole sagas, grouped by subject. They form one executable, because each additional one
+//! would link the library again.
+//!
+//! `fixtures` and `harness` hold the shared steps, sagas and helpers.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 pub mod accepted;
-pub mod adoption;
-pub mod aside;
-pub mod bad_input;
-pub mod beside;
-pub mod blob_places;
-pub mod commits;
-pub mod consumed;
-pub mod counters;
-pub mod drawn_values;
-pub mod engine;
+pub mod exclusive_keys;
 pub mod fixtures;
-pub mod goldens;
-pub mod kept;
-pub mod large;
-pub mod news;
-pub mod notifying;
-pub mod numbers;
+pub mod harness;
+pub mod limits;
+pub mod macros;
+pub mod observability;
 pub mod operators;
-pub mod pacing;
-pub mod panics;
-pub mod people;
-pub mod redaction;
-pub mod relay;
-pub mod repeats;
-pub mod retention;
-pub mod schedules;
-pub mod sealed;
-pub mod stalls;
-pub mod takeover;
-pub mod tenants;
-pub mod trace_context;
-pub mod turns;
-pub mod undone;
-pub mod unseen_signals;
+pub mod outbox_relay;
+pub mod payloads;
+pub mod reports;
+pub mod reviews;
+pub mod runs;
+pub mod signals;
+pub mod steps;
 pub mod versions;
-pub mod virtual_time;
-pub mod waits;
-pub mod within;
-pub mod wrapped;
+pub mod workers;

@@ -1,4 +1,4 @@
-//! Nothing that comes out of the library quotes a payload: not what it logs and counts, not what lists and errors say.
+//! The library never leaks a payload into logs, metrics, listings or error messages.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod log;
@@ -22,7 +22,7 @@ pub enum Fault {
     Lost,
 }
 
-/// The code as it was: everything is text.
+/// The old code, in which every payload is a string.
 mod before {
     use super::*;
     #[derive(Serialize, Deserialize, Signal)]
@@ -36,43 +36,43 @@ mod before {
     pub async fn uncharge(_cx: &StepCx, _card: &str, _made: &u64) -> Result<(), Fault> {
         Ok(())
     }
-    #[saga(version = 1, owner = "tills")]
+    #[saga(version = 1, owner = "checkout")]
     pub async fn sale(cx: &mut Saga, card: String) -> Result<String, StepError<Fault>> {
         charge(cx, &card).await?;
         Ok(card)
     }
-    #[saga(version = 1, owner = "tills")]
+    #[saga(version = 1, owner = "checkout")]
     pub async fn waiting(cx: &mut Saga, card: String) -> Result<String, StepError<Fault>> {
         let Go(more) = saga_core::signal::<Go>(cx).forever().await;
         Ok(card + &more)
     }
-    #[saga(version = 1, owner = "tills")]
+    #[saga(version = 1, owner = "checkout")]
     pub async fn done(cx: &mut Saga, card: String) -> Result<String, StepError<Fault>> {
         let _ = saga_core::now(cx).await;
         Ok(card)
     }
 }
 
-/// The code as it is now: what was text is a number, and nothing else changed.
+/// The new code, which differs only in that the payloads are numbers.
 mod after {
     use super::*;
     #[derive(Serialize, Deserialize, Signal)]
     #[signal(name = "Go")]
     pub struct Go(pub u8);
-    #[saga(version = 1, owner = "tills")]
+    #[saga(version = 1, owner = "checkout")]
     pub async fn waiting(cx: &mut Saga, card: u8) -> Result<u8, StepError<Fault>> {
         let Go(more) = saga_core::signal::<Go>(cx).forever().await;
         Ok(card + more)
     }
-    #[saga(version = 1, owner = "tills")]
+    #[saga(version = 1, owner = "checkout")]
     pub async fn done(cx: &mut Saga, card: u8) -> Result<u8, StepError<Fault>> {
         let _ = saga_core::now(cx).await;
         Ok(card)
     }
 }
 
-/// All that anybody is shown of a store.
-async fn shown(store: &MemoryStore) -> String {
+/// Returns the text of every review, quarantine entry, run row and status in the store.
+async fn listings(store: &MemoryStore) -> String {
     let page = Page::first(100);
     let mut text = format!("{:?}", store.reviews(false, page).await.unwrap());
     text += &format!("{:?}", store.quarantined(page).await.unwrap());
@@ -83,20 +83,20 @@ async fn shown(store: &MemoryStore) -> String {
     text
 }
 
-async fn aside(store: &MemoryStore, run: RunId) -> bool {
+async fn is_quarantined(store: &MemoryStore, run: RunId) -> bool {
     store.run(run).await.unwrap().unwrap().quarantined.is_some()
 }
 
 #[tokio::test]
-async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
+async fn logs_listings_metrics_and_errors_never_contain_a_payload() {
     let log = Log::record();
     let recorder = DebuggingRecorder::new();
     let snapshot = recorder.snapshotter();
     recorder.install().unwrap();
     let store = Arc::new(MemoryStore::new());
-    let mut said = String::new();
+    let mut messages = String::new();
 
-    // A person's text that does not fit the step.
+    // An operator enters an output of the wrong type for the step.
     let builder = Engine::builder(store.clone(), ()).saga::<before::sale>().saga::<before::waiting>();
     let engine = builder.saga::<before::done>().start().await.unwrap();
     let sale = engine.start(before::sale(SECRET.to_owned())).await.unwrap();
@@ -106,9 +106,9 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
     wait_until!(store.reviews(true, Page::first(9)).await.unwrap()[0].requested.is_none(), seconds = 5);
     let entries = store.journal(sale.run(), 0, 99).await.unwrap();
     let refused = entries.iter().find(|entry| entry.kind == "decision_refused").unwrap();
-    said += &String::from_utf8_lossy(&refused.body);
+    messages += &String::from_utf8_lossy(&refused.body);
 
-    // Runs of the code as it was, for the code as it is.
+    // The old code starts runs that the new code cannot deserialize.
     let waiting = engine.start(before::waiting(SECRET.to_owned())).await.unwrap();
     let numbers = engine.start(before::waiting("7".to_owned())).await.unwrap();
     let done = engine.start(before::done(SECRET.to_owned())).await.unwrap();
@@ -118,28 +118,28 @@ async fn no_log_no_list_no_metric_and_no_error_quotes_a_payload() {
     let engine = builder.start().await.unwrap();
     for run in [&waiting, &numbers] {
         let refused = run.send(before::Go(SECRET.to_owned())).await.unwrap_err();
-        said += &format!("{refused} {refused:?}");
-        // As a program that does not ask what the workers read.
+        messages += &format!("{refused} {refused:?}");
+        // Bypass the client, which validates a signal against the types that the workers expect.
         let go = format!(r#"{{"signal":{{"name":"Go","payload":"\"{SECRET}\""}}}}"#);
         post(&store, run.run(), "Go", go).await;
-        wait_until!(aside(&store, run.run()).await, seconds = 5);
+        wait_until!(is_quarantined(&store, run.run()).await, seconds = 5);
     }
     let error = engine.run::<after::done>(done.run()).await.unwrap().outcome().await.unwrap_err();
-    said += &format!("{error} {error:?}");
-    assert!(said.contains("the journaled text is not a u8: something else stands at line 1 column"), "{said}");
+    messages += &format!("{error} {error:?}");
+    assert!(messages.contains("the journaled text is not a u8: something else stands at line 1 column"), "{messages}");
 
-    // An entry that was changed by hand, so that serde trips over the secret itself.
+    // A manually edited entry, whose serde error would quote the secret.
     let body = format!(r#"{{"kept":{{"call":"{SECRET}"}}}}"#);
     let damaged = saga_core::store::NewEntry { kind: "kept", call: None, step: None, body: body.into_bytes() };
     append(&store, sale.run(), damaged).await;
     let builder = Engine::builder(store.clone(), ()).saga::<before::sale>();
     let old = builder.start().await.unwrap();
-    wait_until!(aside(&store, sale.run()).await, seconds = 5);
+    wait_until!(is_quarantined(&store, sale.run()).await, seconds = 5);
     let error = old.inspect(sale.run()).await.unwrap_err();
-    said += &format!("{error} {error:?}");
-    assert!(said.contains("entry ") && said.contains("cannot be read: something else stands"), "{said}");
+    messages += &format!("{error} {error:?}");
+    assert!(messages.contains("entry ") && messages.contains("cannot be read: something else stands"), "{messages}");
 
-    let mut all = said + &shown(&store).await + &log.text();
+    let mut all = messages + &listings(&store).await + &log.text();
     for (key, ..) in snapshot.snapshot().into_vec() {
         all += &format!("{key:?}");
     }
@@ -156,7 +156,7 @@ async fn post(store: &MemoryStore, run: RunId, name: &str, body: String) {
     store.commit(vec![Write::Post(post)]).await.unwrap().remove(0).unwrap();
 }
 
-/// Puts an entry behind a run's journal, as whoever has the run.
+/// Claims the run and appends an entry to its journal.
 async fn append(store: &MemoryStore, run: RunId, entry: saga_core::store::NewEntry) {
     use saga_core::store::{Claim, DefinitionRow, WorkerId};
     let row = store.run(run).await.unwrap().unwrap();

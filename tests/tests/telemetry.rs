@@ -1,4 +1,4 @@
-//! What is logged: ids as fields of spans, and never a payload.
+//! Tracing: spans carry IDs and error types as fields, and never a payload.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, reason = "test code")]
 
 mod log;
@@ -35,7 +35,7 @@ pub async fn ask(cx: &StepCx, card: &Card) -> Result<(), CardError> {
     Err(CardError::Declined { request: "req-1".to_owned(), trace: card.number.clone() })
 }
 
-#[saga(version = 1, owner = "tills")]
+#[saga(version = 1, owner = "checkout")]
 pub async fn sale(cx: &mut Saga, card: Card) -> Result<(), StepError<CardError>> {
     let _receipt = charge(cx, &card).await?;
     ask(cx, &card).await?;
@@ -52,7 +52,7 @@ pub async fn overflow(_cx: &StepCx) -> Result<String, CardError> {
     Ok("x".repeat(saga_core::LARGEST_PAYLOAD))
 }
 
-#[saga(version = 1, owner = "tills")]
+#[saga(version = 1, owner = "checkout")]
 pub async fn unlucky(cx: &mut Saga) -> Result<(), StepError<CardError>> {
     if hang(cx).await.is_err() {
         overflow(cx).await?;
@@ -61,7 +61,7 @@ pub async fn unlucky(cx: &mut Saga) -> Result<(), StepError<CardError>> {
 }
 
 #[tokio::test]
-async fn spans_have_ids_and_errors_and_payloads_stay_out() {
+async fn spans_contain_ids_and_errors_but_no_payloads() {
     let log = Log::record();
 
     let engine = Engine::builder(Arc::new(MemoryStore::default()), ()).saga::<sale>().saga::<unlucky>();

@@ -1,0 +1,7 @@
+//! Reviews: answers, notifications, quarantine and abandoning.
+
+pub mod abandoning;
+pub mod answer_races;
+pub mod answers;
+pub mod notifications;
+pub mod quarantine;

@@ -1,0 +1,37 @@
+//! A caller that waits for an outcome is notified without polling, even through another connection to the store.
+
+use crate::fixtures::virtual_store;
+use saga_core::store::Store;
+use saga_core::time::{millis, minutes};
+use saga_core::{Client, Engine, PlainFailure, Saga, saga, sleep};
+use std::sync::Arc;
+use tokio::time::Instant;
+
+#[saga(version = 1, owner = "me")]
+pub async fn nap(cx: &mut Saga, duration_ms: u32) -> Result<(), PlainFailure> {
+    sleep(cx, millis(duration_ms)).await;
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_waiting_client_is_notified_before_its_next_poll() {
+    let store = virtual_store();
+    let engine = Engine::builder(store.clone(), ()).saga::<nap>().start().await.unwrap();
+    let local = engine.start(nap(3_601_234)).await.unwrap();
+    let remote = Client::new(store).run::<nap>(local.run()).await.unwrap();
+    let (local, remote) = tokio::join!(async { local.outcome().await.map(|_| Instant::now()) }, async {
+        remote.outcome().await.map(|_| Instant::now())
+    });
+    assert_eq!(local.unwrap(), remote.unwrap());
+}
+
+#[tokio::test]
+async fn a_sqlite_connection_is_notified_when_another_ends_a_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let open = || Arc::new(typed_sagas::SqliteStore::open(folder.path().join("runs.db")).unwrap());
+    let (engine, other) = (Engine::builder(open(), ()).saga::<nap>().start().await.unwrap(), open());
+    let mut listener = other.news().unwrap().listen();
+    let run = engine.start(nap(1)).await.unwrap().run();
+    assert!(tokio::time::timeout(minutes(1), listener.next()).await.unwrap().concerns(run));
+    assert_eq!(other.ended(vec![run]).await.unwrap(), [run]);
+}

@@ -1,0 +1,8 @@
+//! Steps in a saga body: branches, undos, panics, time limits and journaled values.
+
+pub mod branches;
+pub mod consumed_evidence;
+pub mod explicit_undo;
+pub mod journaled_values;
+pub mod panics;
+pub mod time_limit;

@@ -1,0 +1,5 @@
+//! Saga versions and deploys.
+
+pub mod continuation;
+pub mod deploys;
+pub mod fingerprints;

@@ -1,0 +1,8 @@
+//! Workers: commits, caching, claims, leases and takeovers.
+
+pub mod commits;
+pub mod pacing;
+pub mod run_cache;
+pub mod stalls;
+pub mod takeover;
+pub mod virtual_time;
