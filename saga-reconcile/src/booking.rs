@@ -1,4 +1,4 @@
-//! A line of a statement as it was read, before it is matched to an effect.
+//! A parsed statement line, before it is matched to an effect.
 
 use crate::finding::{Money, PassedOverAs};
 use saga_core::Timestamp;
@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 /// An effect key that was found in a line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Key {
-    /// `run:call:step`. `undo` says whether the line has the key of the effect's undo.
+    /// `run:call:step`. `undo` is true if the line has the effect's undo key.
     Long { effect: String, undo: bool },
-    /// A short key or a UUID, in lower case. It may be that of an undo.
+    /// A short key or a UUID, in lower case. It may be an undo key.
     Compact(String),
 }
 
@@ -25,27 +25,27 @@ impl Key {
     }
 }
 
-/// What the status and the type of a line say that it is.
+/// The kind of a line, according to its status and type columns.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Entry {
-    /// A payment or, with the other sign, a refund.
+    /// A payment, or a refund if it has the opposite sign.
     #[default]
     Plain,
     Captured,
     Settled,
     Refund,
-    /// A refund, or a refund that came back.
+    /// A refund or a returned refund.
     Reversal,
     RefundReturned,
-    /// It cancels a payment or an authorization.
+    /// The cancellation of a payment or an authorization.
     Void,
     Failed,
     Pending,
 }
 
-/// What the status of a line says has happened to it since it was booked.
+/// A change after the line was booked, as its status column reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Since {
+pub(crate) enum LaterStatus {
     Refunded,
     PartlyRefunded,
     Reversed,
@@ -62,35 +62,45 @@ pub(crate) enum Signs {
     Unclear,
 }
 
+/// How to treat a line that matches no effect. The strings are excerpts of the line, for the report.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Fallback {
+    /// Report it as a finding, unless the options exclude it.
+    #[default]
+    Report,
+    /// Pass over it for this reason.
+    PassOver(PassedOverAs, String),
+    /// Pass over it as a fee. Such a line matches an effect only if it also has the effect's amount.
+    ProbableFee(String),
+}
+
+/// A statement line that may belong to an effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Booking {
     /// The index of its file or sheet.
     pub(crate) table: usize,
     pub(crate) line: u64,
-    /// Its day, as `2026-03-01`, and the start of that day.
+    /// The date, such as `2026-03-01`, and the instant at which that day starts.
     pub(crate) day: Option<(String, Timestamp)>,
     pub(crate) key: Option<Key>,
-    /// Without a key: the cells that may refer to an effect in another way.
+    /// The cells that may identify an effect in another way. Empty if the line has a key.
     pub(crate) references: Vec<String>,
     /// Positive if it has the sign of an effect.
     pub(crate) amount: Option<Money>,
-    /// The amount in another currency, with the same sign.
+    /// The amount before a currency conversion, with the same sign.
     pub(crate) original: Option<Money>,
     /// The amount without a fee that it may include.
     pub(crate) without_fee: Option<Money>,
-    /// The part of the amount that the line says is refunded.
+    /// The part of the amount that the line lists as refunded.
     pub(crate) refunded: Option<Money>,
-    /// Whether the line states its sign, also if it is positive.
+    /// Whether the sign is explicit, even if it is positive.
     pub(crate) is_signed: bool,
     pub(crate) entry: Entry,
-    /// Whether its type says that it takes money back.
+    /// Whether the type column marks the line as a refund, a reversal or a void.
     pub(crate) has_refund_type: bool,
-    pub(crate) since: Option<Since>,
-    /// Why it is passed over if it matches no effect, and its text.
-    pub(crate) if_unmatched: Option<(PassedOverAs, String)>,
-    /// Whether it is passed over even if it matches an effect, unless it has the effect's amount.
-    pub(crate) is_probably_a_fee: bool,
-    /// The index of a question that has to be answered if it matches an effect.
+    pub(crate) later_status: Option<LaterStatus>,
+    pub(crate) fallback: Fallback,
+    /// An index into `Statement::questions`. The user has to answer that question if the line matches an effect.
     pub(crate) question: Option<usize>,
 }
 
@@ -103,7 +113,7 @@ impl Booking {
         !matches!(self.entry, Entry::Failed | Entry::Pending)
     }
 
-    /// Its key, or else its references.
+    /// Returns the key, or the references if there is none.
     pub(crate) fn text(&self) -> String {
         self.key.as_ref().map_or_else(|| self.references.join(" "), |key| key.text().to_owned())
     }

@@ -1,52 +1,54 @@
-//! Compares each effect with its lines, and opens reviews. Every line is compared; the period only says which effects need a line.
+//! Compares each effect with its statement lines, and opens reviews for the differences.
+//!
+//! Every line is compared. The period only determines which effects must have a line.
 
 use crate::error::Error;
 use crate::finding::{Finding, Kind, Matched, Money, PassedOver};
-use crate::judge::Case;
 use crate::matching::Matcher;
 use crate::progress::{Progress, Stage};
 use crate::setting::Setting;
-use crate::spill::{self, Known};
+use crate::spill::{self, StoredEffect};
 use crate::statement::Statement;
 use crate::summary::{Summary, Total};
 use crate::tally::Tally;
+use crate::verdict::Case;
 use saga_core::journal::Amount;
 use saga_core::operator::{Answer, Effect, EffectState, Operator};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// What [`Reconciliation::open_reviews`] has done.
+/// The result of [`Reconciliation::open_reviews`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Reviews {
-    /// How many reviews were opened.
+    /// The number of reviews that were opened.
     pub opened: u64,
-    /// How many findings had a review already, open or decided.
+    /// The number of findings that already had a review, open or resolved.
     pub already: u64,
-    /// The refusal that ended the work, if there was one.
+    /// The reason that opening reviews was refused, if it was.
     pub refused: Option<String>,
 }
 
-/// A statement, compared with the journals.
+/// The result of comparing a statement with the journals.
 #[derive(Debug)]
 pub struct Reconciliation {
     summary: Summary,
     statement: Statement,
-    /// How many effects have a line.
+    /// The number of effects that have a line.
     matched: u64,
-    /// Whether an effect has the right amount in a currency with a minor unit.
-    fits_the_unit: bool,
-    /// Whether one would have it in the other unit.
-    fits_the_other_unit: bool,
+    /// Whether any effect has the expected amount, in a currency with a minor unit.
+    matches_in_unit: bool,
+    /// Whether any amount would be as expected if it were read in the other unit (cents or euros).
+    matches_in_other_unit: bool,
 }
 
 impl Reconciliation {
-    /// Compares a statement with the effects of its step, of one tenant or of all. Changes nothing.
+    /// Compares a statement with the effects of its step, for one tenant or for all. Does not write to the store.
     ///
     /// # Errors
-    /// [`Error::Ambiguous`] when a line of an effect can be read in several ways, or all amounts seem to be in the wrong
-    /// unit: set the answer, and read the statement again. Other errors when no saga has the step, the store does not
-    /// answer, or the temporary file fails.
+    /// Returns [`Error::Ambiguous`] if the line of an effect can be read in several ways, or if all amounts seem to be
+    /// in the wrong unit. Set the answer and read the statement again. Also fails if no saga has the step, the store is
+    /// unavailable, or the temporary file cannot be used.
     pub async fn of(
         mut statement: Statement,
         operator: &Operator,
@@ -74,47 +76,48 @@ impl Reconciliation {
         matcher.match_lines(&mut progress).await?;
         summary.lines_passed_over = statement.spill.passed_over;
         summary.passed_over_totals = std::mem::take(&mut statement.spill.passed_over_totals);
-        let mut this =
-            Reconciliation { summary, statement, matched: 0, fits_the_unit: false, fits_the_other_unit: false };
+        let mut result =
+            Reconciliation { summary, statement, matched: 0, matches_in_unit: false, matches_in_other_unit: false };
         let mut after = 0;
         loop {
-            let page = this.statement.spill.effects_after(after)?;
+            let page = result.statement.spill.effects_after(after)?;
             let Some(last) = page.last() else { break };
             after = last.id;
-            for known in page {
-                this.compare(operator, known).await?;
+            for stored in page {
+                result.compare(operator, stored).await?;
             }
         }
-        this.summary.totals.values_mut().for_each(|total| total.difference = total.statement - total.journals);
-        if this.statement.options.minor_units.is_none() && !this.fits_the_unit && this.fits_the_other_unit {
+        result.summary.totals.values_mut().for_each(|total| total.difference = total.statement - total.journals);
+        if result.statement.options.minor_units.is_none() && !result.matches_in_unit && result.matches_in_other_unit {
             let choices = [("minor", "amounts are in cents"), ("major", "amounts are in whole units, such as euros")];
-            let text = "no amount agrees, but they would in the other unit";
+            let text = "no amount matches, but some would in the other unit";
             return Err(Error::ask(Setting::Unit, text, choices));
         }
-        Ok(this)
+        Ok(result)
     }
 
-    /// The numbers.
+    /// Returns the counts and totals.
     pub fn summary(&self) -> &Summary {
         &self.summary
     }
 
-    /// The findings, by kind and then by line.
+    /// Returns the findings, ordered by kind and then by line.
     pub fn findings(&self) -> impl Iterator<Item = Result<Finding, Error>> {
         spill::all(|id| self.statement.spill.findings_after(id))
     }
 
-    /// The lines of the effects that agree, in their order.
+    /// Returns the lines that agree with their effects, in statement order.
     pub fn matched(&self) -> impl Iterator<Item = Result<Matched, Error>> {
         spill::all(|id| self.statement.spill.matched_after(id))
     }
 
-    /// The lines that took no part, in their order.
+    /// Returns the lines that were excluded from the comparison, in statement order.
     pub fn passed_over(&self) -> impl Iterator<Item = Result<PassedOver, Error>> {
         spill::all(|id| self.statement.spill.passed_over_after(id))
     }
 
-    /// Why [`Reconciliation::open_reviews`] opens none: no line matches an effect, which suggests a wrong file or setting.
+    /// Returns a warning if there are differences and no line matches any effect, which suggests a wrong file or
+    /// setting. [`Reconciliation::open_reviews`] opens no reviews in that case.
     pub fn mismatch(&self) -> Option<String> {
         (self.matched == 0 && self.summary.disputable() > 0).then(|| {
             "no line of the statement matches an effect: check the file, `--step`, `--key-column` and `--match`"
@@ -122,20 +125,22 @@ impl Reconciliation {
         })
     }
 
-    /// Opens a review for each finding that has a [`Kind::discrepancy`] and no review yet. `source` names the statement in the reviews. The first
-    /// refusal ends the work; the audit records have it. It opens none if there is a [`mismatch`](Reconciliation::mismatch).
+    /// Opens a review for each finding that has a [`Kind::discrepancy`] and no review yet.
+    ///
+    /// `source` names the statement in the reviews, and `reason` goes into the audit records. Stops at the first
+    /// refusal, which is audited too. Opens nothing if there is a [`mismatch`](Reconciliation::mismatch).
     ///
     /// # Errors
-    /// When the store does not answer. Call it again: no review is opened twice.
+    /// Fails if the store is unavailable. It is safe to retry: no review is opened twice.
     pub async fn open_reviews(
         &mut self,
         operator: &Operator,
         source: &str,
-        why: &str,
+        reason: &str,
         mut progress: impl FnMut(Progress),
     ) -> Result<Reviews, Error> {
         let (mut reviews, mut after) = (Reviews { refused: self.mismatch(), ..Reviews::default() }, 0);
-        let of = self.summary.disputable();
+        let total = self.summary.disputable();
         while reviews.refused.is_none() {
             let page = self.statement.spill.findings_after(after)?;
             let Some((last, _)) = page.last() else { break };
@@ -143,14 +148,14 @@ impl Reconciliation {
             for (_, finding) in page {
                 let (Some(kind), Some(effect)) = (finding.kind.discrepancy(), &finding.effect) else { continue };
                 let lines: String = finding.places.iter().map(|place| format!(", {place}")).collect();
-                match operator.dispute(effect, kind, &format!("{} ({source}{lines})", finding.words), why).await? {
+                match operator.dispute(effect, kind, &format!("{} ({source}{lines})", finding.words), reason).await? {
                     Answer::Done { .. } | Answer::Proposed { .. } => reviews.opened += 1,
                     Answer::Already { .. } => reviews.already += 1,
                     Answer::Refused { why } => return Ok(Reviews { refused: Some(why), ..reviews }),
                 }
                 let done = reviews.opened + reviews.already;
-                progress(Progress { stage: Stage::Reviews, done, of: Some(of) });
-                if done == of {
+                progress(Progress { stage: Stage::Reviews, done, of: Some(total) });
+                if done == total {
                     return Ok(reviews);
                 }
             }
@@ -158,8 +163,8 @@ impl Reconciliation {
         Ok(reviews)
     }
 
-    async fn compare(&mut self, operator: &Operator, known: Known) -> Result<(), Error> {
-        let (Known { id, effect, was_confirmed, .. }, mut tally) = (known, Tally::default());
+    async fn compare(&mut self, operator: &Operator, stored: StoredEffect) -> Result<(), Error> {
+        let (StoredEffect { id, effect, was_confirmed, .. }, mut tally) = (stored, Tally::default());
         let first_line = self.statement.spill.each_match(id, |line| tally.add(line))?;
         tally.finish();
         self.matched += u64::from(first_line.is_some());
@@ -173,40 +178,49 @@ impl Reconciliation {
             self.summary.in_other_currencies += 1;
             return Ok(());
         }
-        self.add(tally.net.iter().cloned(), |total| &mut total.statement);
-        self.add(case.expected(), |total| &mut total.journals);
-        self.add(amount.clone().filter(|_| effect.state == EffectState::InDoubt), |total| &mut total.in_doubt);
+        self.add_to_totals(tally.net.iter().cloned(), |total| &mut total.statement);
+        self.add_to_totals(case.expected(), |total| &mut total.journals);
+        self.add_to_totals(amount.clone().filter(|_| effect.state == EffectState::InDoubt), |total| {
+            &mut total.in_doubt
+        });
         self.summary.without_amount += u64::from(tally.is_booked() && amount.is_none());
         if let (Some(expected), [booked]) = (case.expected(), &tally.net[..]) {
             let factor = 10_i128.pow(Amount::decimals(&expected.currency));
-            let is_off = *booked == expected.times(factor) || booked.times(factor) == expected;
-            self.fits_the_unit |= *booked == expected && factor > 1;
-            self.fits_the_other_unit |= *booked != expected && is_off;
+            let is_off_by_unit = *booked == expected.times(factor) || booked.times(factor) == expected;
+            self.matches_in_unit |= *booked == expected && factor > 1;
+            self.matches_in_other_unit |= *booked != expected && is_off_by_unit;
         }
         let Some(kind) = case.difference() else {
             self.summary.agreeing += u64::from(tally.is_booked());
             self.summary.sent_earlier += u64::from(tally.payments > 0 && case.is_earlier());
             return self.statement.spill.add_agreeing(id);
         };
-        self.add_finding(first_line, kind, case.words(kind), effect, tally)
+        self.add_finding(first_line, kind, case.describe(kind), effect, tally)
     }
 
     fn add_finding(
         &mut self,
         first_line: Option<i64>,
         kind: Kind,
-        words: String,
+        description: String,
         effect: Effect,
         tally: Tally,
     ) -> Result<(), Error> {
         *self.summary.counts.entry(kind).or_default() += 1;
         let (key, lines) = (effect.key.clone(), tally.places.iter().map(|place| place.line).collect());
-        let finding =
-            Finding { kind, key, lines, places: tally.places, statement: tally.net, effect: Some(effect), words };
+        let finding = Finding {
+            kind,
+            key,
+            lines,
+            places: tally.places,
+            statement: tally.net,
+            effect: Some(effect),
+            words: description,
+        };
         self.statement.spill.add_finding(first_line, &finding)
     }
 
-    fn add(&mut self, sums: impl IntoIterator<Item = Money>, total: impl Fn(&mut Total) -> &mut i128) {
+    fn add_to_totals(&mut self, sums: impl IntoIterator<Item = Money>, total: impl Fn(&mut Total) -> &mut i128) {
         let has_amounts = self.statement.tables.iter().any(|table| table.layout.amount_column.is_some());
         for money in sums.into_iter().filter(|_| has_amounts) {
             *total(self.summary.totals.entry(money.currency).or_default()) += money.units;

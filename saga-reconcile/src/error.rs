@@ -1,46 +1,46 @@
-//! Why a statement was not compared. Each message says what to do.
+//! The errors of a reconciliation.
 
 use crate::setting::Setting;
 use saga_core::ClientError;
 
-/// Something that the file leaves open.
+/// An ambiguity in the file that the user has to resolve.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Question {
     /// The setting that takes the answer.
     pub setting: Setting,
-    /// What is open.
+    /// A description of the ambiguity.
     pub text: String,
-    /// The possible answers, each with what it means. Empty if the answer is free text.
+    /// The possible answers, each with an explanation. Empty if the answer is free text.
     pub choices: Vec<(String, String)>,
 }
 
-/// Why a statement was not compared.
+/// The reason that a statement could not be compared.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// The file can be read in several ways.
     #[error("{}", .0.text)]
     Ambiguous(Question),
-    /// A line cannot be read. Without it the comparison would be wrong, so there is none.
+    /// A line cannot be parsed. Skipping it would falsify the result, so nothing is compared.
     #[error("line {line}: {why}")]
     Line {
-        /// Its number: 1 for the first of the file.
+        /// The line number, starting at 1.
         line: u64,
-        /// What is wrong with it.
+        /// The problem with the line.
         why: String,
     },
-    /// The file is no statement, or cannot be opened.
+    /// The file cannot be opened, or is not a statement.
     #[error("{0}")]
     File(String),
-    /// A setting is wrong.
+    /// A setting is invalid.
     #[error("{0}")]
     Setting(String),
-    /// The store does not answer.
+    /// The store returned an error.
     #[error(transparent)]
     Store(#[from] ClientError),
     /// The temporary file cannot be written or read.
-    #[error("the temporary file of the comparison failed: {0}; set TMPDIR to a folder with free space")]
+    #[error("cannot use the temporary file: {0}; set TMPDIR to a folder with free space")]
     Spill(String),
 }
 
@@ -54,15 +54,15 @@ impl Error {
         Error::Ambiguous(Question { setting, text: text.into(), choices })
     }
 
-    pub(crate) fn ask_freely(setting: Setting, text: impl Into<String>) -> Error {
+    pub(crate) fn ask_free_text(setting: Setting, text: impl Into<String>) -> Error {
         Error::Ambiguous(Question { setting, text: text.into(), choices: Vec::new() })
     }
 
-    pub(crate) fn line(line: u64, why: impl Into<String>) -> Error {
-        Error::Line { line, why: why.into() }
+    pub(crate) fn line(line: u64, reason: impl Into<String>) -> Error {
+        Error::Line { line, why: reason.into() }
     }
 
-    /// Names the file or sheet that the error is about.
+    /// Prefixes the message with the name of a file or sheet.
     pub(crate) fn within(self, source: &str) -> Error {
         match self {
             Error::Ambiguous(question) => {
@@ -91,7 +91,7 @@ impl From<serde_json::Error> for Error {
     }
 }
 
-/// A text from the file, short enough for a message, on one line.
+/// Shortens text from the file to one line of at most 120 characters, for use in a message.
 pub(crate) fn excerpt(text: &str) -> String {
     let text = text.replace('\n', " ");
     match text.char_indices().nth(120) {

@@ -1,4 +1,4 @@
-//! What a reconciliation finds. Decides which findings get a review.
+//! The findings of a reconciliation, and the lines that it matched or passed over.
 
 use saga_core::journal::{Amount, Discrepancy};
 use saga_core::operator::Effect;
@@ -9,14 +9,14 @@ use std::fmt;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Money {
-    /// How many of the currency's smallest unit, such as cents.
+    /// The amount in the currency's smallest unit, such as cents.
     pub units: i128,
-    /// The currency, in capitals.
+    /// The currency code, in upper case.
     pub currency: String,
 }
 
 impl Money {
-    /// So many of the smallest unit of this currency.
+    /// Creates an amount from a count of the currency's smallest unit.
     pub fn new(units: i128, currency: &str) -> Money {
         Money { units, currency: currency.to_uppercase() }
     }
@@ -33,12 +33,12 @@ impl Money {
         self.times(self.units.signum())
     }
 
-    /// The amount after the part of it that is refunded.
+    /// Subtracts the refunded part.
     pub(crate) fn less(self, refunded: Option<&Money>) -> Money {
         Money { units: self.units - refunded.map_or(0, |refunded| refunded.units), ..self }
     }
 
-    /// The number alone: `-12.50`.
+    /// Formats the amount without its currency, such as `-12.50`.
     pub fn number(&self) -> String {
         let (sign, units) = (if self.units < 0 { "-" } else { "" }, self.units.unsigned_abs());
         match Amount::decimals(&self.currency) {
@@ -51,42 +51,42 @@ impl Money {
     }
 }
 
-/// `-12.50 EUR`.
+/// Formats the amount with its currency, such as `-12.50 EUR`.
 impl fmt::Display for Money {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.number(), self.currency)
     }
 }
 
-/// How a statement and the journals differ. "There" is the statement, "here" are the journals.
+/// The kind of a difference. In these names, "there" is the statement and "here" is the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Kind {
-    /// The statement has the effect, and the journal says that it is undone or never took place.
+    /// The statement has the effect, but the journal records it as undone or never applied.
     OnlyThere,
-    /// The journal has the effect, and the statement has not, or has refunded it.
+    /// The journal has the effect, but the statement lacks it or shows it as refunded.
     OnlyHere,
     /// The amounts or the currencies differ.
     AmountDiffers,
-    /// The statement has the key more than once, and no refund makes up for it.
+    /// The statement has the key more than once, and no refund offsets the duplicate.
     Twice,
-    /// The journal does not know whether the effect, or its undo, took place.
+    /// The journal records the outcome of the effect, or of its undo, as unknown.
     InDoubt,
     /// The statement has the effect, and it was undone after the statement's last day.
     UndoneLater,
     /// The journal of the key's run cannot be read.
     Unreadable,
-    /// No run in the store made the key of the line, or the line has no key.
+    /// The line's key belongs to no run in the store, or the line has no key.
     OfNoRun,
-    /// The effect was undone within the period, and the statement has no refund for it, or one that came back.
+    /// The effect was undone within the period, but the statement has no refund for it, or the refund was returned.
     RefundMissing,
     /// The line was booked so long after its effect or undo that an earlier statement may have it too.
     BookedLate,
 }
 
 impl Kind {
-    /// Its name for people.
+    /// Returns the label that text and CSV reports use.
     pub fn words(self) -> &'static str {
         match self {
             Kind::OnlyThere => "there and undone here",
@@ -102,7 +102,9 @@ impl Kind {
         }
     }
 
-    /// The review that such a finding gets. A doubt has its own way to a review, and a later undo may well be right.
+    /// Returns the discrepancy to open a review for, or `None` if this kind gets no review.
+    ///
+    /// For example, an effect in doubt is verified or reviewed by its own run, and a later undo may well be correct.
     pub fn discrepancy(self) -> Option<Discrepancy> {
         match self {
             Kind::OnlyThere | Kind::RefundMissing => Some(Discrepancy::OnlyThere),
@@ -113,19 +115,19 @@ impl Kind {
     }
 }
 
-/// Where a line is in the statement.
+/// The location of a line in the statement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Place {
     /// The file or sheet, if the statement has several.
     pub source: Option<String>,
-    /// The number of the line: 1 for the first.
+    /// The line number, starting at 1.
     pub line: u64,
-    /// The date of the line, as `2026-03-01`.
+    /// The date of the line, such as `2026-03-01`.
     pub date: Option<String>,
 }
 
-/// `line 3`, or `line 3 of march.csv`.
+/// Formats the location as `line 3` or `line 3 of march.csv`.
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}", self.line)?;
@@ -137,80 +139,80 @@ impl fmt::Display for Place {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Matched {
-    /// The line.
+    /// The location of the line.
     pub place: Place,
-    /// Its amount, less the part that a column lists as refunded. It is negative for a refund.
+    /// The amount, minus any part that the line lists as refunded. Negative for a refund.
     pub amount: Option<Money>,
-    /// Its effect.
+    /// The effect that the line belongs to.
     pub effect: Effect,
 }
 
-/// One difference.
+/// A difference between the statement and the journals.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Finding {
-    /// Its kind.
+    /// The kind of difference.
     pub kind: Kind,
-    /// The effect key; for a line without one, the text of its key cell.
+    /// The effect key, or the text of the key column if the line has no key.
     pub key: String,
     /// The first ten lines of the statement that have the key.
     pub lines: Vec<u64>,
     /// The same lines, with their files and dates.
     #[serde(default)]
     pub places: Vec<Place>,
-    /// What these lines add up to, refunds taken off: one sum for each currency.
+    /// The sum of all lines with the key, net of refunds, for each currency.
     pub statement: Vec<Money>,
-    /// What the journal has.
+    /// The effect as the journal records it. `None` if the line matches no effect.
     pub effect: Option<Effect>,
-    /// The difference, in a sentence.
+    /// A one-sentence description of the difference.
     pub words: String,
 }
 
-/// Why a line takes no part in the comparison.
+/// The reason that a line is excluded from the comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum PassedOverAs {
-    /// It stands above the header.
+    /// A line above the header.
     Title,
-    /// It repeats the header.
+    /// A repetition of the header.
     Header,
-    /// It is a total or a balance.
+    /// A total or a balance.
     Total,
-    /// It has no key, and is no booking.
+    /// A line that has no key and is not a booking.
     Note,
-    /// It is an effect of another step.
+    /// An effect of another step.
     OtherStep,
-    /// It is an effect of another tenant.
+    /// An effect of another tenant.
     OtherTenant,
-    /// Its status says that no money has moved.
+    /// A failed transaction, which moved no money.
     Failed,
-    /// Its status says that no money has moved yet.
+    /// A pending transaction, which has not moved money yet.
     Pending,
-    /// Its amount is zero.
+    /// A line whose amount is zero.
     Zero,
-    /// It is a fee of the bank or the provider.
+    /// A fee of the bank or the provider.
     Fee,
-    /// It moves money between the account and its owner's bank.
+    /// A transfer between the account and its holder's bank.
     Payout,
-    /// It is a conversion, a hold or a reserve within the account.
+    /// A conversion, a hold or a reserve within the account.
     Internal,
-    /// It refers to no effect, and is not in the currency of the statement.
+    /// A line that matches no effect and is not in the statement's currency.
     OtherCurrency,
-    /// It refers to no effect, and such lines are ignored.
+    /// A line that matches no effect, when [`Setting::OtherLines`](crate::Setting::OtherLines) is `ignore`.
     OtherLine,
-    /// It is the first line of a sheet without effect keys. The whole sheet is left out.
+    /// The first line of a sheet without effect keys. The whole sheet is skipped.
     OtherSheet,
 }
 
 impl PassedOverAs {
-    /// Its name for people.
+    /// Returns the label that text reports use.
     pub fn words(self) -> &'static str {
         match self {
             PassedOverAs::Title => "above the header",
-            PassedOverAs::Header => "the header again",
+            PassedOverAs::Header => "a repeated header",
             PassedOverAs::Total => "a total",
-            PassedOverAs::Note => "no booking",
+            PassedOverAs::Note => "not a booking",
             PassedOverAs::OtherStep => "of another step",
             PassedOverAs::OtherTenant => "of another tenant",
             PassedOverAs::Failed => "failed",
@@ -220,26 +222,26 @@ impl PassedOverAs {
             PassedOverAs::Payout => "a payout",
             PassedOverAs::Internal => "an internal transfer",
             PassedOverAs::OtherCurrency => "in another currency",
-            PassedOverAs::OtherLine => "of no effect",
+            PassedOverAs::OtherLine => "unrelated to any effect",
             PassedOverAs::OtherSheet => "a sheet without keys",
         }
     }
 }
 
-/// A line that is not empty, and takes no part in the comparison.
+/// A non-empty line that is excluded from the comparison.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PassedOver {
-    /// Its number: 1 for the first of the file.
+    /// The line number, starting at 1.
     pub line: u64,
-    /// Its file or sheet, if the statement has several.
+    /// The file or sheet, if the statement has several.
     #[serde(default)]
     pub source: Option<String>,
-    /// Its amount, if it has one. Credits to the account are positive.
+    /// The amount, if the line has one. Credits to the account are positive.
     #[serde(default)]
     pub amount: Option<Money>,
-    /// The reason.
+    /// The reason that the line is excluded.
     pub why: PassedOverAs,
-    /// The beginning of its text.
+    /// An excerpt of the line.
     pub text: String,
 }

@@ -1,8 +1,10 @@
-//! Compares the statement of a bank or a payment provider with the journals.
+//! Compares a bank or payment provider statement with saga journals.
 //!
-//! [`Statement::read`] takes a CSV, xlsx, camt, MT940 or OFX file as banks and spreadsheets save it. Where the file can be read in two ways, it returns a [`Question`]:
-//! give the answer to [`Options::set`], and read again. [`Reconciliation::of`] compares the statement with the effects of one step. Both keep their
-//! data in a temporary file, and both block their thread while they read or write it.
+//! [`Statement::read`] parses a CSV, xlsx, camt, MT940 or OFX file as banks and spreadsheets export it. If the file is
+//! ambiguous, it returns a [`Question`]. Pass the answer to [`Options::set`] and read the file again.
+//! [`Reconciliation::of`] then compares the statement with the effects of one step.
+//!
+//! Both keep their data in a temporary file, and block the calling thread while they access it.
 //!
 //! ```no_run
 //! use saga_reconcile::{Options, Reconciliation, Statement};
@@ -21,7 +23,6 @@ mod booking;
 mod compare;
 mod error;
 mod finding;
-mod judge;
 mod matching;
 mod meaning;
 mod options;
@@ -34,6 +35,7 @@ mod spill;
 mod statement;
 mod summary;
 mod tally;
+mod verdict;
 
 pub use compare::{Reconciliation, Reviews};
 pub use error::{Error, Question};

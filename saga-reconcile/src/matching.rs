@@ -1,12 +1,12 @@
-//! Finds the effect of each line: by its effect key, by a key that was cut off, or by another reference.
+//! Matches each line to an effect: by its effect key, by a truncated key, or by another reference.
 
-use crate::booking::{Booking, Key};
+use crate::booking::{Booking, Fallback, Key};
 use crate::error::{Error, excerpt};
 use crate::finding::{Finding, Kind, Money, PassedOver, PassedOverAs, Place};
 use crate::options::Match;
 use crate::progress::{Progress, Stage};
 use crate::setting::Setting;
-use crate::spill::{Known, MOST_CANDIDATES};
+use crate::spill::{MAX_CANDIDATES, StoredEffect};
 use crate::statement::{Statement, key};
 use crate::summary::Summary;
 use crate::tally::{MatchedLine, Movement};
@@ -16,18 +16,20 @@ use saga_core::{ClientError, KeyForm, Timestamp};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// So many keys are looked up in the store at once.
-const TOGETHER: usize = 25;
+/// The number of concurrent store lookups.
+const CONCURRENT_LOOKUPS: usize = 25;
 
-/// A shorter word within a text is too likely to equal a reference by chance.
-const SHORTEST_WORD: usize = 5;
+/// Shorter words in free text are too likely to equal a reference by accident.
+const MIN_WORD_LENGTH: usize = 5;
 
-/// What a line belongs to.
-enum Owner {
-    /// One of these effects. There is at least one.
-    Effects(Vec<Known>),
+/// The result of looking up a line's effect.
+enum Lookup {
+    /// The candidate effects. Never empty.
+    Effects(Vec<StoredEffect>),
+    /// An effect of another step or tenant.
     Other(PassedOverAs),
-    Nobody,
+    NotFound,
+    /// The run's journal cannot be read, for this reason.
     Unreadable(String),
 }
 
@@ -37,7 +39,7 @@ pub(crate) struct Matcher<'a> {
     pub(crate) operator: &'a Operator,
 }
 
-/// The text by which a line without an effect key may refer to this effect.
+/// Returns the text by which a line without an effect key may refer to this effect.
 fn reference(details: &EffectDetails, by: &Match) -> Option<String> {
     match by {
         Match::RunKey => Some(details.effect.run_key.clone()),
@@ -56,26 +58,31 @@ fn reference(details: &EffectDetails, by: &Match) -> Option<String> {
     }
 }
 
-/// The amount of a line that is compared with this effect: one that equals its amount, or else one in its currency.
+/// Chooses which of a line's amounts to compare with an effect: an equal one, or else one in the same currency.
 fn amount_for<'a>(booking: &'a Booking, effect: &Effect) -> Option<&'a Money> {
-    let own = effect.amount.as_ref().map(Money::of);
+    let expected = effect.amount.as_ref().map(Money::of);
     let all = [&booking.amount, &booking.original, &booking.without_fee];
     let find = |fits: fn(&Money, &Money) -> bool| {
-        all.into_iter().flatten().find(|it| own.as_ref().is_some_and(|own| fits(it, own)))
+        all.into_iter().flatten().find(|amount| expected.as_ref().is_some_and(|expected| fits(amount, expected)))
     };
-    find(|it, own| it.abs() == *own).or_else(|| find(|it, own| it.currency == own.currency)).or(booking.amount.as_ref())
+    find(|amount, expected| amount.abs() == *expected)
+        .or_else(|| find(|amount, expected| amount.currency == expected.currency))
+        .or(booking.amount.as_ref())
 }
 
-fn has_the_amount(booking: &Booking, effect: &Effect) -> bool {
-    amount_for(booking, effect).zip(effect.amount.as_ref()).is_some_and(|(line, own)| line.abs() == Money::of(own))
+fn has_same_amount(booking: &Booking, effect: &Effect) -> bool {
+    amount_for(booking, effect)
+        .zip(effect.amount.as_ref())
+        .is_some_and(|(line, expected)| line.abs() == Money::of(expected))
 }
 
 impl Matcher<'_> {
-    /// Reads the effects that may have a line in the statement.
+    /// Copies the effects that may have a line in the statement to the temporary file.
     pub(crate) async fn load_effects(&mut self, progress: &mut impl FnMut(Progress)) -> Result<(), Error> {
         let Statement { options, scope, spill, has_compact_keys, has_references, .. } = &*self.statement;
         let by = options.match_by.clone().unwrap_or_default();
-        // A line with a key finds an earlier effect in the store. Other references need it in the temporary file.
+        // An earlier effect can be looked up in the store by its key, but other references resolve only in the
+        // temporary file.
         let start = Timestamp(scope.covered.start.0 - if *has_references { scope.delay } else { 0 });
         let effects = self.operator.effects(&options.step, start..scope.covered.end, self.summary.tenant.as_deref());
         let mut effects = effects.await?.map_err(Error::Setting)?.with_earlier();
@@ -99,12 +106,12 @@ impl Matcher<'_> {
             progress(Progress { stage: Stage::Journals, done, of: None });
         }
         self.summary.unreadable_runs = effects.unreadable();
-        let lacks = match by {
+        let missing = match by {
             _ if confirmed == 0 || referable > 0 => return spill.index_effects(),
             Match::Label(name) => format!("the label `{name}`"),
-            _ => "a readable text or number at that place in its output".to_owned(),
+            _ => "a string or number at that path in its output".to_owned(),
         };
-        Err(Error::Setting(format!("`--match`: no effect of the period has {lacks}")))
+        Err(Error::Setting(format!("`--match`: no effect of the period has {missing}")))
     }
 
     /// Matches every line. A line without an effect becomes a finding, or is passed over.
@@ -114,17 +121,18 @@ impl Matcher<'_> {
             let page = self.statement.spill.bookings_after(after)?;
             let Some((last, _)) = page.last() else { return Ok(()) };
             after = *last;
-            for lines in page.chunks(TOGETHER) {
+            for lines in page.chunks(CONCURRENT_LOOKUPS) {
                 let (mut lookups, operator) = (Vec::new(), self.operator);
                 for (_, booking) in lines {
-                    let known = self.known(booking)?;
-                    // The other side may book an effect days after it was sent, and refund it months later.
-                    let key = booking.key.as_ref().filter(|_| known.is_empty());
-                    lookups.push(async move { (known, look_up(operator, key).await) });
+                    let stored = self.candidates(booking)?;
+                    // The provider may book an effect days after it was sent, and refund it months later.
+                    let key = booking.key.as_ref().filter(|_| stored.is_empty());
+                    lookups.push(async move { (stored, look_up(operator, key).await) });
                 }
-                for ((id, booking), (known, found)) in lines.iter().zip(join_all(lookups).await) {
-                    let owner = if known.is_empty() { self.owner(booking, found)? } else { Owner::Effects(known) };
-                    self.record(*id, booking, owner)?;
+                for ((id, booking), (stored, found)) in lines.iter().zip(join_all(lookups).await) {
+                    let lookup =
+                        if stored.is_empty() { self.resolve(booking, found)? } else { Lookup::Effects(stored) };
+                    self.record(*id, booking, lookup)?;
                 }
             }
             done += page.len() as u64;
@@ -132,8 +140,8 @@ impl Matcher<'_> {
         }
     }
 
-    /// The effects in the temporary file that the line may belong to.
-    fn known(&self, booking: &Booking) -> Result<Vec<Known>, Error> {
+    /// Returns the effects in the temporary file that the line may belong to.
+    fn candidates(&self, booking: &Booking) -> Result<Vec<StoredEffect>, Error> {
         let spill = &self.statement.spill;
         match &booking.key {
             Some(Key::Long { effect, .. }) => return spill.effects_with_key(effect),
@@ -142,19 +150,23 @@ impl Matcher<'_> {
         }
         let texts = || booking.references.iter().map(String::as_str);
         let whole = texts().map(|text| spill.effects_with_alias(text));
-        let cut = texts().flat_map(key::fragments).map(|prefix| spill.effects_with_key_prefix(&prefix));
-        for found in whole.chain(cut) {
+        let truncated = texts().flat_map(key::fragments).map(|prefix| spill.effects_with_key_prefix(&prefix));
+        for found in whole.chain(truncated) {
             let found = found?;
             if !found.is_empty() {
                 return Ok(found);
             }
         }
-        // A reference may have punctuation within it, or stand directly after a label: `SVWZ+order-17`.
+        // A reference may contain punctuation, or directly follow a label, as in `SVWZ+order-17`.
+        let mut tried = BTreeSet::new();
         for separators in [&[][..], &[':', ';', ',', '.', '/', '+', '#']] {
-            let words = texts().flat_map(|text| text.split(|it: char| it.is_whitespace() || separators.contains(&it)));
-            let words = words.map(|word| word.trim_matches(|character: char| !character.is_alphanumeric()));
-            let words: BTreeSet<&str> = words.filter(|word| word.len() >= SHORTEST_WORD).collect();
-            let mut found = words.iter().map(|word| spill.effects_with_alias(word)).collect::<Result<Vec<_>, _>>()?;
+            let is_separator = |character: char| character.is_whitespace() || separators.contains(&character);
+            let mut found = texts()
+                .flat_map(|text| text.split(is_separator))
+                .map(|word| word.trim_matches(|character: char| !character.is_alphanumeric()))
+                .filter(|word| word.len() >= MIN_WORD_LENGTH && tried.insert(*word))
+                .map(|word| spill.effects_with_alias(word))
+                .collect::<Result<Vec<_>, _>>()?;
             found.retain(|effects| !effects.is_empty());
             match found.len() {
                 0 => {}
@@ -166,63 +178,71 @@ impl Matcher<'_> {
         Ok(Vec::new())
     }
 
-    /// The owner of a line whose effect is not in the temporary file, by the answer of the store.
-    fn owner(&self, booking: &Booking, found: Result<Option<(Effect, bool)>, ClientError>) -> Result<Owner, Error> {
+    /// Interprets the store lookup for a line whose effect is not in the temporary file.
+    fn resolve(&self, booking: &Booking, found: Result<Option<(Effect, bool)>, ClientError>) -> Result<Lookup, Error> {
         let spill = &self.statement.spill;
         Ok(match found {
             Ok(Some((effect, _))) if self.summary.tenant.as_ref().is_some_and(|tenant| *tenant != effect.tenant) => {
-                Owner::Other(PassedOverAs::OtherTenant)
+                Lookup::Other(PassedOverAs::OtherTenant)
             }
-            Ok(Some((effect, _))) if effect.step != self.summary.step => Owner::Other(PassedOverAs::OtherStep),
+            Ok(Some((effect, _))) if effect.step != self.summary.step => Lookup::Other(PassedOverAs::OtherStep),
             Ok(Some((effect, by_undo_key))) => {
                 // An earlier line may have added it.
-                let known = spill.effects_with_key(&effect.key)?.pop();
-                let known = match known {
-                    Some(known) => known,
-                    None => Known { id: spill.add_effect(&effect, false)?, effect, was_confirmed: false, by_undo_key },
+                let stored = spill.effects_with_key(&effect.key)?.pop();
+                let stored = match stored {
+                    Some(stored) => stored,
+                    None => StoredEffect {
+                        id: spill.add_effect(&effect, false)?,
+                        effect,
+                        was_confirmed: false,
+                        by_undo_key,
+                    },
                 };
-                Owner::Effects(vec![Known { by_undo_key, ..known }])
+                Lookup::Effects(vec![StoredEffect { by_undo_key, ..stored }])
             }
             Ok(None) => match &booking.key {
-                // The key may be cut off within the name of its step.
+                // The key may be truncated within the step name.
                 Some(Key::Long { effect, .. }) => {
-                    let cut = spill.effects_with_key_prefix(effect)?;
-                    if cut.is_empty() { Owner::Nobody } else { Owner::Effects(cut) }
+                    let truncated = spill.effects_with_key_prefix(effect)?;
+                    if truncated.is_empty() { Lookup::NotFound } else { Lookup::Effects(truncated) }
                 }
-                _ => Owner::Nobody,
+                _ => Lookup::NotFound,
             },
             Err(error @ ClientError::Store(_)) => return Err(error.into()),
-            Err(error) => Owner::Unreadable(error.to_string()),
+            Err(error) => Lookup::Unreadable(error.to_string()),
         })
     }
 
-    fn record(&mut self, id: i64, booking: &Booking, owner: Owner) -> Result<(), Error> {
+    fn record(&mut self, id: i64, booking: &Booking, lookup: Lookup) -> Result<(), Error> {
         let (place, options) = (self.statement.place(booking), &self.statement.options);
         let is_in_another_currency = (booking.amount.as_ref().zip(options.currency.as_ref()))
             .is_some_and(|(amount, currency)| amount.currency != *currency);
-        let (kind, words) = match owner {
-            Owner::Effects(effects)
-                if !booking.is_probably_a_fee || effects.iter().any(|it| has_the_amount(booking, &it.effect)) =>
+        let (kind, description) = match (lookup, &booking.fallback) {
+            (Lookup::Effects(effects), Fallback::ProbableFee(text))
+                if !effects.iter().any(|stored| has_same_amount(booking, &stored.effect)) =>
             {
-                return self.add_match(id, booking, place, &effects);
+                return self.pass_over(id, booking, PassedOverAs::Fee, text.clone());
             }
-            // It has been listed as passed over.
+            (Lookup::Effects(effects), _) => return self.add_match(id, booking, place, &effects),
+            // Failed and pending lines were already listed as passed over when the file was read.
             _ if !booking.is_booked() => return Ok(()),
-            _ if let Some((why, text)) = &booking.if_unmatched => {
-                return self.pass_over(id, booking, *why, text.clone());
-            }
-            Owner::Other(why) => return self.pass_over(id, booking, why, booking.text()),
-            Owner::Unreadable(why) => (Kind::Unreadable, why),
-            Owner::Nobody if booking.key.is_some() => (Kind::OfNoRun, "no run in the store made this key".to_owned()),
-            Owner::Nobody if is_in_another_currency => {
-                return self.pass_over(id, booking, PassedOverAs::OtherCurrency, booking.text());
-            }
-            Owner::Nobody if options.ignores_other_lines => {
-                return self.pass_over(id, booking, PassedOverAs::OtherLine, booking.text());
-            }
-            Owner::Nobody if booking.references.is_empty() => (Kind::OfNoRun, "the line has no key".to_owned()),
-            Owner::Nobody | Owner::Effects(_) => {
-                (Kind::OfNoRun, "the line has no key, and its text identifies no effect".to_owned())
+            (_, Fallback::ProbableFee(text)) => return self.pass_over(id, booking, PassedOverAs::Fee, text.clone()),
+            (_, Fallback::PassOver(reason, text)) => return self.pass_over(id, booking, *reason, text.clone()),
+            (Lookup::Other(reason), _) => return self.pass_over(id, booking, reason, booking.text()),
+            (Lookup::Unreadable(reason), _) => (Kind::Unreadable, reason),
+            (Lookup::NotFound, _) => {
+                let description = if booking.key.is_some() {
+                    "the key belongs to no run in the store"
+                } else if is_in_another_currency {
+                    return self.pass_over(id, booking, PassedOverAs::OtherCurrency, booking.text());
+                } else if options.ignores_other_lines {
+                    return self.pass_over(id, booking, PassedOverAs::OtherLine, booking.text());
+                } else if booking.references.is_empty() {
+                    "the line has no key"
+                } else {
+                    "the line has no key, and its text identifies no effect"
+                };
+                (Kind::OfNoRun, description.to_owned())
             }
         };
         let has_undo_key = booking.key.as_ref().is_some_and(Key::is_undo);
@@ -234,31 +254,40 @@ impl Matcher<'_> {
         self.summary.lines += 1;
         *self.summary.counts.entry(kind).or_default() += 1;
         let (lines, statement) = (vec![place.line], Vec::from_iter(amount));
-        let finding = Finding { kind, key: booking.text(), lines, places: vec![place], statement, effect: None, words };
+        let finding = Finding {
+            kind,
+            key: booking.text(),
+            lines,
+            places: vec![place],
+            statement,
+            effect: None,
+            words: description,
+        };
         self.statement.spill.add_finding(Some(id), &finding)
     }
 
-    fn pass_over(&mut self, id: i64, booking: &Booking, why: PassedOverAs, text: String) -> Result<(), Error> {
+    fn pass_over(&mut self, id: i64, booking: &Booking, reason: PassedOverAs, text: String) -> Result<(), Error> {
         let Place { source, line, .. } = self.statement.place(booking);
         let amount = self.statement.account_amount(booking);
-        self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why, text })
+        self.statement.spill.add_passed_over(id, &PassedOver { line, source, amount, why: reason, text })
     }
 
-    /// Chooses one of the effects that a line may belong to: one with its amount that still lacks such a line.
-    fn add_match(&mut self, id: i64, booking: &Booking, place: Place, effects: &[Known]) -> Result<(), Error> {
+    /// Assigns a line to the best candidate effect, preferring one that has the same amount and no such line yet.
+    fn add_match(&mut self, id: i64, booking: &Booking, place: Place, effects: &[StoredEffect]) -> Result<(), Error> {
         let statement = &*self.statement;
         if let Some(question) = booking.question.and_then(|index| statement.questions.get(index)) {
             return Err(Error::Ambiguous(question.clone()));
         }
-        if effects.len() > MOST_CANDIDATES {
+        if effects.len() > MAX_CANDIDATES {
             return Err(Error::Setting(format!(
-                "{place}: `{}` fits more than {MOST_CANDIDATES} effects: use `--match` with a value that identifies a payment",
+                "{place}: `{}` matches more than {MAX_CANDIDATES} effects: use `--match` with a value that identifies a payment",
                 excerpt(&booking.text())
             )));
         }
-        let has_undo_key = booking.key.as_ref().is_some_and(Key::is_undo) || effects.iter().any(|it| it.by_undo_key);
+        let has_undo_key =
+            booking.key.as_ref().is_some_and(Key::is_undo) || effects.iter().any(|stored| stored.by_undo_key);
         let movement = statement.movement(booking, has_undo_key).ok_or_else(|| {
-            let choices = [("unsigned", "it is a refund"), ("signed", "it is a refund that came back")];
+            let choices = [("unsigned", "it is a refund"), ("signed", "it is a returned refund")];
             Error::ask(
                 Setting::RefundAmounts,
                 format!("{place} refers to a refund, but has the sign of a payment"),
@@ -266,26 +295,34 @@ impl Matcher<'_> {
             )
         })?;
         let mut best = None;
-        for known in effects {
-            let effect = &known.effect;
-            let is_taken = effects.len() > 1 && statement.spill.has_match(known.id, movement)?;
-            let fits_the_state = match movement {
+        for stored in effects {
+            let effect = &stored.effect;
+            let is_taken = effects.len() > 1 && statement.spill.has_match(stored.id, movement)?;
+            let fits_state = match movement {
                 Movement::Payment => effect.state != EffectState::NotThere,
                 Movement::Refund | Movement::Return | Movement::RefundAttempt | Movement::Void => {
                     effect.state == EffectState::Undone
                 }
-                Movement::Nothing => effect.state == EffectState::NotThere,
+                Movement::PaymentAttempt => effect.state == EffectState::NotThere,
             };
             let is_due = statement.scope.period.contains(&effect.at);
-            let rank = (!has_the_amount(booking, effect), !fits_the_state, !is_due, is_taken, effect.at);
-            best = best.filter(|(least, _)| *least <= rank).or(Some((rank, known)));
+            let rank = (!has_same_amount(booking, effect), !fits_state, !is_due, is_taken, effect.at);
+            best = best.filter(|(least, _)| *least <= rank).or(Some((rank, stored)));
         }
-        let Some((_, known)) = best else { return Ok(()) };
-        let amount = amount_for(booking, &known.effect).map(|amount| signed(amount, movement));
+        let Some((_, stored)) = best else { return Ok(()) };
+        let amount = amount_for(booking, &stored.effect).map(|amount| signed(amount, movement));
         let (at, refunded) = (booking.day.as_ref().map(|(_, at)| *at), booking.refunded.clone());
-        let line = MatchedLine { place, at, movement, entry: booking.entry, since: booking.since, amount, refunded };
+        let line = MatchedLine {
+            place,
+            at,
+            movement,
+            entry: booking.entry,
+            later_status: booking.later_status,
+            amount,
+            refunded,
+        };
         self.summary.lines += u64::from(booking.is_booked());
-        statement.spill.add_match(id, known.id, &line)
+        statement.spill.add_match(id, stored.id, &line)
     }
 }
 
@@ -293,7 +330,7 @@ fn signed(amount: &Money, movement: Movement) -> Money {
     amount.times(if matches!(movement, Movement::Refund | Movement::Void) { -amount.units.signum() } else { 1 })
 }
 
-/// The effect of a key in the store, and whether the key is that of its undo.
+/// Looks a key up in the store. Returns its effect, and whether the key is the effect's undo key.
 async fn look_up(operator: &Operator, key: Option<&Key>) -> Result<Option<(Effect, bool)>, ClientError> {
     let Some(key) = key else { return Ok(None) };
     match (operator.effect(key.text()).await?, key) {

@@ -1,44 +1,44 @@
-//! What a value in a status, type or direction column can say about its line.
+//! The meanings of the values in status, type and direction columns.
 
-/// The meaning of such a value.
+/// The meaning of a status, type or direction value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Meaning {
     /// The line counts with its amount and sign.
     Booked,
-    /// It counts unless the statement also has the payment as settled.
+    /// The line counts, unless the statement also lists the payment as settled.
     Captured,
-    /// It counts, and replaces the line of its capture.
+    /// The line counts, and replaces the line of its capture.
     Settled,
     /// No money has moved.
     Failed,
     /// No money has moved yet.
     Pending,
-    /// The line was booked, and has been refunded since.
+    /// The line was booked, and later refunded.
     Refunded,
-    /// A part of it has been refunded since.
+    /// The line was booked, and later refunded in part.
     PartlyRefunded,
-    /// It has been reversed or disputed since.
+    /// The line was booked, and later reversed or disputed.
     Reversed,
     /// The line is a refund or a chargeback.
     Refund,
-    /// It reverses a payment or a refund; only its sign says which.
+    /// The line reverses a payment or a refund. Only its sign shows which.
     Reversal,
-    /// It books a refund back.
+    /// The line reverses a refund.
     RefundReturned,
-    /// It is a failed attempt or, with the sign of a refund, takes back a payment that failed later.
+    /// A failed attempt. With the sign of a refund, the line reverses a payment that failed after it was booked.
     Failure,
-    /// It cancels the payment or the authorization before it.
+    /// The line cancels the preceding payment or authorization.
     Void,
     Fee,
-    /// It moves money between the account and the owner's bank.
+    /// A transfer between the account and its holder's bank.
     Payout,
-    /// It is a conversion, a hold or a reserve within the account.
+    /// A conversion, a hold or a reserve within the account.
     Internal,
     Credit,
     Debit,
 }
 
-/// The meanings that a user can give to a value.
+/// The meanings that `--meaning` accepts, by name.
 pub(crate) const NAMED: [(&str, Meaning); 11] = [
     ("booked", Meaning::Booked),
     ("failed", Meaning::Failed),

@@ -1,4 +1,4 @@
-//! What a person can say about a statement that the file does not say. Flags and answers at a terminal both come through [`Options::set`].
+//! The user's settings for reading a statement. Flags and interactive answers both go through [`Options::set`].
 
 use crate::error::Error;
 use crate::meaning::{self, Meaning};
@@ -9,7 +9,7 @@ use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 use serde::Serialize;
 
-/// The mark before the fraction of a number.
+/// The decimal separator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Decimal {
@@ -34,7 +34,7 @@ pub enum DateOrder {
 impl DateOrder {
     pub(crate) const ALL: [DateOrder; 3] = [DateOrder::Dmy, DateOrder::Mdy, DateOrder::Ymd];
 
-    /// Its name.
+    /// Returns the name that `--date-order` accepts, such as `dmy`.
     pub fn name(self) -> &'static str {
         match self {
             DateOrder::Dmy => "dmy",
@@ -44,7 +44,7 @@ impl DateOrder {
     }
 }
 
-/// What a line without an effect key is matched by.
+/// The value that identifies the effect of a line without an effect key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum Match {
     #[default]
@@ -54,13 +54,14 @@ pub(crate) enum Match {
     Output(Vec<String>),
 }
 
-/// How to read a statement. What is not set is detected, or asked.
+/// Settings for reading a statement. Anything that is not set is detected, or returned as a
+/// [`Question`](crate::Question).
 #[derive(Debug, Clone, Default)]
 pub struct Options {
     pub(crate) step: String,
-    /// Every setting as it was typed, for a profile.
+    /// Every setting as it was entered, so that it can be saved to a profile.
     pub(crate) given: Vec<(Setting, String)>,
-    /// The name or number of each column that was given a role, or none to ignore it.
+    /// The columns that the user has assigned, by name or number. A column without a role is ignored.
     pub(crate) columns: Vec<(Option<Role>, String)>,
     pub(crate) meanings: Vec<(String, Meaning)>,
     pub(crate) signed_refunds: Option<bool>,
@@ -83,26 +84,28 @@ pub struct Options {
 }
 
 impl Options {
-    /// For a statement with the effects of this step.
+    /// Creates default options for comparing a statement with the effects of `step`.
     pub fn new(step: impl Into<String>) -> Options {
         Options { step: step.into(), ..Options::default() }
     }
 
-    /// Sets one thing, as a person types it.
+    /// Parses and applies the value of one setting.
     ///
     /// # Errors
-    /// When the setting does not take this value.
-    pub fn set(&mut self, setting: Setting, typed: &str) -> Result<(), Error> {
-        let wrong = |takes: &str| Error::Setting(format!("`{}` takes {takes}, not `{typed}`", setting.flag()));
-        let (value, word) = (typed.trim(), typed.trim().to_lowercase());
-        let text = || if value.is_empty() { Err(wrong("a name")) } else { Ok(Some(value.to_owned())) };
-        let day = || value.parse::<Date>().map(Some).map_err(|_| wrong("a day such as 2026-03-31"));
+    /// Returns an error if the value is invalid for the setting.
+    pub fn set(&mut self, setting: Setting, input: &str) -> Result<(), Error> {
+        let invalid =
+            |expected: &str| Error::Setting(format!("`{}` expects {expected}, found `{input}`", setting.flag()));
+        let (value, word) = (input.trim(), input.trim().to_lowercase());
+        let text = || if value.is_empty() { Err(invalid("a name")) } else { Ok(Some(value.to_owned())) };
+        let day = || value.parse::<Date>().map(Some).map_err(|_| invalid("a date such as 2026-03-31"));
         let either = |no: [&str; 2], yes: [&str; 2]| match word.as_str() {
             word if no.contains(&word) || yes.contains(&word) => Ok(Some(yes.contains(&word))),
-            _ => Err(wrong(&format!("`{}` or `{}`", no[0], yes[0]))),
+            _ => Err(invalid(&format!("`{}` or `{}`", no[0], yes[0]))),
         };
-        let pair =
-            |takes: &str| value.rsplit_once('=').map(|(name, is)| (name.trim(), is.trim())).ok_or_else(|| wrong(takes));
+        let pair = |expected: &str| {
+            value.rsplit_once('=').map(|(name, value)| (name.trim(), value.trim())).ok_or_else(|| invalid(expected))
+        };
         match setting {
             Setting::KeyColumn => self.assign(Role::Key, text()?),
             Setting::AmountColumn => self.assign(Role::Amount, text()?),
@@ -113,26 +116,26 @@ impl Options {
             Setting::StatusColumn => self.assign(Role::Status, text()?),
             Setting::TypeColumn => self.assign(Role::Type, text()?),
             Setting::Column => {
-                let takes = format!("NAME=ROLE, where ROLE is ignore, {}", Role::ALL.map(Role::name).join(", "));
-                let (name, is) = pair(takes.as_str())?;
-                match Role::ALL.into_iter().find(|role| role.name().eq_ignore_ascii_case(is)) {
+                let expected = format!("NAME=ROLE, where ROLE is ignore, {}", Role::ALL.map(Role::name).join(", "));
+                let (name, role_name) = pair(expected.as_str())?;
+                match Role::ALL.into_iter().find(|role| role.name().eq_ignore_ascii_case(role_name)) {
                     Some(Role::Status) => self.columns.push((Some(Role::Status), name.to_owned())),
                     Some(role) => self.assign(role, Some(name.to_owned())),
-                    None if is.eq_ignore_ascii_case("ignore") => self.columns.push((None, name.to_owned())),
-                    None => return Err(wrong(&takes)),
+                    None if role_name.eq_ignore_ascii_case("ignore") => self.columns.push((None, name.to_owned())),
+                    None => return Err(invalid(&expected)),
                 }
             }
             Setting::Meaning => {
-                let takes =
+                let expected =
                     format!("VALUE=MEANING, where MEANING is {}", meaning::NAMED.map(|(name, _)| name).join(", "));
-                let (cell, is) = pair(takes.as_str())?;
-                let named = meaning::NAMED.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(is));
-                self.meanings.push((cell.to_lowercase(), named.ok_or_else(|| wrong(&takes))?.1));
+                let (cell, meaning_name) = pair(expected.as_str())?;
+                let named = meaning::NAMED.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(meaning_name));
+                self.meanings.push((cell.to_lowercase(), named.ok_or_else(|| invalid(&expected))?.1));
             }
             Setting::RefundAmounts => self.signed_refunds = either(["unsigned", "absolute"], ["signed", "net"])?,
             Setting::DateZone => {
                 let zone = DateTimeParser::new().parse_time_zone(value);
-                self.date_zone = Some(zone.map_err(|_| wrong("a time zone such as America/Chicago or +02:00"))?);
+                self.date_zone = Some(zone.map_err(|_| invalid("a time zone such as America/Chicago or +02:00"))?);
             }
             Setting::Match => {
                 self.match_by = Some(match value.split_once(':') {
@@ -142,20 +145,20 @@ impl Options {
                     Some(("output", path)) if !path.is_empty() => {
                         Match::Output(path.split('.').map(str::to_owned).collect())
                     }
-                    _ => return Err(wrong("`run-key`, `label:NAME`, `output` or `output:FIELD`")),
+                    _ => return Err(invalid("`run-key`, `label:NAME`, `output` or `output:FIELD`")),
                 });
             }
-            Setting::BookedWithin => self.booked_within = Some(value.parse().map_err(|_| wrong("a number of days"))?),
+            Setting::BookedWithin => self.booked_within = Some(value.parse().map_err(|_| invalid("a number of days"))?),
             Setting::OtherLines => {
                 self.ignores_other_lines = either(["report", "find"], ["ignore", "skip"])? == Some(true)
             }
             Setting::Provider if ["stripe", "paypal", "adyen", "wise", "none"].contains(&word.as_str()) => {
                 self.provider = Some(word.clone());
             }
-            Setting::Provider => return Err(wrong("`stripe`, `paypal`, `adyen`, `wise` or `none`")),
+            Setting::Provider => return Err(invalid("`stripe`, `paypal`, `adyen`, `wise` or `none`")),
             Setting::Sheet => self.sheet = text()?,
             Setting::Currency if value.is_empty() || !value.chars().all(char::is_alphanumeric) => {
-                return Err(wrong("a code such as EUR"));
+                return Err(invalid("a code such as EUR"));
             }
             Setting::Currency => self.currency = Some(value.to_uppercase()),
             Setting::Decimal => {
@@ -164,29 +167,29 @@ impl Options {
             }
             Setting::DateOrder => {
                 let order = DateOrder::ALL.into_iter().find(|order| order.name() == word);
-                self.date_order = Some(order.ok_or_else(|| wrong("`dmy`, `mdy` or `ymd`"))?);
+                self.date_order = Some(order.ok_or_else(|| invalid("`dmy`, `mdy` or `ymd`"))?);
             }
             Setting::Sign => self.negative = either(["positive", "+"], ["negative", "-"])?,
             Setting::Unit => self.minor_units = either(["major", "whole"], ["minor", "cents"])?,
             Setting::Separator => {
-                self.separator = Some(match typed.as_bytes() {
+                self.separator = Some(match input.as_bytes() {
                     b"tab" | b"\\t" => b'\t',
                     [one] if !matches!(one, b'"' | b'\n' | b'\r') => *one,
-                    _ => return Err(wrong("one character, or `tab`")),
+                    _ => return Err(invalid("one character, or `tab`")),
                 });
             }
-            Setting::HeaderLine => self.header_line = Some(value.parse().map_err(|_| wrong("the number of a line"))?),
+            Setting::HeaderLine => self.header_line = Some(value.parse().map_err(|_| invalid("a line number"))?),
             Setting::From => self.from = day()?,
             Setting::To => self.to = day()?,
             Setting::TimeZone => {
-                self.zone = Some(TimeZone::get(value).map_err(|_| wrong("a time zone such as Europe/Berlin"))?);
+                self.zone = Some(TimeZone::get(value).map_err(|_| invalid("a time zone such as Europe/Berlin"))?);
             }
         }
-        self.given.push((setting, typed.to_owned()));
+        self.given.push((setting, input.to_owned()));
         Ok(())
     }
 
-    /// Whether the comparison reads the outputs of steps, for which its operator has to be allowed to read payloads.
+    /// Returns whether the comparison reads step outputs. If so, the operator needs permission to read payloads.
     pub fn reads_outputs(&self) -> bool {
         matches!(self.match_by, Some(Match::Output(_)))
     }
@@ -196,18 +199,19 @@ impl Options {
         self.columns.extend(column.map(|column| (Some(role), column)));
     }
 
-    /// The columns that were given this role.
+    /// Returns the columns that the user has given this role.
     pub(crate) fn columns(&self, role: Option<Role>) -> impl Iterator<Item = &str> {
         self.columns.iter().filter(move |(known, _)| *known == role).map(|(_, name)| name.as_str())
     }
 
-    /// The meaning that the user has given a value.
+    /// Returns the meaning that the user has given a value.
     pub(crate) fn meaning(&self, cell: &str) -> Option<Meaning> {
         let lower = cell.to_lowercase();
         self.meanings.iter().rfind(|(value, _)| *value == lower).map(|(_, meaning)| *meaning)
     }
 
-    pub(crate) fn names(&self, role: Role) -> bool {
+    /// Returns whether the user has chosen a column for this role.
+    pub(crate) fn has_column(&self, role: Role) -> bool {
         self.columns(Some(role)).next().is_some()
     }
 

@@ -1,4 +1,4 @@
-//! Saves the settings for a kind of statement to a JSON file, and loads them again.
+//! Saves and loads settings as a JSON profile.
 
 use crate::error::{Error, excerpt};
 use crate::options::Options;
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::Path;
 
-const LARGEST: u64 = 1024 * 1024;
+const MAX_PROFILE_BYTES: u64 = 1024 * 1024;
 
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
@@ -22,16 +22,17 @@ fn name(setting: Setting) -> &'static str {
 }
 
 impl Options {
-    /// Applies the settings of a file that [`Options::save_profile`] has written. Later calls of [`Options::set`]
-    /// override them.
+    /// Applies the settings in a file written by [`Options::save_profile`]. Later calls to [`Options::set`] override
+    /// them.
     ///
     /// # Errors
-    /// When the file cannot be read, is larger than 1 MiB, or has an unknown setting or an invalid value.
+    /// Fails if the file cannot be read, is larger than 1 MiB, or has an unknown setting or an invalid value.
     pub fn load_profile(&mut self, path: &Path) -> Result<(), Error> {
-        let invalid = |why: String| Error::Setting(format!("profile {}: {why}", path.display()));
+        let invalid = |reason: String| Error::Setting(format!("profile {}: {reason}", path.display()));
         let mut text = String::new();
-        let read = std::fs::File::open(path).and_then(|file| file.take(LARGEST + 1).read_to_string(&mut text));
-        if read.map_err(|error| invalid(error.to_string()))? as u64 > LARGEST {
+        let read =
+            std::fs::File::open(path).and_then(|file| file.take(MAX_PROFILE_BYTES + 1).read_to_string(&mut text));
+        if read.map_err(|error| invalid(error.to_string()))? as u64 > MAX_PROFILE_BYTES {
             return Err(invalid("the file is larger than 1 MiB".to_owned()));
         }
         let settings: BTreeMap<String, Values> =
@@ -56,7 +57,7 @@ impl Options {
     /// Writes all settings except the period to a file.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn save_profile(&self, path: &Path) -> Result<(), Error> {
         let mut settings = BTreeMap::new();
         for (setting, value) in &self.given {

@@ -1,6 +1,6 @@
-//! How far a reconciliation has come.
+//! Progress reports.
 
-/// A part of the work.
+/// A stage of a reconciliation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Stage {
@@ -14,14 +14,14 @@ pub enum Stage {
     Reviews,
 }
 
-/// How much of a stage is done.
+/// The progress within a stage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Progress {
-    /// The stage.
+    /// The current stage.
     pub stage: Stage,
-    /// How many lines, effects or reviews are done.
+    /// The number of lines, effects or reviews processed so far.
     pub done: u64,
-    /// How many there are, if that is known.
+    /// The total number, if it is known.
     pub of: Option<u64>,
 }

@@ -2,16 +2,17 @@
 
 use serde::Serialize;
 
-/// What a column is used for.
+/// The purpose of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Role {
     /// The effect key, or another reference to the effect.
     Key,
-    /// The amount.
+    /// The amount of the booking.
     Amount,
-    /// The amount of a refund: the other one of a credit and a debit column, or the refunded part of the line.
+    /// The amount of a refund. This is either the opposite column of a credit and debit pair, or the refunded part of
+    /// the line.
     Refund,
     /// The currency of the amount.
     Currency,
@@ -27,7 +28,7 @@ pub enum Role {
     Status,
     /// Whether the line is a payment, a refund, a fee or a payout.
     Type,
-    /// The date.
+    /// The date of the booking.
     Date,
     /// The time of day, if the date has none.
     Time,
@@ -52,7 +53,7 @@ impl Role {
         Role::TimeZone,
     ];
 
-    /// Its name in `--column NAME=ROLE`.
+    /// Returns the name that `--column NAME=ROLE` accepts.
     pub fn name(self) -> &'static str {
         match self {
             Role::Key => "key",

@@ -1,6 +1,6 @@
-//! Names the things that can be said about a statement, so that a question can say where its answer goes.
+//! The names of the settings. A question uses one to identify the setting that answers it.
 
-/// One thing that can be said about a statement. A column is given by its name or its number.
+/// A setting for reading a statement. Columns are identified by name or by number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Setting {
@@ -8,51 +8,53 @@ pub enum Setting {
     KeyColumn,
     /// The column with the amounts, or `none`.
     AmountColumn,
-    /// The column with the amounts of refunds, where they have one of their own; or `none`.
+    /// The column with the refund amounts, if they have their own; or `none`.
     RefundColumn,
     /// The column with the dates, or `none`.
     DateColumn,
     /// The column with the currencies, or `none`.
     CurrencyColumn,
-    /// The currency of the statement: that of lines that name none. Effects in a currency that no line has need no line.
+    /// The default currency, for lines that name none. If it is set, effects in a currency that no line has are not
+    /// expected in the statement.
     Currency,
-    /// `point` or `comma`.
+    /// The decimal separator: `point` or `comma`.
     Decimal,
-    /// `dmy`, `mdy` or `ymd`.
+    /// The order of the parts of a date: `dmy`, `mdy` or `ymd`.
     DateOrder,
-    /// `positive` or `negative`: the sign of an effect. A refund has the other one.
+    /// The sign of an effect: `positive` or `negative`. Refunds have the opposite sign.
     Sign,
     /// `major` or `minor`: whether 1250 means euros or cents.
     Unit,
     /// The sheet of a workbook, or `all`.
     Sheet,
-    /// The separator of cells: one character, or `tab`.
+    /// The cell separator: one character, or `tab`.
     Separator,
-    /// The number of the line with the names of the columns; 0 if there is none.
+    /// The line number of the header, or 0 if there is none.
     HeaderLine,
-    /// The first day of the period, as `2026-03-01`.
+    /// The first day of the period, such as `2026-03-01`.
     From,
     /// The last day of the period.
     To,
-    /// The time zone of the days, as `Europe/Berlin`.
+    /// The time zone of the period, such as `Europe/Berlin`.
     TimeZone,
-    /// The column that says debit or credit, or `none`.
+    /// The column that marks a line as a debit or a credit, or `none`.
     DirectionColumn,
-    /// The column that says whether a line is booked, failed or pending; or `none`.
+    /// The column that marks a line as booked, failed or pending; or `none`.
     StatusColumn,
-    /// The column that says whether a line is a payment, a refund or a fee; or `none`.
+    /// The column that marks a line as a payment, a refund or a fee; or `none`.
     TypeColumn,
     /// `NAME=ROLE` with the name of a [`Role`](crate::Role), or `NAME=ignore`. It can be set several times.
     Column,
     /// `VALUE=MEANING` for a value of a status, type or direction column. It can be set several times.
     Meaning,
-    /// `signed` or `unsigned`: whether a refund with the sign of an effect is one that came back.
+    /// `signed` if a refund line with the sign of an effect is a returned refund, `unsigned` if it is an ordinary
+    /// refund.
     RefundAmounts,
-    /// The time zone of the times in the file, as `America/Chicago` or `+02:00`.
+    /// The time zone of the times in the file, such as `America/Chicago` or `+02:00`.
     DateZone,
-    /// What identifies the effect of a line without an effect key: `run-key`, `label:NAME`, `output` or `output:FIELD`.
+    /// How to match a line without an effect key: `run-key`, `label:NAME`, `output` or `output:FIELD`.
     Match,
-    /// The number of days within which the other side books an effect or an undo.
+    /// The number of days that the bank or provider may take to book an effect or an undo.
     BookedWithin,
     /// `report` or `ignore`: whether a line that refers to no effect is a finding.
     OtherLines,
@@ -91,7 +93,7 @@ impl Setting {
         Setting::Provider,
     ];
 
-    /// Its flag in `saga reconcile`.
+    /// Returns the corresponding flag of `saga reconcile`.
     pub fn flag(self) -> &'static str {
         match self {
             Setting::KeyColumn => "--key-column",

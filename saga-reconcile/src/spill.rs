@@ -1,4 +1,6 @@
-//! Keeps lines, effects and findings in a temporary SQLite file, which sorts them on disk. SQLite removes the file, also when the process is killed.
+//! Stores lines, effects and findings in a temporary SQLite file, so that they can be sorted and joined on disk.
+//!
+//! SQLite removes the file even if the process is killed.
 
 use crate::booking::Booking;
 use crate::error::Error;
@@ -10,14 +12,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
-/// So many rows are in memory at once.
-const PAGE: i64 = 1_000;
+/// The number of rows that are held in memory at once.
+const PAGE_SIZE: i64 = 1_000;
 
-/// A reference may fit at most so many effects.
-pub(crate) const MOST_CANDIDATES: usize = 100;
+/// The maximum number of effects that one reference may match.
+pub(crate) const MAX_CANDIDATES: usize = 100;
 
-/// `aliases` has every text by which a line may refer to an effect. The `id` of a line in `bookings` and `matches` is its position in
-/// the statement.
+/// `aliases` has every text by which a line may refer to an effect. The `id` of a line in `bookings` and `matches` is
+/// its position in the statement.
 const SCHEMA: &str = "
     PRAGMA temp_store = FILE;
     PRAGMA journal_mode = OFF;
@@ -34,7 +36,7 @@ const SCHEMA: &str = "
 
 /// An effect in the temporary file.
 #[derive(Debug, Clone)]
-pub(crate) struct Known {
+pub(crate) struct StoredEffect {
     pub(crate) id: i64,
     pub(crate) effect: Effect,
     pub(crate) was_confirmed: bool,
@@ -45,9 +47,9 @@ pub(crate) struct Known {
 #[derive(Debug)]
 pub(crate) struct Spill {
     connection: Connection,
-    /// How many findings have no line.
-    lineless: i64,
-    /// How many lines were passed over.
+    /// The number of findings without a line.
+    findings_without_line: i64,
+    /// The number of lines that were passed over.
     pub(crate) passed_over: u64,
     pub(crate) passed_over_totals: BTreeMap<PassedOverAs, BTreeMap<String, i128>>,
 }
@@ -58,11 +60,11 @@ fn json(value: &impl Serialize) -> Result<String, Error> {
 
 impl Spill {
     pub(crate) fn new() -> Result<Spill, Error> {
-        // The empty name is a private database on disk.
+        // An empty file name opens a private, temporary database on disk.
         let connection = Connection::open("")?;
         connection.execute_batch(SCHEMA)?;
         connection.set_prepared_statement_cache_capacity(32);
-        Ok(Spill { connection, lineless: 0, passed_over: 0, passed_over_totals: BTreeMap::new() })
+        Ok(Spill { connection, findings_without_line: 0, passed_over: 0, passed_over_totals: BTreeMap::new() })
     }
 
     fn insert(&self, statement: &str, values: impl Params) -> Result<i64, Error> {
@@ -91,10 +93,10 @@ impl Spill {
         self.insert("INSERT INTO agreeing VALUES (?)", [effect]).map(drop)
     }
 
-    /// Findings come back by kind, and then by the position of their first line.
+    /// Stores a finding, with an ID that sorts by kind and then by the position of its first line.
     pub(crate) fn add_finding(&mut self, first_line: Option<i64>, finding: &Finding) -> Result<(), Error> {
-        self.lineless += i64::from(first_line.is_none());
-        let id = ((finding.kind as i64) << 48) + first_line.unwrap_or((1 << 47) + self.lineless);
+        self.findings_without_line += i64::from(first_line.is_none());
+        let id = ((finding.kind as i64) << 48) + first_line.unwrap_or((1 << 47) + self.findings_without_line);
         self.insert("INSERT INTO findings VALUES (?, ?)", params![id, json(finding)?]).map(drop)
     }
 
@@ -107,41 +109,41 @@ impl Spill {
         self.insert("INSERT INTO passed_over VALUES (?, ?)", params![id, json(line)?]).map(drop)
     }
 
-    /// Call it when the effects of the period are in.
+    /// Builds the lookup indexes. Call this once, after the effects of the period are added.
     pub(crate) fn index_effects(&self) -> Result<(), Error> {
         Ok(self
             .connection
             .execute_batch("CREATE INDEX effects_by_key ON effects (key); CREATE INDEX by_alias ON aliases (alias);")?)
     }
 
-    pub(crate) fn effects_with_key(&self, key: &str) -> Result<Vec<Known>, Error> {
+    pub(crate) fn effects_with_key(&self, key: &str) -> Result<Vec<StoredEffect>, Error> {
         self.effects("SELECT id, json, confirmed, 0 FROM effects WHERE key = ? LIMIT ?", key)
     }
 
-    pub(crate) fn effects_with_key_prefix(&self, prefix: &str) -> Result<Vec<Known>, Error> {
+    pub(crate) fn effects_with_key_prefix(&self, prefix: &str) -> Result<Vec<StoredEffect>, Error> {
         self.effects(
             "SELECT id, json, confirmed, 0 FROM effects WHERE key >= ?1 AND key < ?1 || char(1114111) LIMIT ?2",
             prefix,
         )
     }
 
-    pub(crate) fn effects_with_alias(&self, alias: &str) -> Result<Vec<Known>, Error> {
+    pub(crate) fn effects_with_alias(&self, alias: &str) -> Result<Vec<StoredEffect>, Error> {
         self.effects(
             "SELECT id, json, confirmed, undo FROM aliases JOIN effects ON id = effect WHERE alias = ? LIMIT ?",
             alias.to_lowercase(),
         )
     }
 
-    /// The next page of all effects.
-    pub(crate) fn effects_after(&self, id: i64) -> Result<Vec<Known>, Error> {
+    /// Returns the next page of effects.
+    pub(crate) fn effects_after(&self, id: i64) -> Result<Vec<StoredEffect>, Error> {
         self.effects("SELECT id, json, confirmed, 0 FROM effects WHERE id > ? ORDER BY id LIMIT ?", id)
     }
 
-    fn effects(&self, query: &str, value: impl rusqlite::ToSql) -> Result<Vec<Known>, Error> {
+    fn effects(&self, query: &str, value: impl rusqlite::ToSql) -> Result<Vec<StoredEffect>, Error> {
         let mut select = self.connection.prepare_cached(query)?;
-        let rows = select.query_and_then(params![value, MOST_CANDIDATES as i64 + 1], |row| {
+        let rows = select.query_and_then(params![value, MAX_CANDIDATES as i64 + 1], |row| {
             let effect = serde_json::from_str(&row.get::<_, String>(1)?)?;
-            Ok(Known { id: row.get(0)?, effect, was_confirmed: row.get(2)?, by_undo_key: row.get(3)? })
+            Ok(StoredEffect { id: row.get(0)?, effect, was_confirmed: row.get(2)?, by_undo_key: row.get(3)? })
         })?;
         rows.collect()
     }
@@ -175,13 +177,13 @@ impl Spill {
         self.page("SELECT id, json FROM passed_over WHERE id > ? ORDER BY id LIMIT ?", id)
     }
 
-    /// The next booked lines of the effects that agree.
+    /// Returns the next page of booked lines whose effects agree.
     pub(crate) fn matched_after(&self, id: i64) -> Result<Vec<(i64, Matched)>, Error> {
         let query = format!(
             "SELECT m.id, '[' || m.json || ',' || e.json || ']'
              FROM matches m CROSS JOIN agreeing a ON a.effect = m.effect CROSS JOIN effects e ON e.id = m.effect
              WHERE m.id > ? AND m.movement NOT IN ({}, {}) ORDER BY m.id LIMIT ?",
-            Movement::Nothing as u8,
+            Movement::PaymentAttempt as u8,
             Movement::RefundAttempt as u8
         );
         let page = self.page::<(MatchedLine, Effect)>(&query, id)?.into_iter();
@@ -194,13 +196,14 @@ impl Spill {
 
     fn page<T: DeserializeOwned>(&self, query: &str, id: i64) -> Result<Vec<(i64, T)>, Error> {
         let mut select = self.connection.prepare_cached(query)?;
-        let rows = select
-            .query_and_then([id, PAGE], |row| Ok((row.get(0)?, serde_json::from_str(&row.get::<_, String>(1)?)?)))?;
+        let rows = select.query_and_then([id, PAGE_SIZE], |row| {
+            Ok((row.get(0)?, serde_json::from_str(&row.get::<_, String>(1)?)?))
+        })?;
         rows.collect()
     }
 }
 
-/// Everything that `page_after` has, one page at a time. Ends after an error.
+/// Iterates over all pages that `page_after` returns. Stops after the first error.
 pub(crate) fn all<T>(
     page_after: impl Fn(i64) -> Result<Vec<(i64, T)>, Error>,
 ) -> impl Iterator<Item = Result<T, Error>> {

@@ -1,4 +1,4 @@
-//! The result of a reconciliation in numbers.
+//! The counts and totals of a reconciliation.
 
 use crate::finding::{Kind, PassedOverAs};
 use crate::statement::Layout;
@@ -9,63 +9,63 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Total {
-    /// All compared lines, refunds taken off.
+    /// The sum of all compared lines, net of refunds.
     pub statement: i128,
-    /// What the journals expect of these lines and of the period.
+    /// The sum that the journals expect for these lines and for the period.
     pub journals: i128,
-    /// `statement` less `journals`.
+    /// `statement` minus `journals`.
     pub difference: i128,
-    /// The effects in doubt. They are no part of `journals`.
+    /// The sum of the effects in doubt, which `journals` excludes.
     pub in_doubt: i128,
 }
 
-/// A reconciliation in numbers.
+/// The counts and totals of a reconciliation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Summary {
-    /// The step.
+    /// The name of the step whose effects were compared.
     pub step: String,
-    /// The tenant; `None` for all.
+    /// The tenant whose effects were compared, or `None` for all tenants.
     pub tenant: Option<String>,
-    /// How the first file or sheet was read.
+    /// The layout of the first file or sheet.
     pub layout: Layout,
-    /// How the other files and sheets were read.
+    /// The layouts of the other files and sheets.
     pub more_layouts: Vec<Layout>,
-    /// How many lines were compared.
+    /// The number of lines that were compared.
     pub lines: u64,
-    /// How many lines were passed over, without the header and empty lines.
+    /// The number of lines that were passed over, excluding the header and empty lines.
     pub lines_passed_over: u64,
-    /// How many keys of the statement agree with their journals.
+    /// The number of keys in the statement that agree with their journals.
     pub agreeing: u64,
-    /// How many findings there are of each kind.
+    /// The number of findings of each kind.
     pub counts: BTreeMap<Kind, u64>,
     /// The sums, by currency. Empty if the statement has no amounts.
     pub totals: BTreeMap<String, Total>,
     /// The sums of the lines that were passed over, by reason and currency. Credits to the account are positive.
     pub passed_over_totals: BTreeMap<PassedOverAs, BTreeMap<String, i128>>,
-    /// How many agreeing effects were sent before the statement's first day and booked in it. Only a comparison together
-    /// with the previous statement shows that they were not booked there too.
+    /// The number of agreeing effects that were sent before the statement's first day and booked in it. To rule out
+    /// that the previous statement has them too, compare both statements together.
     pub sent_earlier: u64,
-    /// How many effects of the period need no line, because they are not in the currency of the statement.
+    /// The number of effects in the period that were skipped because they are not in the statement's currency.
     pub in_other_currencies: u64,
-    /// How many effects of the statement have no amount in their journals, so that only their keys were compared.
+    /// The number of matched effects without an amount in their journal, for which only the keys were compared.
     pub without_amount: u64,
-    /// How many runs of the period have journals that cannot be read.
+    /// The number of runs in the period whose journals cannot be read.
     pub unreadable_runs: u64,
 }
 
 impl Summary {
-    /// How many findings there are.
+    /// Returns the number of findings.
     pub fn differences(&self) -> u64 {
         self.counts.values().sum()
     }
 
-    /// How many findings get a review from [`open_reviews`](crate::Reconciliation::open_reviews).
+    /// Returns the number of findings that [`open_reviews`](crate::Reconciliation::open_reviews) opens a review for.
     pub fn disputable(&self) -> u64 {
         self.counts.iter().filter(|(kind, _)| kind.discrepancy().is_some()).map(|(_, count)| count).sum()
     }
 
-    /// Whether everything was compared, and nothing differs.
+    /// Returns whether everything was compared and nothing differs.
     pub fn agrees(&self) -> bool {
         self.differences() == 0 && self.unreadable_runs == 0
     }

@@ -1,22 +1,22 @@
-//! Decides which way each line of an effect moves money, and adds the lines up. Knows no files and no stores.
+//! Determines how each line of an effect moves money, and sums the lines. Does no I/O.
 
-use crate::booking::{Booking, Entry, Signs, Since};
+use crate::booking::{Booking, Entry, LaterStatus, Signs};
 use crate::finding::{Money, Place};
 use saga_core::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// A finding names at most so many lines.
-const MOST_LINES: usize = 10;
+/// The maximum number of lines that a finding lists.
+const MAX_LINES: usize = 10;
 
-/// What a line does to its effect.
+/// The way in which a line moves money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Movement {
     Payment,
     Refund,
-    /// A refund that came back.
+    /// A refund that was returned.
     Return,
     /// A payment that has failed or is pending.
-    Nothing,
+    PaymentAttempt,
     /// A refund that has failed or is pending.
     RefundAttempt,
     /// A void without the sign of a refund. It takes money back only if the statement has the payment.
@@ -24,8 +24,8 @@ pub(crate) enum Movement {
 }
 
 impl Movement {
-    /// `None` if the line is a refund or a refund that came back, and nothing says which. `signed_refunds` is the user's
-    /// answer to that.
+    /// Classifies a booking. Returns `None` if it could be either a refund or a returned refund; `signed_refunds` is
+    /// the user's answer to that question.
     pub(crate) fn of(
         booking: &Booking,
         has_undo_key: bool,
@@ -36,7 +36,7 @@ impl Movement {
             Entry::Failed | Entry::Pending if booking.is_negative() || booking.has_refund_type || has_undo_key => {
                 Movement::RefundAttempt
             }
-            Entry::Failed | Entry::Pending => Movement::Nothing,
+            Entry::Failed | Entry::Pending => Movement::PaymentAttempt,
             _ if booking.is_negative() => Movement::Refund,
             Entry::Void => Movement::Void,
             Entry::RefundReturned => Movement::Return,
@@ -60,18 +60,51 @@ impl Movement {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct MatchedLine {
     pub(crate) place: Place,
-    /// The start of its day.
+    /// The start of the line's day.
     pub(crate) at: Option<Timestamp>,
     pub(crate) movement: Movement,
     pub(crate) entry: Entry,
-    pub(crate) since: Option<Since>,
+    pub(crate) later_status: Option<LaterStatus>,
     /// Negative for a refund.
     pub(crate) amount: Option<Money>,
-    /// The part of a payment that the line says is refunded.
+    /// The part of a payment that the line lists as refunded.
     pub(crate) refunded: Option<Money>,
 }
 
-/// The lines of one effect, added up.
+/// A number of lines, and their total in each currency.
+#[derive(Debug, Default)]
+struct Sum {
+    lines: i64,
+    amounts: Vec<Money>,
+}
+
+impl Sum {
+    fn add(&mut self, amount: Option<Money>) {
+        self.lines += 1;
+        amount.into_iter().for_each(|amount| add_to(&mut self.amounts, amount));
+    }
+}
+
+/// The void lines of an effect. They count as refunds, unless they cancel only an authorization.
+#[derive(Debug, Default)]
+struct Voids {
+    /// Negative, whatever the signs of the lines.
+    sum: Sum,
+    /// Whether any void has the sign of a refund.
+    has_negative: bool,
+    /// Whether any void has an amount of zero, which cancels the whole payment.
+    has_zero: bool,
+}
+
+impl Voids {
+    fn add(&mut self, amount: Option<Money>, is_negative: bool) {
+        self.has_negative |= is_negative;
+        self.has_zero |= amount.as_ref().is_some_and(|amount| amount.units == 0);
+        self.sum.add(amount.map(|amount| amount.abs().times(-1)));
+    }
+}
+
+/// The totals over all lines of one effect.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     pub(crate) payments: i64,
@@ -79,7 +112,7 @@ pub(crate) struct Tally {
     pub(crate) returns: i64,
     pub(crate) first_payment: Option<Timestamp>,
     pub(crate) first_refund: Option<Timestamp>,
-    /// Why the lines do not say how much money has moved.
+    /// Set if the lines do not show how much money moved. Completes the sentence "the statement has …".
     pub(crate) unclear: Option<&'static str>,
     pub(crate) places: Vec<Place>,
     /// One sum for each currency; none if the statement has no amounts.
@@ -91,14 +124,11 @@ pub(crate) struct Tally {
     has_refund_line: bool,
     /// The amount of the last payment, before refunds.
     pub(crate) paid: Option<Money>,
-    since: Option<Since>,
-    /// The captures, which count unless each has a settlement.
-    captures: (i64, Vec<Money>),
-    settlements: (i64, Vec<Money>),
-    /// The voids, which are refunds unless they cancel only an authorization.
-    voids: (i64, Vec<Money>),
-    has_negative_void: bool,
-    has_empty_void: bool,
+    later_status: Option<LaterStatus>,
+    /// The captures, which count as payments unless each has a settlement.
+    captures: Sum,
+    settlements: Sum,
+    voids: Voids,
     /// The day of the previous line, if that is an authorization.
     authorized: Option<Option<Timestamp>>,
     /// The parts that payments list as refunded, less the refunds that have lines.
@@ -113,75 +143,71 @@ fn add_to(sums: &mut Vec<Money>, amount: Money) {
 }
 
 impl Tally {
-    pub(crate) fn add(&mut self, line: MatchedLine) {
-        if self.places.len() < MOST_LINES {
+    pub(crate) fn add(&mut self, mut line: MatchedLine) {
+        if self.places.len() < MAX_LINES {
             self.places.push(line.place);
         }
         let earliest = |known: Option<Timestamp>| known.into_iter().chain(line.at).min();
-        let is_authorization = line.movement == Movement::Nothing && line.entry == Entry::Pending;
+        let is_authorization = line.movement == Movement::PaymentAttempt && line.entry == Entry::Pending;
         let authorized = std::mem::replace(&mut self.authorized, is_authorization.then_some(line.at));
-        let mut sums = &mut self.net;
         match line.movement {
             _ if line.entry == Entry::Void && authorized.is_some_and(|day| day <= line.at) => return,
-            Movement::Nothing => {
+            Movement::PaymentAttempt => {
                 self.last_failure = self.last_failure.max(line.at.filter(|_| line.entry == Entry::Failed));
                 return self.unbooked = Some(line.entry);
             }
             Movement::RefundAttempt => return self.has_refund_attempt = true,
-            Movement::Void | Movement::Refund if line.entry == Entry::Void => {
-                self.has_negative_void |= line.movement == Movement::Refund;
-                self.voids.0 += 1;
-                self.has_empty_void |= line.amount.as_ref().is_some_and(|amount| amount.units == 0);
-                return line.amount.iter().for_each(|amount| add_to(&mut self.voids.1, amount.abs().times(-1)));
-            }
+            Movement::Void => return self.voids.add(line.amount, false),
+            Movement::Refund if line.entry == Entry::Void => return self.voids.add(line.amount, true),
             Movement::Return => self.returns += 1,
-            Movement::Refund | Movement::Void => {
+            Movement::Refund => {
                 line.amount.iter().for_each(|amount| add_to(&mut self.unlisted_refunds, amount.clone()));
                 (self.refunds, self.first_refund) = (self.refunds + 1, earliest(self.first_refund));
                 self.has_refund_line = true;
-                if line.since == Some(Since::Reversed) {
+                if line.later_status == Some(LaterStatus::Reversed) {
                     self.unclear = Some("a refund that is marked as reversed");
                 } else if line.amount.as_ref().is_some_and(|amount| amount.units == 0) {
                     self.unclear = Some("a refund without an amount");
                 }
             }
             Movement::Payment => {
-                (self.first_payment, self.since) = (earliest(self.first_payment), line.since.or(self.since));
+                (self.first_payment, self.later_status) =
+                    (earliest(self.first_payment), line.later_status.or(self.later_status));
                 self.paid.clone_from(&line.amount);
                 if line.entry == Entry::Settled {
-                    self.settlements.0 += 1;
-                    line.amount.iter().for_each(|amount| add_to(&mut self.settlements.1, amount.clone()));
+                    self.settlements.add(line.amount.clone());
                 }
                 if line.entry == Entry::Captured {
-                    self.captures.0 += 1;
-                    sums = &mut self.captures.1;
+                    // `finish` decides whether the amount counts.
+                    self.captures.add(line.amount.take());
                 } else {
                     self.payments += 1;
                 }
             }
         }
-        line.amount.into_iter().for_each(|amount| add_to(sums, amount));
+        line.amount.into_iter().for_each(|amount| add_to(&mut self.net, amount));
         line.refunded.into_iter().for_each(|refunded| add_to(&mut self.unlisted_refunds, refunded));
     }
 
-    /// Call it after the last line.
+    /// Resolves captures, voids and refunded amounts. Call this after the last line.
     pub(crate) fn finish(&mut self) {
-        let ((captures, captured), (settlements, settled)) = (std::mem::take(&mut self.captures), &self.settlements);
-        let differs = |one: &Money| settled.iter().any(|other| other.currency == one.currency && other != one);
-        if captures > *settlements {
-            self.payments += captures;
-            captured.into_iter().for_each(|sum| add_to(&mut self.net, sum));
-        } else if captures == *settlements && captured.iter().any(differs) {
-            self.unclear = Some("a capture, and a settlement of another amount");
+        let (captures, settlements) = (std::mem::take(&mut self.captures), &self.settlements);
+        let differs = |captured: &Money| {
+            settlements.amounts.iter().any(|settled| settled.currency == captured.currency && settled != captured)
+        };
+        if captures.lines > settlements.lines {
+            self.payments += captures.lines;
+            captures.amounts.into_iter().for_each(|sum| add_to(&mut self.net, sum));
+        } else if captures.lines == settlements.lines && captures.amounts.iter().any(differs) {
+            self.unclear = Some("a capture and a settlement with different amounts");
         }
-        if self.payments > 0 || self.has_negative_void && self.unbooked != Some(Entry::Pending) {
-            self.refunds += self.voids.0;
-            for sum in self.voids.1.drain(..) {
+        if self.payments > 0 || self.voids.has_negative && self.unbooked != Some(Entry::Pending) {
+            self.refunds += self.voids.sum.lines;
+            for sum in self.voids.sum.amounts.drain(..) {
                 add_to(&mut self.unlisted_refunds, sum.clone());
                 add_to(&mut self.net, sum);
             }
-            // A void without an amount cancels all of the payment.
-            if let Some(paid) = self.paid.as_ref().filter(|_| self.has_empty_void) {
+            if let Some(paid) = self.paid.as_ref().filter(|_| self.voids.has_zero) {
                 add_to(&mut self.net, paid.times(-1));
             }
         }
@@ -195,9 +221,9 @@ impl Tally {
             self.unclear = Some("a payment, and a failure on a later day");
         }
         // If the refund has a line of its own, that line counts.
-        match self.since.filter(|_| self.refunds == 0) {
+        match self.later_status.filter(|_| self.refunds == 0) {
             None => {}
-            Some(Since::PartlyRefunded) => self.unclear = Some("a payment that is partly refunded"),
+            Some(LaterStatus::PartlyRefunded) => self.unclear = Some("a payment that is partly refunded"),
             Some(_) if self.payments > 1 => self.unclear = Some("several payments, and one is marked as refunded"),
             Some(_) => {
                 self.refunds = 1;
@@ -211,16 +237,17 @@ impl Tally {
         self.payments + self.refunds + self.returns > 0
     }
 
-    /// How many more lines add money than take it away.
+    /// Returns the number of lines that add money, minus the number that take it away.
     pub(crate) fn balance(&self) -> i64 {
         self.payments + self.returns - self.refunds
     }
 
-    pub(crate) fn nets_to_nothing(&self) -> bool {
+    pub(crate) fn nets_to_zero(&self) -> bool {
         if self.net.is_empty() { self.balance() == 0 } else { self.net.iter().all(|sum| sum.units == 0) }
     }
 
-    /// Whether the lines add up to `times` the amount. Where a side has no amounts, the number of lines decides.
+    /// Whether the lines add up to `times` the amount. If the statement or the journal has no amounts, lines are
+    /// counted instead.
     pub(crate) fn nets_to(&self, times: i64, amount: Option<&Money>) -> bool {
         match amount.filter(|_| !self.net.is_empty()) {
             Some(amount) => {
@@ -231,13 +258,13 @@ impl Tally {
         }
     }
 
-    /// What the statement has, as the object of a sentence.
-    pub(crate) fn words(&self) -> String {
+    /// Describes the lines, completing the sentence "the statement has …".
+    pub(crate) fn describe(&self) -> String {
         let sums = self.net.iter().map(Money::to_string).collect::<Vec<_>>().join(" and ");
         match (self.payments, self.refunds, sums.is_empty()) {
-            _ if let Some(why) = self.unclear => why.to_owned(),
-            (.., true) if self.returns > 0 => "a refund that came back".to_owned(),
-            _ if self.returns > 0 => format!("a refund that came back, {sums} in all"),
+            _ if let Some(reason) = self.unclear => reason.to_owned(),
+            (.., true) if self.returns > 0 => "a returned refund".to_owned(),
+            _ if self.returns > 0 => format!("a returned refund, {sums} in total"),
             (0, 0, _) if self.unbooked == Some(Entry::Failed) => "it only as failed".to_owned(),
             (0, 0, _) if self.unbooked.is_some() => "it only as pending".to_owned(),
             (0, 0, _) => "no line for it".to_owned(),
@@ -246,7 +273,7 @@ impl Tally {
             (1, 0, true) => "it".to_owned(),
             (1, 0, false) => sums,
             (many, 0, true) => format!("it {many} times"),
-            (many, 0, false) => format!("it {many} times, {sums} in all"),
+            (many, 0, false) => format!("it {many} times, {sums} in total"),
             (_, _, true) => format!("it {} times and refunds it {} times", self.payments, self.refunds),
             (_, _, false) => format!("{sums} after refunds"),
         }

@@ -1,14 +1,14 @@
-//! A transaction of a bank format, its exact amount, and the row that it becomes.
+//! The parts that the bank formats share: transactions, exact amounts, periods and errors.
 
-use super::row::{LONGEST_ROW, Row, Visit, clean};
+use super::row::{MAX_ROW_BYTES, Row, Visit, clean};
 use crate::error::{Error, excerpt};
 use jiff::civil::Date;
 use std::fmt;
 
-/// Why a reader ends before the end of the file.
+/// The reason that a reader stops before the end of the file.
 pub(super) enum Stop {
     /// The visitor wants no more rows.
-    Enough,
+    Break,
     Failed(Error),
 }
 
@@ -18,8 +18,8 @@ impl From<Error> for Stop {
     }
 }
 
-pub(super) fn invalid(line: u64, why: impl Into<String>) -> Stop {
-    Stop::Failed(Error::Line { line, why: why.into() })
+pub(super) fn invalid(line: u64, reason: impl Into<String>) -> Stop {
+    Stop::Failed(Error::line(line, reason))
 }
 
 pub(super) fn unexpected(line: u64, expected: &str, found: &str) -> Stop {
@@ -30,17 +30,17 @@ pub(super) fn truncated(line: u64, missing: &str) -> Stop {
     invalid(line, format!("{missing} is missing, so the file is truncated or damaged: download it again"))
 }
 
-/// Refuses a transaction whose text has grown beyond the limit.
+/// Rejects a transaction whose text exceeds the size limit.
 pub(super) fn check_size(line: u64, size: usize) -> Result<(), Stop> {
-    if size > LONGEST_ROW {
-        Err(invalid(line, "the transaction has more than 1 MiB of text, which is the limit"))
+    if size > MAX_ROW_BYTES {
+        Err(invalid(line, "the text of the transaction exceeds the limit of 1 MiB"))
     } else {
         Ok(())
     }
 }
 
 pub(super) fn emit(row: Row, visit: Visit<'_>) -> Result<(), Stop> {
-    if visit(row)?.is_break() { Err(Stop::Enough) } else { Ok(()) }
+    if visit(row)?.is_break() { Err(Stop::Break) } else { Ok(()) }
 }
 
 pub(super) fn header() -> Row {
@@ -51,7 +51,7 @@ pub(super) fn header() -> Row {
     Row { line: 0, cells, numbers: Vec::new() }
 }
 
-/// The first and the last whole day that a file says it covers, over all its statements.
+/// The first and last whole day that a file declares it covers, across all of its statements.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Period {
     pub(crate) first: Option<Date>,
@@ -59,27 +59,27 @@ pub(crate) struct Period {
 }
 
 impl Period {
-    /// `text` is a date, perhaps with a time, in the digits of ISO 8601. A text that is neither declares nothing.
+    /// Records the start of a statement. `text` is an ISO 8601 date with an optional time; other text is ignored.
     pub(super) fn starts(&mut self, text: &str) {
         let first =
             day_and_minute(text).and_then(|(day, minute)| if minute == 0 { Some(day) } else { day.tomorrow().ok() });
         self.first = self.first.into_iter().chain(first).min();
     }
 
-    /// The period ends before this instant, or with the day if that is its last minute.
+    /// Records the end of a statement. The end is exclusive, but a time of 23:59 includes that day.
     pub(super) fn ends(&mut self, text: &str) {
         let last = day_and_minute(text)
             .and_then(|(day, minute)| if minute == 2359 { Some(day) } else { day.yesterday().ok() });
         self.last = self.last.max(last);
     }
 
-    /// The statement has a closing balance for this day.
+    /// Records the date of a closing balance.
     pub(super) fn closes(&mut self, day: Option<Date>) {
         self.last = self.last.max(day);
     }
 }
 
-/// The local day, and the time as the number `HHMM`.
+/// Returns the local date, and the time as the number `HHMM`.
 fn day_and_minute(text: &str) -> Option<(Date, u16)> {
     let digits: String = text.trim().replace(['-', ':', 'T'], "").chars().take_while(char::is_ascii_digit).collect();
     Some((digits.get(..8)?.parse().ok()?, digits.get(8..12).map_or(Some(0), |time| time.parse().ok())?))
@@ -120,16 +120,16 @@ impl fmt::Display for Amount {
     }
 }
 
-/// Refuses a statement whose bookings do not lead from its opening to its closing balance.
+/// Rejects a statement unless its opening balance plus its bookings equals its closing balance.
 pub(super) fn check_balance(line: u64, opening: Amount, bookings: Amount, closing: Amount) -> Result<(), Stop> {
     if opening.0 + bookings.0 == closing.0 {
         return Ok(());
     }
-    let why = format!(
+    let reason = format!(
         "the opening balance {opening} and bookings of {bookings} do not add up to the closing balance {closing}, \
          so a booking is missing or changed: download the statement again"
     );
-    Err(invalid(line, why))
+    Err(invalid(line, reason))
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -185,7 +185,7 @@ impl Booking {
     }
 }
 
-/// Whether a field has a value, and not a placeholder.
+/// Returns whether a field has a value other than a placeholder.
 pub(super) fn is_given(text: &str) -> bool {
     !["", "NOTPROVIDED", "NONREF"].iter().any(|placeholder| text.trim().eq_ignore_ascii_case(placeholder))
 }

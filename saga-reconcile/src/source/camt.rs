@@ -1,9 +1,10 @@
-//! Reads ISO 20022 camt.052, camt.053 and camt.054. Checks batches against their entry, and entries against the balances.
+//! Reads ISO 20022 camt.052, camt.053 and camt.054. Checks batches against their entry, and entries against the
+//! balances.
 
 use super::booking::{
     Amount, Booking, Period, Status, Stop, check_balance, check_size, invalid, is_given, truncated, unexpected,
 };
-use super::markup::{DEEPEST, Markup, Tag, Token, too_deep};
+use super::markup::{MAX_DEPTH, Markup, Tag, Token, too_deep};
 use super::row::Visit;
 use std::io::Read;
 
@@ -59,18 +60,18 @@ struct Item {
 }
 
 impl Item {
-    fn take(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
+    fn read_field(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
         let rank = match path {
             ["Amt"] => Some(0),
             ["AmtDtls", kind, "Amt"] => {
-                ["TxAmt", "CntrValAmt", "InstdAmt"].iter().position(|one| one == kind).map(|at| at + 1)
+                ["TxAmt", "CntrValAmt", "InstdAmt"].iter().position(|name| name == kind).map(|at| at + 1)
             }
             _ => None,
         };
         if let Some(rank) = rank {
             return match self.amounts[rank].replace((leaf.amount()?, leaf.currency)) {
                 None => Ok(()),
-                Some(_) => Err(invalid(leaf.line, "expected one `Amt`, found a second")),
+                Some(_) => Err(invalid(leaf.line, "duplicate `Amt` element")),
             };
         }
         let size = leaf.text.len() + 1;
@@ -95,29 +96,29 @@ impl Item {
     }
 
     fn amount_in(&self, currency: &str) -> Option<Amount> {
-        self.amounts.iter().flatten().find(|(_, own)| own == currency).map(|(amount, _)| *amount)
+        self.amounts.iter().flatten().find(|(_, code)| code == currency).map(|(amount, _)| *amount)
     }
 }
 
 #[derive(Default)]
 struct Entry {
     item: Item,
-    /// Whether it is outside of any statement. Only such an entry may lack a direction.
+    /// Whether the entry is outside any statement. Only such an entry may lack a direction.
     is_fragment: bool,
     status: Status,
     is_reversal: bool,
-    booked: Option<String>,
-    valued: Option<String>,
-    /// The number of transactions that its batches announce.
-    announced: u64,
+    booking_date: Option<String>,
+    value_date: Option<String>,
+    /// The number of transactions that the entry's batches declare.
+    declared: u64,
     transactions: u64,
-    /// The latest `TxDtls`. It becomes a row once it is known whether it is the only one.
+    /// The latest `TxDtls`. It is held back until we know whether it is the only one.
     latest: Option<Item>,
     sum: Amount,
 }
 
 impl Entry {
-    fn take(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
+    fn read_field(&mut self, path: &[&str], leaf: Leaf) -> Result<(), Stop> {
         match path {
             // Later versions have the code in a child element.
             ["Sts"] if leaf.text.trim().is_empty() => {}
@@ -130,16 +131,17 @@ impl Entry {
                 }
             }
             ["RvslInd"] => self.is_reversal = matches!(leaf.text.trim(), "true" | "1"),
-            ["BookgDt", _] => self.booked = Some(leaf.date()?),
+            ["BookgDt", _] => self.booking_date = Some(leaf.date()?),
             // Some banks give value dates such as 30 February.
-            ["ValDt", _] => self.valued = leaf.date().ok(),
-            ["NtryDtls", "Btch", "NbOfTxs"] => self.announced = self.announced.saturating_add(leaf.count()?),
-            _ => self.item.take(path, leaf)?,
+            ["ValDt", _] => self.value_date = leaf.date().ok(),
+            ["NtryDtls", "Btch", "NbOfTxs"] => self.declared = self.declared.saturating_add(leaf.count()?),
+            _ => self.item.read_field(path, leaf)?,
         }
         Ok(())
     }
 
-    /// The entry's amount, currency and direction. A reversal has the direction in which it affects the account.
+    /// Returns the amount, the currency and whether it is a debit. A reversal has the direction in which it affects the
+    /// account.
     fn total(&self) -> Result<(Amount, String, bool), Stop> {
         let missing = |name: &str| invalid(self.item.line, format!("the entry has no `{name}`"));
         let (amount, currency) = self.item.amounts[0].clone().ok_or_else(|| missing("Amt"))?;
@@ -149,9 +151,10 @@ impl Entry {
 
     fn booking(&self, part: Item, amount: Amount, currency: String) -> Booking {
         let is_fee = part.is_fee.or(self.item.is_fee).unwrap_or(false);
-        let date = self.booked.clone().or_else(|| self.valued.clone()).unwrap_or_default();
-        let of_entry = self.item.amounts.iter().rev().filter(|_| self.transactions <= 1);
-        let original = part.amounts.iter().rev().chain(of_entry).flatten().find(|(_, own)| *own != currency).cloned();
+        let date = self.booking_date.clone().or_else(|| self.value_date.clone()).unwrap_or_default();
+        let entry_amounts = self.item.amounts.iter().rev().filter(|_| self.transactions <= 1);
+        let original =
+            part.amounts.iter().rev().chain(entry_amounts).flatten().find(|(_, code)| *code != currency).cloned();
         let texts = std::iter::once(part.remittance).chain(part.texts).collect();
         Booking {
             line: part.line,
@@ -181,11 +184,12 @@ impl Entry {
     fn finish(mut self, visit: Visit<'_>) -> Result<Amount, Stop> {
         let (amount, currency, _) = self.total()?;
         let is_itemized = self.latest.as_ref().is_some_and(|part| part.amount_in(&currency).is_some());
-        if self.transactions > 1 || self.announced > 1 && is_itemized {
+        if self.transactions > 1 || self.declared > 1 && is_itemized {
             self.emit_part(visit)?;
             if self.sum != amount {
-                let why = format!("the transactions of this batch add up to {}, and its entry has {amount}", self.sum);
-                return Err(invalid(self.item.line, why));
+                let reason =
+                    format!("the transactions of this batch add up to {}, but its entry has {amount}", self.sum);
+                return Err(invalid(self.item.line, reason));
             }
         } else {
             let part = self.latest.take().unwrap_or_default();
@@ -208,7 +212,7 @@ struct Statement {
     /// The type and the fields of the balance that is being read.
     balance: (String, Item),
     balance_day: Option<jiff::civil::Date>,
-    announced: Option<u64>,
+    declared: Option<u64>,
     entries: u64,
     sum: Amount,
 }
@@ -217,7 +221,7 @@ impl Statement {
     fn close(&mut self, path: &[&str], leaf: Leaf, period: &mut Period) -> Result<(), Stop> {
         match path {
             ["Bal", "Tp", "CdOrPrtry", "Cd"] | ["Bal", "Tp", "Cd"] => self.balance.0 = leaf.text,
-            ["Bal", field @ ("Amt" | "CdtDbtInd")] => self.balance.1.take(&[*field], leaf)?,
+            ["Bal", field @ ("Amt" | "CdtDbtInd")] => self.balance.1.read_field(&[*field], leaf)?,
             ["Bal", "Dt", _] => self.balance_day = leaf.text.trim().get(..10).and_then(|day| day.parse().ok()),
             ["FrToDt", "FrDtTm"] => period.starts(&leaf.text),
             ["FrToDt", "ToDtTm"] => period.ends(&leaf.text),
@@ -232,15 +236,15 @@ impl Statement {
                     _ => {}
                 }
             }
-            ["TxsSummry", "TtlNtries", "NbOfNtries"] => self.announced = Some(leaf.count()?),
+            ["TxsSummry", "TtlNtries", "NbOfNtries"] => self.declared = Some(leaf.count()?),
             [] => {
-                let Statement { opening, closing, announced, entries, sum, .. } = std::mem::take(self);
+                let Statement { opening, closing, declared, entries, sum, .. } = std::mem::take(self);
                 if let (Some(opening), Some(closing)) = (opening, closing) {
                     check_balance(leaf.line, opening, sum, closing)?;
-                } else if let Some(announced) = announced.filter(|announced| *announced > entries) {
-                    let why =
-                        format!("the statement announces {announced} entries and has {entries}: download it again");
-                    return Err(invalid(leaf.line, why));
+                } else if let Some(declared) = declared.filter(|declared| *declared > entries) {
+                    let reason =
+                        format!("the statement declares {declared} entries but has {entries}: download it again");
+                    return Err(invalid(leaf.line, reason));
                 }
             }
             _ => {}
@@ -255,7 +259,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
     loop {
         let Token { text, tag, line } = markup.next()?;
         match tag {
-            Tag::Open(..) if open.len() == DEEPEST => return Err(too_deep(line)),
+            Tag::Open(..) if open.len() == MAX_DEPTH => return Err(too_deep(line)),
             Tag::Open(name, code) => {
                 match (name.as_str(), &mut entry) {
                     ("Ntry", Some(_)) => return Err(truncated(line, "`</Ntry>`")),
@@ -283,8 +287,8 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
                     statement.sum.add(entry.finish(visit)?);
                 } else if let Some(entry) = &mut entry {
                     match (below(&["TxDtls"]), &mut entry.latest) {
-                        (Some(path), Some(part)) => part.take(path, leaf)?,
-                        _ => entry.take(below(&["Ntry"]).unwrap_or_default(), leaf)?,
+                        (Some(path), Some(part)) => part.read_field(path, leaf)?,
+                        _ => entry.read_field(below(&["Ntry"]).unwrap_or_default(), leaf)?,
                     }
                 } else if let Some(path) = below(&STATEMENTS) {
                     statement.close(path, leaf, period)?;

@@ -1,6 +1,6 @@
-//! Reads the rows of a text file. Detects its separator.
+//! Reads CSV files, and detects their separator.
 
-use super::row::{LONGEST_ROW, MOST_COLUMNS, Row, Visit, clean, too_wide};
+use super::row::{MAX_COLUMNS, MAX_ROW_BYTES, Row, Visit, clean, too_wide};
 use super::text::Text;
 use crate::error::Error;
 use crate::options::Options;
@@ -8,7 +8,7 @@ use crate::setting::Setting;
 use std::cell::Cell;
 use std::io::{self, Read};
 
-/// A last line that is added to the file. If it does not come back as a row of its own, a quote has swallowed it.
+/// A sentinel line that is appended to the file. If it is not parsed as its own row, a quote was left open.
 const END: &str = "\n\u{1e}\n";
 
 #[derive(Debug)]
@@ -25,29 +25,29 @@ impl Delimited {
     }
 
     pub(super) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
-        let left = Cell::new(LONGEST_ROW);
-        let text = Limited { text: self.text.read()?.chain(END.as_bytes()), left: &left };
+        let remaining = Cell::new(MAX_ROW_BYTES);
+        let text = Limited { text: self.text.read()?.chain(END.as_bytes()), remaining: &remaining };
         let (mut reader, mut record) = (reader(text, self.separator), csv::StringRecord::new());
-        let open_quote = |line| Error::Line { line, why: "a quote opens here, and none closes it".to_owned() };
+        let open_quote = |line| Error::Line { line, why: "a quote opens here and is never closed".to_owned() };
         loop {
             let before = reader.position().line();
             match reader.read_record(&mut record) {
                 Ok(true) if record.as_slice() == END.trim_matches('\n') => return Ok(()),
                 Ok(true) if record.as_slice().ends_with(END) => return Err(open_quote(before)),
-                Ok(true) => left.set(LONGEST_ROW),
+                Ok(true) => remaining.set(MAX_ROW_BYTES),
                 Ok(false) => return Err(open_quote(before)),
-                Err(_) if left.get() == 0 => {
-                    let why = "the row is longer than 1 MiB: look for a quote that opens here and is not closed";
-                    return Err(Error::Line { line: before, why: why.to_owned() });
+                Err(_) if remaining.get() == 0 => {
+                    let reason = "the row is longer than 1 MiB: check for a quote that is never closed";
+                    return Err(Error::line(before, reason));
                 }
                 Err(error) => return Err(Error::file(error)),
             }
-            // The reader skips empty lines, so only the end of a row has a certain line.
+            // The reader skips empty lines, so the line number has to be derived from the end of the row.
             let line = reader.position().line() - 1 - record.as_slice().matches('\n').count() as u64;
-            if record.iter().skip(MOST_COLUMNS).any(|cell| !cell.is_empty()) {
+            if record.iter().skip(MAX_COLUMNS).any(|cell| !cell.is_empty()) {
                 return Err(too_wide(line));
             }
-            let cells = record.iter().take(MOST_COLUMNS).map(clean).collect();
+            let cells = record.iter().take(MAX_COLUMNS).map(clean).collect();
             if visit(Row { line, cells, numbers: Vec::new() })?.is_break() {
                 return Ok(());
             }
@@ -59,10 +59,11 @@ fn reader<R: Read>(text: R, separator: u8) -> csv::Reader<R> {
     csv::ReaderBuilder::new().delimiter(separator).has_headers(false).flexible(true).from_reader(text)
 }
 
-/// The separator that yields the most cells with a meaning. Counting separators would not do: decimal commas are as regular as they are.
+/// Chooses the separator that yields the most recognizable cells. Counting occurrences would not work, because decimal
+/// commas are just as regular as separators.
 fn separator(sample: &[u8], has_meaning: &dyn Fn(&str) -> bool) -> Result<u8, Error> {
-    let said = sample.strip_prefix(b"\"").unwrap_or(sample).strip_prefix(b"sep=");
-    if let Some([separator, b'\n' | b'"', ..]) = said {
+    let declared = sample.strip_prefix(b"\"").unwrap_or(sample).strip_prefix(b"sep=");
+    if let Some([separator, b'\n' | b'"', ..]) = declared {
         return Ok(*separator);
     }
     let score = |separator: u8| {
@@ -70,7 +71,7 @@ fn separator(sample: &[u8], has_meaning: &dyn Fn(&str) -> bool) -> Result<u8, Er
         let split = || rows.iter().filter(|row| row.len() > 1);
         (
             split()
-                .flat_map(|row| row.iter().take(MOST_COLUMNS))
+                .flat_map(|row| row.iter().take(MAX_COLUMNS))
                 .filter(|cell| has_meaning(&clean(&String::from_utf8_lossy(cell))))
                 .count(),
             split().count(),
@@ -78,13 +79,14 @@ fn separator(sample: &[u8], has_meaning: &dyn Fn(&str) -> bool) -> Result<u8, Er
     };
     let scores = [b',', b';', b'\t', b'|'].map(|separator| (separator, score(separator)));
     let best = scores.iter().map(|(_, score)| *score).max().unwrap_or_default();
-    let best_ones: Vec<u8> = scores.iter().filter(|(_, score)| *score == best).map(|(one, _)| *one).collect();
-    match best_ones.as_slice() {
-        [one] => Ok(*one),
+    let candidates: Vec<u8> =
+        scores.iter().filter(|(_, score)| *score == best).map(|(separator, _)| *separator).collect();
+    match candidates.as_slice() {
+        [separator] => Ok(*separator),
         _ if best.1 == 0 => Ok(b','),
         several => {
             let choices = several.iter().map(|separator| (separator_name(*separator), ""));
-            Err(Error::ask(Setting::Separator, "several characters could separate the cells", choices))
+            Err(Error::ask(Setting::Separator, "the cell separator is ambiguous", choices))
         }
     }
 }
@@ -93,19 +95,19 @@ pub(super) fn separator_name(separator: u8) -> String {
     if separator == b'\t' { "tab".to_owned() } else { char::from(separator).to_string() }
 }
 
-/// Fails when `left` bytes were read, so that one open quote cannot pull the whole file into memory.
+/// A reader that fails after `remaining` bytes, so that an unclosed quote cannot pull the whole file into memory.
 struct Limited<'a, R> {
     text: R,
-    left: &'a Cell<usize>,
+    remaining: &'a Cell<usize>,
 }
 
 impl<R: Read> Read for Limited<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.left.get() == 0 {
+        if self.remaining.get() == 0 {
             return Err(io::ErrorKind::InvalidData.into());
         }
         let read = self.text.read(buffer)?;
-        self.left.set(self.left.get().saturating_sub(read));
+        self.remaining.set(self.remaining.get().saturating_sub(read));
         Ok(read)
     }
 }

@@ -1,10 +1,10 @@
-//! Detects a format from the beginning of a file, and names the formats that cannot be read.
+//! Detects the format from the start of a file. Unsupported formats are identified too, for the error message.
 
 use crate::error::Error;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum BankFormat {
-    /// With the name of the message.
+    /// ISO 20022, with the message name, such as `camt.053`.
     Camt(&'static str),
     Mt940,
     Ofx,
@@ -41,7 +41,7 @@ const SIGNATURES: [(&[u8], &str); 14] = [
     (b"{\\rtf", "an RTF document"),
 ];
 
-pub(super) fn refuse_binary(start: &[u8]) -> Result<(), Error> {
+pub(super) fn reject_binary(start: &[u8]) -> Result<(), Error> {
     match SIGNATURES.iter().find(|(signature, _)| start.starts_with(signature)) {
         Some((_, format)) => Err(unsupported(format)),
         None if start.get(257..262) == Some(b"ustar".as_slice()) && start.contains(&0) => {
@@ -51,7 +51,7 @@ pub(super) fn refuse_binary(start: &[u8]) -> Result<(), Error> {
     }
 }
 
-/// The bank format of a text that begins with `start`, or `None` for CSV.
+/// Detects the bank format from the start of a text file. Returns `None` for CSV.
 pub(super) fn bank_format(start: &str) -> Result<Option<BankFormat>, Error> {
     let start = start.trim_start_matches(|character: char| character <= ' ' || character == '\u{feff}');
     let lines = || start.lines().map(|line| line.trim_start_matches(char::is_control));
@@ -72,7 +72,7 @@ pub(super) fn bank_format(start: &str) -> Result<Option<BankFormat>, Error> {
         _ if first.starts_with("{1:") => "a SWIFT message other than MT940",
         _ if ["{\"", "[{", "[[", "[\"", "[]", "{}"].contains(&compact.as_str()) => "JSON",
         _ if first.starts_with("01,") && has("02,") && has("03,") => "a BAI2 file (BAI version 2)",
-        _ if ["!Type:", "!Account", "!Option:"].iter().any(|mark| first.starts_with(mark)) => "a QIF file",
+        _ if ["!Type:", "!Account", "!Option:"].iter().any(|prefix| first.starts_with(prefix)) => "a QIF file",
         _ if first.starts_with("00000") && first.chars().count() == 128 && has("1") => "a CODA file",
         _ if first.starts_with("01") && first.chars().count() == 120 && has("07") && has("04") => "a CFONB file",
         _ if first.starts_with("UNA:") || first.starts_with("UNB+") => "an EDIFACT message",

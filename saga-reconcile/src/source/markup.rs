@@ -1,17 +1,17 @@
-//! Streams the tags and texts of XML or SGML with their line numbers, in bounded memory. Resolves no declared entities.
+//! A streaming XML and SGML tokenizer with line numbers and bounded memory. It does not resolve declared entities.
 
 use super::booking::{Stop, invalid};
-use super::row::LONGEST_ROW;
+use super::row::MAX_ROW_BYTES;
 use crate::error::excerpt;
 use quick_xml::Reader;
 use quick_xml::escape::resolve_xml_entity;
 use quick_xml::events::Event;
 use std::io::{self, BufRead, BufReader, Read};
 
-/// The limit of nested elements.
-pub(super) const DEEPEST: usize = 64;
+/// The maximum nesting depth of elements.
+pub(super) const MAX_DEPTH: usize = 64;
 
-/// Counts lines, and fails when more than [`LONGEST_ROW`] bytes were read since the last `reset`.
+/// A reader that counts lines, and fails if more than [`MAX_ROW_BYTES`] bytes are read between two calls of `reset`.
 pub(super) struct Metered<R> {
     text: BufReader<R>,
     line: u64,
@@ -28,7 +28,7 @@ impl<R: Read> Metered<R> {
     }
 
     pub(super) fn is_exceeded(&self) -> bool {
-        self.used > LONGEST_ROW
+        self.used > MAX_ROW_BYTES
     }
 }
 
@@ -53,7 +53,7 @@ impl<R: Read> BufRead for Metered<R> {
 }
 
 pub(super) enum Tag {
-    /// A start tag: its name without a prefix, and its attribute `Ccy`.
+    /// A start tag, with its local name and its `Ccy` attribute.
     Open(String, Option<String>),
     Close(String),
     End,
@@ -73,7 +73,7 @@ pub(super) struct Markup<R> {
 }
 
 impl<R: Read> Markup<R> {
-    /// SGML may omit end tags, and have a bare `&`.
+    /// With `is_sgml`, end tags are optional and a bare `&` is allowed.
     pub(super) fn new(text: R, is_sgml: bool) -> Markup<R> {
         let mut reader = Reader::from_reader(Metered::new(text));
         let config = reader.config_mut();
@@ -84,7 +84,7 @@ impl<R: Read> Markup<R> {
         Markup { reader, buffer: Vec::new(), is_sgml }
     }
 
-    /// Forgets the open tags, which the parser would collect without a bound where they are never closed.
+    /// Clears the parser's stack of open tags, which would grow without bound if tags are never closed.
     pub(super) fn forget_open_tags(self) -> Markup<R> {
         let config = self.reader.config().clone();
         let mut reader = Reader::from_reader(self.reader.into_inner());
@@ -101,7 +101,7 @@ impl<R: Read> Markup<R> {
             let event = match self.reader.read_event_into(&mut self.buffer) {
                 Ok(event) => event,
                 Err(_) if self.reader.get_ref().is_exceeded() => {
-                    return Err(invalid(line, "the element is longer than 1 MiB, which is the limit"));
+                    return Err(invalid(line, "the element exceeds the limit of 1 MiB"));
                 }
                 Err(error) => {
                     let error = excerpt(&error.to_string());
@@ -116,7 +116,7 @@ impl<R: Read> Markup<R> {
                     let currency = tag.try_get_attribute("Ccy").ok().flatten().map(|code| code.value.trim().to_owned());
                     // A bare `<` in an SGML text would swallow the next tag.
                     if self.is_sgml && tag.contains('<') {
-                        return Err(invalid(line, "a text has a `<`, which must be written as `&lt;`"));
+                        return Err(invalid(line, "a `<` in text must be escaped as `&lt;`"));
                     }
                     Tag::Open(tag.local_name().into_inner().to_owned(), currency)
                 }
@@ -147,5 +147,5 @@ impl<R: Read> Markup<R> {
 }
 
 pub(super) fn too_deep(line: u64) -> Stop {
-    invalid(line, format!("elements are nested more than {DEEPEST} deep, which is the limit"))
+    invalid(line, format!("elements are nested more than {MAX_DEPTH} deep"))
 }

@@ -29,7 +29,7 @@ use std::path::Path;
 use text::Text;
 use workbook::Workbook;
 
-const LARGEST_SAMPLE: usize = 32 << 20;
+const MAX_SAMPLE_BYTES: usize = 32 << 20;
 
 /// A file whose rows can be read any number of times.
 #[derive(Debug)]
@@ -45,28 +45,31 @@ enum Reader {
 impl Source {
     /// Returns one source for each non-empty worksheet of a workbook, and one for any other file.
     ///
-    /// `has_meaning` says whether a cell is a known column name or value. It decides between separators.
+    /// `has_meaning` tests whether a cell is a known column name or value. It is used to detect the separator.
     pub(crate) fn open(
         path: &Path,
         options: &Options,
         has_meaning: &dyn Fn(&str) -> bool,
     ) -> Result<Vec<Source>, Error> {
         if !path.metadata().map_err(Error::file)?.is_file() {
-            return Err(Error::file("this is no regular file; a statement is read more than once, so save it first"));
+            return Err(Error::file("expected a regular file: the statement is read more than once, so save it first"));
         }
         let mut start = Vec::new();
         File::open(path).and_then(|file| file.take(1_024).read_to_end(&mut start)).map_err(Error::file)?;
         if start.starts_with(b"PK\x03\x04") {
             return Ok(Workbook::open(path, options)?.into_iter().map(Reader::Workbook).map(Source).collect());
         }
-        detect::refuse_binary(&start)?;
+        detect::reject_binary(&start)?;
         let text = Text::open(path, &start)?;
         let reader = match detect::bank_format(&text.start()?)? {
             _ if options.sheet.is_some() => {
-                return Err(Error::Setting("`--sheet` is for xlsx, and this is text".to_owned()));
+                return Err(Error::Setting("`--sheet` applies only to xlsx, but this is a text file".to_owned()));
             }
             Some(format) if options.separator.is_some() => {
-                return Err(Error::Setting(format!("`--separator` is for CSV, and this is {}", format.name())));
+                return Err(Error::Setting(format!(
+                    "`--separator` applies only to CSV, but this is {}",
+                    format.name()
+                )));
             }
             Some(format) => Reader::Bank(text, format),
             None => Reader::Delimited(Delimited::open(text, options, has_meaning)?),
@@ -74,7 +77,7 @@ impl Source {
         Ok(vec![Source(reader)])
     }
 
-    /// Visits the rows that are not empty, and returns the period that the file declares.
+    /// Visits the non-empty rows, and returns the period that the file declares.
     ///
     /// A bank format is checked against its balances while it is read, so an error can follow the last row.
     pub(crate) fn each(&self, visit: Visit<'_>) -> Result<Period, Error> {
@@ -97,13 +100,13 @@ impl Source {
         Ok(period)
     }
 
-    /// The first `most` rows, or fewer if they take more than 32 MiB.
-    pub(crate) fn first(&self, most: usize) -> Result<Vec<Row>, Error> {
+    /// Returns the first `limit` rows, or fewer if they take more than 32 MiB.
+    pub(crate) fn first(&self, limit: usize) -> Result<Vec<Row>, Error> {
         let (mut rows, mut size) = (Vec::new(), 0);
         self.each(&mut |row| {
             size += row.cells.iter().map(|cell| size_of::<String>() + cell.len()).sum::<usize>();
             rows.push(row);
-            Ok(if rows.len() < most && size < LARGEST_SAMPLE {
+            Ok(if rows.len() < limit && size < MAX_SAMPLE_BYTES {
                 ControlFlow::Continue(())
             } else {
                 ControlFlow::Break(())
@@ -112,7 +115,7 @@ impl Source {
         Ok(rows)
     }
 
-    /// The name of the format, such as `CSV` or `camt.053`.
+    /// Returns the name of the format, such as `CSV` or `camt.053`.
     pub(crate) fn format(&self) -> &'static str {
         match &self.0 {
             Reader::Delimited(_) => "CSV",
@@ -121,7 +124,7 @@ impl Source {
         }
     }
 
-    /// The encoding of a text file.
+    /// Returns the encoding of a text file.
     pub(crate) fn encoding(&self) -> Option<String> {
         match &self.0 {
             Reader::Delimited(Delimited { text, .. }) | Reader::Bank(text, _) => Some(text.encoding.name().to_owned()),
@@ -129,12 +132,12 @@ impl Source {
         }
     }
 
-    /// The separator of a CSV file.
+    /// Returns the separator of a CSV file.
     pub(crate) fn separator(&self) -> Option<String> {
         if let Reader::Delimited(file) = &self.0 { Some(delimited::separator_name(file.separator)) } else { None }
     }
 
-    /// The name of the worksheet.
+    /// Returns the name of the worksheet.
     pub(crate) fn sheet(&self) -> Option<String> {
         if let Reader::Workbook(file) = &self.0 { Some(file.sheet.clone()) } else { None }
     }

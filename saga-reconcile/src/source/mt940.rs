@@ -32,7 +32,7 @@ struct Field {
 
 #[derive(Default)]
 struct Statement {
-    /// Whether a statement has begun, and its closing balance is still to come.
+    /// Whether a statement has started and its closing balance has not been read yet.
     is_open: bool,
     /// Whether the latest closing balance is an intermediate one.
     continues: bool,
@@ -44,7 +44,12 @@ struct Statement {
 }
 
 impl Statement {
-    fn take(&mut self, Field { tag, line, text }: Field, visit: Visit<'_>, period: &mut Period) -> Result<(), Stop> {
+    fn read_field(
+        &mut self,
+        Field { tag, line, text }: Field,
+        visit: Visit<'_>,
+        period: &mut Period,
+    ) -> Result<(), Stop> {
         if let ("86" | "NS", Some((booking, details))) = (tag, &mut self.latest) {
             details.extend(text.split('\n'));
             return check_size(booking.line, details.len());
@@ -96,13 +101,13 @@ fn balance(text: &str, line: u64) -> Result<(Amount, String), Stop> {
     parse().ok_or_else(|| unexpected(line, "a balance such as `C260314EUR1250,50`", text))
 }
 
-/// The booking date. `entry` has no year, so it is taken to be the one nearest to the value date.
+/// Returns the booking date. The `entry` date has no year, so it gets the year that puts it nearest to the value date.
 fn booking_date(value: &str, entry: Option<&str>) -> Option<Date> {
     let pair = |text: &str, at: usize| text.get(at..at + 2)?.parse::<i8>().ok();
     let year = i16::from(pair(value, 0)?);
     let year = year + if year < 80 { 2_000 } else { 1_900 };
     let (month, day) = (pair(value, 2)?, pair(value, 4)?);
-    // Interest is valued on 30 February.
+    // Banks give interest the value date 30 February.
     let last = Date::new(year, month, 1).ok()?.days_in_month();
     let value = Date::new(year, month, if month == 2 && day <= 30 { day.min(last) } else { day }).ok()?;
     let Some(entry) = entry else { return Some(value) };
@@ -124,7 +129,7 @@ fn statement_line(text: &str) -> Option<Booking> {
     let (amount, rest) = rest.split_at(rest.find(|character: char| character.is_ascii_alphabetic())?);
     let (kind, references) = rest.split_at_checked(4)?;
     let (customer, bank) = references.split_once("//").unwrap_or((references, ""));
-    // These words only say which reference the `:86:` has.
+    // These values only indicate which kind of reference the `:86:` field holds.
     let is_pointer = ["EREF", "KREF+", "EREF+", "PREF", "MARF"].contains(&customer.trim());
     Some(Booking {
         date: booking_date(value, entry)?.to_string(),
@@ -205,7 +210,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
             Ok(0) => break,
             Ok(_) => line += 1,
             Err(_) if text.is_exceeded() => {
-                return Err(invalid(line + 1, "the line is longer than 1 MiB, which is the limit"));
+                return Err(invalid(line + 1, "the line exceeds the limit of 1 MiB"));
             }
             Err(error) => return Err(Error::file(error).into()),
         }
@@ -215,12 +220,12 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         let start = start.strip_prefix('-').filter(|rest| rest.starts_with(":20:")).unwrap_or(start);
         let tagged = start.strip_prefix(':').and_then(|rest| rest.split_once(':'));
         let tagged = tagged.and_then(|(tag, rest)| Some((*TAGS.iter().find(|known| **known == tag)?, rest)));
-        // A time of day that is wrapped before its minutes looks like a tag.
+        // A time such as `10:20:30` that is wrapped before its minutes looks like a tag.
         let is_in_details = statement.is_open && field.as_ref().is_some_and(|field| field.tag == "86");
         match tagged.filter(|(tag, _)| !(is_in_details && ["20", "21", "25", "28"].contains(tag))) {
             Some((tag, rest)) => {
                 if let Some(field) = field.replace(Field { tag, line, text: rest.to_owned() }) {
-                    statement.take(field, visit, period)?;
+                    statement.read_field(field, visit, period)?;
                 }
             }
             None => {
@@ -232,7 +237,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         }
     }
     if let Some(field) = field {
-        statement.take(field, visit, period)?;
+        statement.read_field(field, visit, period)?;
     }
     match statement {
         Statement { is_open: true, .. } => Err(truncated(line, "the closing balance `:62F:`")),

@@ -18,7 +18,7 @@ struct Transaction {
 }
 
 impl Transaction {
-    fn take(&mut self, name: &str, value: &str, line: u64) -> Result<(), Stop> {
+    fn read_field(&mut self, name: &str, value: &str, line: u64) -> Result<(), Stop> {
         let booking = &mut self.booking;
         match name {
             "CURRENCY" | "ORIGCURRENCY" => self.is_foreign = name == "CURRENCY",
@@ -37,8 +37,8 @@ impl Transaction {
                 self.amount = Some(amount.negated_if(value.starts_with('-') || self.is_debit));
             }
             "CORRECTFITID" => {
-                let why = "this transaction corrects another one (`CORRECTFITID`), which is not supported: export the period again";
-                return Err(invalid(line, why));
+                let reason = "this transaction corrects another one (`CORRECTFITID`), which is not supported: export the period again";
+                return Err(invalid(line, reason));
             }
             "REFNUM" => booking.reference = value.to_owned(),
             "NAME" | "EXTDNAME" | "MEMO" | "CHECKNUM" | "FITID" | "SRVRTID" => {
@@ -89,7 +89,7 @@ pub(super) fn read(text: impl Read, visit: Visit<'_>, period: &mut Period) -> Re
         let Token { text, tag, line } = markup.next()?;
         if let Some((name, line)) = element.take() {
             match (name.as_str(), text.trim(), &mut transaction) {
-                (name, value, Some(transaction)) => transaction.take(name, value, line)?,
+                (name, value, Some(transaction)) => transaction.read_field(name, value, line)?,
                 ("CURDEF", value, None) => currency = value.to_owned(),
                 ("DTSTART", value, None) => period.starts(value),
                 ("DTEND", value, None) => period.ends(value),

@@ -1,7 +1,7 @@
-//! Checks a zip file before calamine opens it: that it is an xlsx workbook, and that loading it takes bounded memory.
+//! Validates a zip file before calamine opens it: it must be an xlsx workbook that loads in bounded memory.
 
 use super::detect::unsupported;
-use super::markup::{DEEPEST, Metered};
+use super::markup::{MAX_DEPTH, Metered};
 use crate::error::{Error, excerpt};
 use quick_xml::events::Event;
 use std::fs::File;
@@ -73,7 +73,7 @@ fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
     let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(Metered::new(part)), Vec::new());
     reader.config_mut().check_end_names = false;
     reader.config_mut().expand_empty_elements = true;
-    // `cell` is the depth of the cell or string that is being read: all of its pieces count as one.
+    // `cell` is the depth of the current cell or string. All of its children count towards one size limit.
     let (mut depth, mut cell) = (0_usize, None);
     let (mut strings, mut sheets, mut styles) = (0, 0, 0);
     loop {
@@ -90,7 +90,7 @@ fn scan(part: impl Read, is_styles: bool) -> Result<(), Error> {
                 styles += u32::from(is_styles && matches!(name, "xf" | "font" | "fill" | "border"));
                 // calamine copies a font or a number format for each style, and a path for each sheet.
                 let limit = match () {
-                    () if depth > DEEPEST => "64 nested elements",
+                    () if depth > MAX_DEPTH => "64 nested elements",
                     () if strings > 4_000_000 => "4,000,000 shared strings",
                     () if sheets > 1_000 => "1,000 sheets",
                     () if styles > 150_000 => "150,000 styles",

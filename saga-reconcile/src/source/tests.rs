@@ -1,4 +1,4 @@
-//! Files of each format are read to the right rows, or refused with their cause.
+//! Tests that each format is parsed into the right rows, or rejected with the cause.
 
 use super::*;
 use std::io::{Cursor, Write};
@@ -26,9 +26,9 @@ fn rows(bytes: impl AsRef<[u8]>) -> Result<Vec<String>, String> {
 }
 
 #[track_caller]
-fn refused(bytes: impl AsRef<[u8]>, why: &str) {
-    let error = rows(bytes).map(|rows| rows.len()).expect_err(why);
-    assert!(error.contains(why), "expected `{why}`: {error}");
+fn assert_rejected(bytes: impl AsRef<[u8]>, expected: &str) {
+    let error = rows(bytes).map(|rows| rows.len()).expect_err(expected);
+    assert!(error.contains(expected), "expected `{expected}`: {error}");
 }
 
 const HEADER: &str = "0|Date|Amount|Currency|Status|Type|Reference|Text|Original amount|Original currency";
@@ -57,7 +57,7 @@ const OFX: &str = "OFXHEADER:100\n\n<OFX><CCSTMTRS><CURDEF>USD\n\
     <STMTTRNP><DTTRAN>20260316120000[+5.5]<TRNAMT>7</STMTTRNP></CCSTMTRS></OFX>";
 
 #[test]
-fn camt_has_a_row_for_each_transaction_in_every_encoding_and_with_prefixes() {
+fn camt_is_read_in_every_encoding_and_with_namespace_prefixes() {
     let expected = [
         HEADER,
         "6|2026-03-14|25|EUR|booked||e-1|abc & €",
@@ -77,7 +77,7 @@ fn camt_has_a_row_for_each_transaction_in_every_encoding_and_with_prefixes() {
 }
 
 #[test]
-fn mt940_joins_wrapped_text_and_follows_reversals_and_year_ends() {
+fn mt940_handles_wrapped_text_reversals_and_year_ends() {
     let expected = [
         HEADER,
         "5|2026-01-02|25|EUR|booked||e-1|EREF+e-1 SVWZ+abcd CREDIT Ann b-1",
@@ -104,7 +104,7 @@ fn ofx_is_read_with_and_without_end_tags() {
 }
 
 #[test]
-fn a_bank_file_that_is_cut_anywhere_is_refused() {
+fn a_truncated_bank_file_is_rejected() {
     let first = &MT940[..MT940.find("10,\n-}").unwrap() + 2];
     for (text, from) in [(CAMT, 1), (first, first.find(":25:").unwrap() + 4), (OFX, 10)] {
         for end in (from..text.len()).filter(|end| text.is_char_boundary(*end)) {
@@ -114,10 +114,10 @@ fn a_bank_file_that_is_cut_anywhere_is_refused() {
 }
 
 #[test]
-fn a_bank_file_that_is_inconsistent_or_too_large_is_refused() {
+fn an_inconsistent_or_oversized_bank_file_is_rejected() {
     let huge = "x".repeat(2 << 20);
-    for (text, old, new, why) in [
-        (CAMT, ">25<", ">26<", "add up to 21, and its entry has 20"),
+    for (text, old, new, expected) in [
+        (CAMT, ">25<", ">26<", "add up to 21, but its entry has 20"),
         (CAMT, ">1.50<", ">1.51<", "closing balance 8.5"),
         (CAMT, ">1.50<", ">1,50<", "expected an amount"),
         (CAMT, "<CdtDbtInd>CRDT</CdtDbtInd><Sts>PDNG", "<Sts>PDNG", "no `CdtDbtInd`"),
@@ -133,7 +133,7 @@ fn a_bank_file_that_is_inconsistent_or_too_large_is_refused() {
         (OFX, "</ORIGCURRENCY></STMTTRN>", "", "`</STMTTRN>`"),
         (OFX, "A&B", &huge, "1 MiB"),
     ] {
-        refused(text.replace(old, new), why);
+        assert_rejected(text.replace(old, new), expected);
     }
 }
 
@@ -148,7 +148,7 @@ fn zip(parts: &[(&str, &str)]) -> Vec<u8> {
 }
 
 #[test]
-fn other_formats_are_named() {
+fn unsupported_formats_are_named_in_the_error() {
     for (text, name) in [
         ("01,A,B\n02,B\n03,1/", "BAI2"),
         ("\u{feff} [\n {\"a\": 1}]", "JSON"),
@@ -156,39 +156,39 @@ fn other_formats_are_named() {
         ("<orders/>", "XML"),
         ("!Type:Bank\n", "QIF"),
     ] {
-        refused(text, name);
+        assert_rejected(text, name);
     }
-    refused(zip(&[("mimetype", ""), ("content.xml", "")]), "ods");
+    assert_rejected(zip(&[("mimetype", ""), ("content.xml", "")]), "ods");
     for (part, name) in
         [("xl/workbook.bin", "xlsb"), ("word/a", "docx"), ("Index/Document.iwa", "Numbers"), ("a.csv", "zip")]
     {
-        refused(zip(&[(part, "")]), name);
+        assert_rejected(zip(&[(part, "")]), name);
     }
 }
 
 #[test]
-fn a_workbook_beyond_a_limit_is_refused_before_it_is_loaded() {
+fn an_oversized_workbook_is_rejected_before_loading() {
     let pieces = format!("<sst><si>{}</si></sst>", format!("<r><t>{}</t></r>", "x".repeat(1_000)).repeat(1_100));
-    for (part, text, why) in [
+    for (part, text, expected) in [
         ("xl/sharedStrings.xml", pieces, "1 MiB for a cell"),
         ("xl/styles.xml", format!("<a><b><name val=\"{}\"/></b></a>", "x".repeat(2_000)), "1 KiB for a style"),
         ("xl/workbook.xml", "<sheet/>".repeat(1_001), "1,000 sheets"),
     ] {
-        refused(zip(&[("_rels/.rels", ""), (part, &text)]), why);
+        assert_rejected(zip(&[("_rels/.rels", ""), (part, &text)]), expected);
     }
     let mut bomb = zip(&[("_rels/.rels", "")]);
     let directory = bomb.windows(4).position(|bytes| bytes == b"PK\x01\x02").unwrap();
     bomb[directory + 24..directory + 28].copy_from_slice(&(400_u32 << 20).to_le_bytes());
-    refused(bomb, "100 times its file size");
+    assert_rejected(bomb, "100 times its file size");
 }
 
 #[test]
 fn a_row_has_at_most_1000_filled_columns() {
     assert!(rows(format!("{}{}", "a,".repeat(1_000), ",".repeat(20_000))).is_ok());
-    refused("a,".repeat(1_001), "1,000 columns");
+    assert_rejected("a,".repeat(1_001), "1,000 columns");
     let mut book = rust_xlsxwriter::Workbook::new();
     book.add_worksheet().write(0, 1_000, "a").unwrap();
-    refused(book.save_to_buffer().unwrap(), "1,000 columns");
+    assert_rejected(book.save_to_buffer().unwrap(), "1,000 columns");
 }
 
 #[test]

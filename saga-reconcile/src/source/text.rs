@@ -1,4 +1,4 @@
-//! Decodes a text file as a stream of UTF-8 with line feeds. Detects its encoding.
+//! Detects the encoding of a text file, and decodes it to a UTF-8 stream with LF line endings.
 
 use crate::error::Error;
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
@@ -17,7 +17,7 @@ pub(super) struct Text {
 }
 
 impl Text {
-    /// `start` is the beginning of the file.
+    /// Detects the encoding. `start` holds the first bytes of the file.
     pub(super) fn open(path: &Path, start: &[u8]) -> Result<Text, Error> {
         Ok(Text { path: path.to_owned(), encoding: encoding(path, start).map_err(Error::file)? })
     }
@@ -28,7 +28,7 @@ impl Text {
         Ok(LineFeeds { text, after_return: false })
     }
 
-    /// The beginning of the decoded text.
+    /// Returns the start of the decoded text.
     pub(super) fn start(&self) -> Result<String, Error> {
         let mut bytes = Vec::new();
         self.read()?.take(SAMPLE).read_to_end(&mut bytes).map_err(Error::file)?;
@@ -36,7 +36,7 @@ impl Text {
     }
 }
 
-/// The legacy encoding that an XML declaration or an OFX header names.
+/// Returns the legacy encoding that an XML declaration or an OFX header names.
 ///
 /// It applies only to a file that is not valid UTF-8, because editors convert a file and leave its declaration.
 fn declared(start: &[u8]) -> Option<&'static Encoding> {
@@ -59,7 +59,7 @@ fn encoding(path: &Path, start: &[u8]) -> io::Result<&'static Encoding> {
         (even, odd) if even > start.len() / 8 && even > 4 * odd => return Ok(UTF_16BE),
         _ => {}
     }
-    // The only letter that tells may be in the last line.
+    // Scan the whole file: the only non-ASCII character may be in the last line.
     let (mut file, mut bytes) = (File::open(path)?, Vec::new());
     while file.by_ref().take(SAMPLE).read_to_end(&mut bytes)? > 0 {
         match std::str::from_utf8(&bytes) {
@@ -71,7 +71,7 @@ fn encoding(path: &Path, start: &[u8]) -> io::Result<&'static Encoding> {
     Ok(if bytes.is_empty() { UTF_8 } else { WINDOWS_1252 })
 }
 
-/// Ends every line with a line feed alone, so that lines are counted as an editor counts them.
+/// Converts CR and CRLF to LF, so that line numbers match those in an editor.
 struct LineFeeds<R> {
     text: R,
     after_return: bool,

@@ -1,6 +1,6 @@
-//! Reads the rows of an xlsx workbook, cell by cell. Decides how numbers and dates become text.
+//! Streams the rows of an xlsx workbook, converting numbers and dates to text.
 
-use super::row::{LONGEST_ROW, MOST_COLUMNS, Row, Visit, clean, too_wide};
+use super::row::{MAX_COLUMNS, MAX_ROW_BYTES, Row, Visit, clean, too_wide};
 use crate::error::Error;
 use crate::options::Options;
 use calamine::{DataRef, Reader, SheetType, Xlsx, XlsxError};
@@ -18,28 +18,28 @@ fn damaged(error: XlsxError) -> Error {
     Error::File(format!("this cannot be read as an xlsx workbook ({error}): save it as xlsx or CSV"))
 }
 
-fn opened(path: &Path) -> Result<Xlsx<BufReader<File>>, Error> {
+fn open_xlsx(path: &Path) -> Result<Xlsx<BufReader<File>>, Error> {
     calamine::open_workbook(path).map_err(damaged)
 }
 
 impl Workbook {
     pub(super) fn open(path: &Path, options: &Options) -> Result<Vec<Workbook>, Error> {
         super::package::check(path)?;
-        let mut book = opened(path)?;
+        let mut book = open_xlsx(path)?;
         let sheets = book.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
         let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
-        let of = |sheet: &String| Workbook { path: path.to_owned(), sheet: sheet.clone() };
+        let workbook_for = |sheet: &String| Workbook { path: path.to_owned(), sheet: sheet.clone() };
         if let Some(wanted) = &options.sheet {
             let sheet = names.iter().find(|name| name.trim().to_lowercase() == wanted.to_lowercase());
             let missing = || Error::Setting(format!("there is no sheet `{wanted}`; there are: {}", names.join(", ")));
-            return sheet.map(|sheet| vec![of(sheet)]).ok_or_else(missing);
+            return sheet.map(|sheet| vec![workbook_for(sheet)]).ok_or_else(missing);
         }
         let mut filled = Vec::new();
         for name in &names {
             let mut cells = book.worksheet_cells_reader(name).map_err(damaged)?;
             while let Some(cell) = cells.next_cell().map_err(damaged)? {
                 if !text(cell.get_value()).is_empty() {
-                    filled.push(of(name));
+                    filled.push(workbook_for(name));
                     break;
                 }
             }
@@ -48,7 +48,7 @@ impl Workbook {
     }
 
     pub(super) fn each(&self, visit: Visit<'_>) -> Result<(), Error> {
-        let mut book = opened(&self.path)?;
+        let mut book = open_xlsx(&self.path)?;
         let (mut cells, mut row) = (book.worksheet_cells_reader(&self.sheet).map_err(damaged)?, Row::default());
         let mut size = 0;
         while let Some(cell) = cells.next_cell().map_err(damaged)? {
@@ -63,7 +63,7 @@ impl Workbook {
                 return Ok(());
             }
             let text = text(cell.get_value());
-            if column >= MOST_COLUMNS {
+            if column >= MAX_COLUMNS {
                 if text.is_empty() {
                     continue;
                 }
@@ -71,8 +71,8 @@ impl Workbook {
             }
             // Every cell of a row can refer to the same long shared string.
             size += text.len() + 1;
-            if size > LONGEST_ROW {
-                return Err(Error::Line { line, why: "the row is longer than 1 MiB, which is the limit".to_owned() });
+            if size > MAX_ROW_BYTES {
+                return Err(Error::Line { line, why: "the row exceeds the limit of 1 MiB".to_owned() });
             }
             if matches!(cell.get_value(), DataRef::Float(_) | DataRef::Int(_)) {
                 row.numbers.push(column);
@@ -87,11 +87,11 @@ impl Workbook {
 fn text(value: &DataRef<'_>) -> String {
     match value {
         DataRef::Int(number) => number.to_string(),
-        // A spreadsheet shows 15 digits; beyond them is the noise of binary fractions, as in 0.1 + 0.2.
+        // Round to the 15 digits that a spreadsheet shows, to drop floating-point noise as in 0.1 + 0.2.
         DataRef::Float(number) => format!("{number:.14e}").parse::<f64>().unwrap_or(*number).to_string(),
         DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => clean(text),
         DataRef::SharedString(text) => clean(text),
-        DataRef::Bool(truth) => truth.to_string(),
+        DataRef::Bool(flag) => flag.to_string(),
         DataRef::DateTime(time) => match time.to_ymd_hms_milli() {
             (year, month, day, 0, 0, 0, _) => format!("{year:04}-{month:02}-{day:02}"),
             (year, month, day, hour, minute, second, _) => {

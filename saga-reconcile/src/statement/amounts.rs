@@ -1,10 +1,10 @@
-//! Reads the amounts of a row, with their currency. Decides the decimal mark and the unit of a table.
+//! Parses the amounts of a row and their currency. Detects the decimal separator and the unit of a table.
 
 use super::columns::Columns;
 use super::currency;
 use super::names::{self, Name};
-use super::number::{self, Written};
-use super::text::plain;
+use super::number::{self, ParsedNumber};
+use super::text::normalize;
 use crate::error::{Error, excerpt};
 use crate::finding::Money;
 use crate::options::{Decimal, Options};
@@ -28,44 +28,46 @@ pub(super) struct AmountReader<'a> {
     source: &'a Source,
     columns: &'a Columns,
     options: &'a Options,
-    /// Known once a user has set it, or a number has needed it.
+    /// Set by the user, or detected when the first ambiguous number is read.
     pub(super) decimal: Option<Decimal>,
     pub(super) minor_units: bool,
     header_currency: Option<String>,
     has_refunded_amounts: bool,
     debit_column: Option<usize>,
-    /// Whether the first debit had a minus. All others have to be written alike.
+    chargeback_column: Option<usize>,
+    /// Whether the first debit had a minus sign. All other debits must do the same.
     has_negative_debits: Option<bool>,
-    /// The columns with the net credit, the net debit and their currency, where fees and payouts have no gross amount.
+    /// The net credit, net debit and net currency columns, for exports whose fees and payouts have no gross amount.
     net: [Option<usize>; 3],
 }
 
 impl<'a> AmountReader<'a> {
     pub(super) fn new(source: &'a Source, columns: &'a Columns, options: &'a Options) -> AmountReader<'a> {
         let (header, amount_name) = (&columns.header, columns.cell(&columns.header, Role::Amount));
-        let starting = |start| header.cells.iter().position(|name| plain(name).starts_with(start));
+        let starting = |start| header.cells.iter().position(|name| normalize(name).starts_with(start));
         let sides = [Role::Amount, Role::Refund].into_iter().filter_map(|role| columns.get(role));
         AmountReader {
             source,
             columns,
             options,
             decimal: options.decimal,
-            minor_units: options.minor_units.unwrap_or_else(|| names::says_cents(amount_name)),
+            minor_units: options.minor_units.unwrap_or_else(|| names::mentions_cents(amount_name)),
             header_currency: currency::in_name(amount_name),
             has_refunded_amounts: columns.has_refunded_amounts(),
             debit_column: sides.into_iter().find(|column| names::kind(header.cell(*column)) == Some(Name::Debit)),
+            chargeback_column: columns.profile.chargeback_column(header),
             has_negative_debits: None,
             net: ["net credit", "net debit", "net currency"].map(starting),
         }
     }
 
-    /// The cells that have an amount or a refund, with their columns.
+    /// Returns the non-empty amount and refund cells, with their columns.
     pub(super) fn cells<'r>(&self, row: &'r Row) -> impl Iterator<Item = (usize, &'r str)> + use<'r> {
         let columns = [Role::Amount, Role::Refund].map(|role| self.columns.get(role)).into_iter().flatten();
         columns.map(|column| (column, row.cell(column))).filter(|(_, cell)| !cell.is_empty())
     }
 
-    /// `None` if the row has no amount.
+    /// Parses the amounts of a row. Returns `None` if it has none.
     pub(super) fn read(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
         let (currency, refund_column) = (self.columns.cell(row, Role::Currency), self.columns.get(Role::Refund));
         let (mut amount, mut refund) = (None, None);
@@ -74,8 +76,9 @@ impl<'a> AmountReader<'a> {
             if Some(column) == self.debit_column && refund_column.is_some() && money.units != 0 {
                 if *self.has_negative_debits.get_or_insert(money.units < 0) != (money.units < 0) {
                     let name = self.columns.name(column);
-                    let why = format!("column `{name}` has debits with and without a minus: write all of them alike");
-                    return Err(Error::line(row.line, why));
+                    let reason =
+                        format!("column `{name}` has debits with and without a minus sign: use one form for all");
+                    return Err(Error::line(row.line, reason));
                 }
                 money.units = money.units.abs();
             }
@@ -99,65 +102,73 @@ impl<'a> AmountReader<'a> {
         })
     }
 
-    /// The amount before a conversion, without its sign. It is left out if it cannot be read, and then the amount is compared.
+    /// Returns the absolute amount before a currency conversion. If it cannot be parsed, only the main amount is
+    /// compared.
     pub(super) fn original(&mut self, row: &Row) -> Option<Money> {
         let currency = Some(self.columns.cell(row, Role::OriginalCurrency)).filter(|cell| !cell.is_empty())?;
         Some(self.money(row, self.columns.get(Role::OriginalAmount)?, currency).ok()?.abs())
     }
 
-    /// What the amount of the account would be without the fee of the row, if it has one.
+    /// Returns the amount without the row's fee, if the row has one.
     pub(super) fn without_fee(&mut self, row: &Row, amount: &Money) -> Option<Money> {
         let fee = self.money(row, self.columns.get(Role::Fee)?, &amount.currency).ok().filter(|fee| fee.units != 0)?;
         Some(Money { units: amount.units + fee.units.abs(), ..fee })
     }
 
-    /// The amount of a chargeback, where the profile has it in another column.
-    pub(super) fn of_chargeback(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
-        let column = self.columns.profile.chargeback_column(&self.columns.header);
-        let Some(column) = column.filter(|column| !row.cell(*column).is_empty()) else { return Ok(None) };
+    /// Returns the amount of a chargeback, for profiles that have it in a separate column.
+    pub(super) fn chargeback(&mut self, row: &Row) -> Result<Option<Amounts>, Error> {
+        let Some(column) = self.chargeback_column.filter(|column| !row.cell(*column).is_empty()) else {
+            return Ok(None);
+        };
         let amount = self.money(row, column, self.columns.cell(row, Role::Currency))?;
         Ok(Some(Amounts { amount, refunded: None, is_signed: false }))
     }
 
-    /// The net amount of a fee or a payout.
+    /// Returns the net amount of a fee or a payout.
     pub(super) fn net(&mut self, row: &Row) -> Option<Money> {
         let [credit, debit, currency] = self.net;
-        let (column, sign) = [(credit?, 1), (debit?, -1)].into_iter().find(|(it, _)| !row.cell(*it).is_empty())?;
+        let (column, sign) =
+            [(credit?, 1), (debit?, -1)].into_iter().find(|(column, _)| !row.cell(*column).is_empty())?;
         Some(self.money(row, column, row.cell(currency?)).ok()?.times(sign))
     }
 
     fn money(&mut self, row: &Row, column: usize, currency: &str) -> Result<Money, Error> {
         let (cell, columns) = (row.cell(column), self.columns);
-        let wrong = |why: &str| {
-            Error::line(row.line, format!("`{}` in column `{}` {why}", excerpt(cell), columns.name(column)))
+        let invalid = |reason: &str| {
+            Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(cell), columns.name(column)))
         };
-        let written = number::written(cell).filter(|written| !written.readings().is_empty());
-        let written = written.ok_or_else(|| wrong("is no amount: correct it, or give another `--amount-column`"))?;
-        let currency = self.currency(row, currency, &written)?;
-        let decimal = match (self.decimal, written.readings()) {
-            _ if row.numbers.contains(&column) || !written.has_a_mark() => Decimal::Point,
+        let parsed = number::parse(cell).filter(|parsed| !parsed.readings().is_empty());
+        let parsed =
+            parsed.ok_or_else(|| invalid("is not an amount: correct it, or pass another `--amount-column`"))?;
+        let currency = self.currency(row, currency, &parsed)?;
+        let decimal = match (self.decimal, parsed.readings()) {
+            _ if row.numbers.contains(&column) || !parsed.has_separator() => Decimal::Point,
             (Some(decimal), _) | (None, &[decimal]) => decimal,
             (None, _) => self.find_decimal(row, cell)?,
         };
         let in_hundredths = columns.profile.in_hundredths && self.options.minor_units.is_none();
         let decimals = if self.minor_units { 0 } else { Amount::decimals(&currency) };
-        let units = if in_hundredths { written.shifted(-2) } else { written }.units(decimal, decimals);
-        let units = units.map_err(|why| wrong(&format!("{why}; `{currency}` is read with {decimals} decimals")))?;
+        let units = if in_hundredths { parsed.shifted(-2) } else { parsed }.units(decimal, decimals);
+        let units =
+            units.map_err(|reason| invalid(&format!("{reason}; `{currency}` is read with {decimals} decimals")))?;
         Ok(Money { units: units.into(), currency })
     }
 
-    fn currency(&self, row: &Row, cell: &str, written: &Written<'_>) -> Result<String, Error> {
-        let is_a_code = |code: &str| {
+    fn currency(&self, row: &Row, cell: &str, parsed: &ParsedNumber<'_>) -> Result<String, Error> {
+        let is_code = |code: &str| {
             code.len() <= 32 && code.chars().all(char::is_alphanumeric) && code.starts_with(char::is_alphabetic)
         };
-        let code = match (currency::code(cell), written.currency.and_then(currency::code)) {
-            (Some(own), Some(beside)) if own != beside => {
-                return Err(Error::line(row.line, format!("it has two currencies, {} and {beside}", excerpt(&own))));
-            }
-            (Some(own), _) if !is_a_code(&own) => {
+        let code = match (currency::code(cell), parsed.currency.and_then(currency::code)) {
+            (Some(in_column), Some(in_amount)) if in_column != in_amount => {
                 return Err(Error::line(
                     row.line,
-                    format!("`{}` is no currency: write a code such as EUR", excerpt(&own)),
+                    format!("the line has two currencies, {} and {in_amount}", excerpt(&in_column)),
+                ));
+            }
+            (Some(in_column), _) if !is_code(&in_column) => {
+                return Err(Error::line(
+                    row.line,
+                    format!("`{}` is not a currency: expected a code such as EUR", excerpt(&in_column)),
                 ));
             }
             (Some(code), _) | (None, Some(code)) => code,
@@ -168,13 +179,14 @@ impl<'a> AmountReader<'a> {
                         row.line,
                         self.source.format()
                     );
-                    Error::ask_freely(Setting::Currency, text)
+                    Error::ask_free_text(Setting::Currency, text)
                 })?
             }
         };
-        let mut shared = [written.currency.unwrap_or_default(), cell].into_iter();
-        match shared.find(|it| !it.is_empty() && currency::code(it).is_none() && !currency::may_have_symbol(&code, it))
-        {
+        let mut shared = [parsed.currency.unwrap_or_default(), cell].into_iter();
+        match shared.find(|symbol| {
+            !symbol.is_empty() && currency::code(symbol).is_none() && !currency::may_have_symbol(&code, symbol)
+        }) {
             Some(symbol) => {
                 Err(Error::line(row.line, format!("`{symbol}` is not a symbol of {code}: check `--currency`")))
             }
@@ -182,15 +194,15 @@ impl<'a> AmountReader<'a> {
         }
     }
 
-    /// Looks through the whole file for numbers that have one reading only.
+    /// Detects the decimal separator by scanning the whole file for unambiguous numbers.
     fn find_decimal(&mut self, row: &Row, cell: &str) -> Result<Decimal, Error> {
         let mut seen = Vec::new();
         self.source.each(&mut |other| {
             let texts = self.cells(&other).filter(|(column, _)| !other.numbers.contains(column));
-            for written in
-                texts.filter(|_| other.line > self.columns.header.line).filter_map(|(_, cell)| number::written(cell))
+            for parsed in
+                texts.filter(|_| other.line > self.columns.header.line).filter_map(|(_, cell)| number::parse(cell))
             {
-                if let [decimal] = written.readings()
+                if let [decimal] = parsed.readings()
                     && !seen.contains(decimal)
                 {
                     seen.push(*decimal);
@@ -199,7 +211,7 @@ impl<'a> AmountReader<'a> {
             Ok(ControlFlow::Continue(()))
         })?;
         let [decimal] = seen[..] else {
-            let text = format!("`{cell}` in line {} has a decimal mark or a thousands mark", row.line);
+            let text = format!("`{cell}` in line {} could have a decimal separator or a thousands separator", row.line);
             return Err(Error::ask(Setting::Decimal, text, [("point", "as in 1,234.50"), ("comma", "as in 1.234,50")]));
         };
         Ok(*self.decimal.insert(decimal))

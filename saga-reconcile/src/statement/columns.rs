@@ -1,10 +1,11 @@
-//! Gives the columns their roles. A user's choice comes first, then a built-in profile, then the names and the values in the first rows.
+//! Assigns a role to each column. The user's choice takes precedence, then a built-in profile, then detection from the
+//! column names and the first rows.
 
 use super::header::{self, is_amount};
 use super::names::{self, Name};
 use super::providers::Profile;
-use super::text::{is_among, plain};
-use super::{currency, date, key, words};
+use super::text::{is_listed, normalize};
+use super::{currency, date, key, values};
 use crate::error::{Error, excerpt};
 use crate::meaning::Meaning;
 use crate::options::Options;
@@ -15,7 +16,7 @@ use crate::source::Row;
 /// The columns of a table, counted from 0.
 #[derive(Debug)]
 pub(super) struct Columns {
-    /// Line 0 without cells if there is none.
+    /// The header row. An empty row at line 0 if the table has none.
     pub(super) header: Row,
     pub(super) profile: &'static Profile,
     /// The role of each column.
@@ -30,11 +31,11 @@ pub(super) struct Columns {
     pub(super) has_sides: bool,
 }
 
-/// The columns so far, and the first rows below the header.
+/// The state of column detection.
 struct Finder<'a> {
     columns: Columns,
     names: Vec<Option<(Name, usize)>>,
-    /// The rows with a key, or else all.
+    /// The sample rows that have a key, or all of them if none has.
     rows: Vec<&'a Row>,
     options: &'a Options,
 }
@@ -43,9 +44,9 @@ impl Columns {
     pub(super) fn of(sample: &[Row], is_bank_format: bool, options: &Options) -> Result<Columns, Error> {
         let header = header::find(sample, options)?;
         let profile = Profile::of(&header, options)?;
-        let is_a_record = |row: &&Row| profile.record.is_none_or(|record| row.cell(0) == record);
-        let below = || sample.iter().filter(|row| row.line > header.line).filter(is_a_record);
-        // Lines with a key are bookings for certain, so they say best what a column holds.
+        let is_record = |row: &&Row| profile.record.is_none_or(|record| row.cell(0) == record);
+        let below = || sample.iter().filter(|row| row.line > header.line).filter(is_record);
+        // Lines with a key are certainly bookings, so they show best what a column holds.
         let mut rows: Vec<&Row> = below().filter(|row| !key::in_row(row, &options.step).is_empty()).collect();
         let has_keys = !rows.is_empty();
         if !has_keys {
@@ -53,7 +54,7 @@ impl Columns {
         }
         let width = rows.iter().map(|row| row.cells.len()).fold(header.cells.len(), usize::max);
         let names = (0..width).map(|column| names::ranked(header.cell(column))).collect();
-        let is_ignored = |name: &str| !name.is_empty() && is_among(profile.ignored, &plain(name));
+        let is_ignored = |name: &str| !name.is_empty() && is_listed(profile.ignored, &normalize(name));
         let ignored = (0..width).filter(|column| is_ignored(header.cell(*column))).collect();
         let empty = (0..width).filter(|column| rows.iter().all(|row| row.cell(*column).is_empty())).collect();
         let columns = Columns { header, profile, roles: vec![None; width], ignored, empty, has_keys, has_sides: false };
@@ -78,7 +79,7 @@ impl Columns {
         finder.find(Role::Status, |finder| Ok(finder.statuses()))?;
         let mut columns = finder.columns;
         let is_credit = |column| names::kind(columns.header.cell(column)) == Some(Name::Credit);
-        columns.has_sides = !options.names(Role::Amount) && columns.get(Role::Amount).is_some_and(is_credit);
+        columns.has_sides = !options.has_column(Role::Amount) && columns.get(Role::Amount).is_some_and(is_credit);
         Ok(columns)
     }
 
@@ -90,31 +91,31 @@ impl Columns {
         self.all(role).next()
     }
 
-    /// The cell of the row in the column with this role; empty if there is none.
+    /// Returns the row's cell for this role, or an empty string if no column has the role.
     pub(super) fn cell<'r>(&self, row: &'r Row, role: Role) -> &'r str {
         self.get(role).map_or("", |column| row.cell(column))
     }
 
-    /// Whether an empty cell in this status column is unusual. The exports of providers have such cells.
-    pub(super) fn needs_a_status(&self, column: usize) -> bool {
+    /// Whether an empty cell in this status column is suspicious. It is normal in the exports of known providers.
+    pub(super) fn needs_status(&self, column: usize) -> bool {
         self.profile.name.is_empty()
             && !self.empty.contains(&column)
             && names::kind(self.header.cell(column)) == Some(Name::Status)
     }
 
-    /// Whether the row is a header that gives a column with a role another name.
+    /// Whether the row is another header that renames a column in use.
     pub(super) fn is_renamed_by(&self, row: &Row) -> bool {
         let used = || (0..self.roles.len()).filter(|column| self.roles[*column].is_some());
         used().filter(|column| names::kind(row.cell(*column)).is_some()).count() > 1
             && used().any(|column| row.cell(column) != self.header.cell(column))
     }
 
-    /// The name of a column, or its number.
+    /// Returns the name of a column, or its number.
     pub(super) fn name(&self, column: usize) -> String {
         header::name(&self.header, column)
     }
 
-    /// Whether the refund column has the refunded part of each payment, and refunds have no lines of their own.
+    /// Whether the refund column holds the refunded part of each payment, in place of separate refund lines.
     pub(super) fn has_refunded_amounts(&self) -> bool {
         names::kind(self.cell(&self.header, Role::Refund)) == Some(Name::Refunded)
     }
@@ -129,15 +130,15 @@ impl Finder<'_> {
         self.columns.header.cell(column)
     }
 
-    /// The columns without a role that satisfy a condition.
-    fn free(&self, fits: impl Fn(usize) -> bool) -> Vec<usize> {
+    /// Returns the unassigned columns that satisfy a condition.
+    fn unassigned(&self, fits: impl Fn(usize) -> bool) -> Vec<usize> {
         let is_free = |column: usize| self.columns.roles[column].is_none() && !self.columns.ignored.contains(&column);
         (0..self.names.len()).filter(|column| is_free(*column) && fits(*column)).collect()
     }
 
-    /// The free columns with this kind of name, the best name first.
+    /// Returns the unassigned columns with this kind of name, best match first.
     fn named(&self, kind: Name) -> Vec<usize> {
-        let mut columns = self.free(|column| self.names[column].is_some_and(|(own, _)| own == kind));
+        let mut columns = self.unassigned(|column| self.names[column].is_some_and(|(own, _)| own == kind));
         columns.sort_by_key(|column| self.names[*column].map(|(_, rank)| rank));
         columns
     }
@@ -146,8 +147,8 @@ impl Finder<'_> {
         self.named(kind).into_iter().take(1).collect()
     }
 
-    /// Whether most cells of the column are of this kind.
-    fn holds(&self, column: usize, fits: impl Fn(&str) -> bool) -> bool {
+    /// Whether most non-empty cells of the column satisfy a condition.
+    fn mostly(&self, column: usize, fits: impl Fn(&str) -> bool) -> bool {
         2 * self.cells(column).filter(|cell| fits(cell)).count() > self.cells(column).count()
     }
 
@@ -163,8 +164,9 @@ impl Finder<'_> {
                 _ => {
                     let names: Vec<String> = columns.map(|column| excerpt(&self.columns.name(column))).collect();
                     let (role, names) = (role.map_or("ignored", Role::name), names.join(", "));
-                    let text =
-                        format!("`{given}`, given as the {role} column, does not name one column; there are: {names}");
+                    let text = format!(
+                        "`{given}`, given as the {role} column, does not identify exactly one of the columns: {names}"
+                    );
                     return Err(Error::Setting(text));
                 }
             };
@@ -180,16 +182,17 @@ impl Finder<'_> {
         Ok(())
     }
 
-    /// Gives a role to the columns that the profile names, or else to those that `detect` returns, unless the user has chosen.
+    /// Assigns a role to the columns that the profile names, or else to those that `detect` returns. Does nothing if
+    /// the user has chosen a column.
     fn find(&mut self, role: Role, detect: impl Fn(&Self) -> Result<Vec<usize>, Error>) -> Result<(), Error> {
-        // Status columns add up, unless one was named as the only one.
+        // A table can have several status columns, unless `--status-column` names the only one.
         let is_exclusive =
-            role != Role::Status || self.options.given.iter().any(|(it, _)| *it == Setting::StatusColumn);
-        if self.options.names(role) && is_exclusive {
+            role != Role::Status || self.options.given.iter().any(|(setting, _)| *setting == Setting::StatusColumn);
+        if self.options.has_column(role) && is_exclusive {
             return Ok(());
         }
-        let of_profile = self.columns.profile.columns(&self.columns.header, role);
-        let mut columns = self.free(|column| of_profile.contains(&column));
+        let from_profile = self.columns.profile.columns(&self.columns.header, role);
+        let mut columns = self.unassigned(|column| from_profile.contains(&column));
         if columns.is_empty() || role == Role::Key && self.columns.has_keys {
             columns = detect(self)?;
         }
@@ -208,32 +211,34 @@ impl Finder<'_> {
             return Ok(self.named(Name::Purpose));
         }
         let found: Vec<_> = self.rows.iter().flat_map(|row| key::in_row(row, &self.options.step)).collect();
-        let holding = self.free(|column| found.iter().any(|found| found.columns.contains(&column)));
-        let cut = || self.free(|column| self.cells(column).any(key::is_cut));
-        match (holding.is_empty(), self.named(Name::Key)) {
-            (false, _) => Ok(holding),
+        let candidates = self.unassigned(|column| found.iter().any(|found| found.columns.contains(&column)));
+        let truncated = || self.unassigned(|column| self.cells(column).any(key::is_truncated));
+        match (candidates.is_empty(), self.named(Name::Key)) {
+            (false, _) => Ok(candidates),
             (true, named) if named.len() == 1 => Ok(named),
-            _ if let [column] = cut()[..] => Ok(vec![column]),
+            _ if let [column] = truncated()[..] => Ok(vec![column]),
             _ => {
-                let text = "no column has an effect key in its first rows, so the column that refers to the effects is unknown";
-                Err(self.ask(Setting::KeyColumn, text, &self.free(|_| true), None))
+                let text = "cannot detect the key column: the first rows contain no effect key";
+                Err(self.ask(Setting::KeyColumn, text, &self.unassigned(|_| true), None))
             }
         }
     }
 
     fn date(&self) -> Result<Vec<usize>, Error> {
-        let (named, mut holding) = (self.named(Name::Date), self.free(|column| self.holds(column, date::is_date)));
-        if holding.is_empty() && named.is_empty() {
-            holding = self.free(|column| self.holds(column, |cell| cell.len() == 8 && date::fits_a_date_column(cell)));
+        let (named, mut candidates) =
+            (self.named(Name::Date), self.unassigned(|column| self.mostly(column, date::is_date)));
+        if candidates.is_empty() && named.is_empty() {
+            candidates =
+                self.unassigned(|column| self.mostly(column, |cell| cell.len() == 8 && date::fits_date_column(cell)));
         }
-        holding.dedup_by(|one, other| self.rows.iter().all(|row| row.cell(*one) == row.cell(*other)));
-        let is_a_date = |column: &&usize| self.cells(**column).any(date::fits_a_date_column);
-        match (named.iter().find(is_a_date), named.first(), holding.as_slice()) {
+        candidates.dedup_by(|one, other| self.rows.iter().all(|row| row.cell(*one) == row.cell(*other)));
+        let is_date = |column: &&usize| self.cells(**column).any(date::fits_date_column);
+        match (named.iter().find(is_date), named.first(), candidates.as_slice()) {
             (Some(column), ..) | (None, Some(column), []) | (None, None, [column]) => Ok(vec![*column]),
             (None, None, []) => Ok(Vec::new()),
             _ => {
-                let text = "several columns could have the date of a booking";
-                Err(self.ask(Setting::DateColumn, text, &[named, holding].concat(), None))
+                let text = "several columns could hold the booking date";
+                Err(self.ask(Setting::DateColumn, text, &[named, candidates].concat(), None))
             }
         }
     }
@@ -246,27 +251,32 @@ impl Finder<'_> {
             [column] => return Ok(vec![*column]),
             [] if credits.len() == 1 && debits.len() == 1 => return Ok(credits),
             [] if credits.is_empty() && debits.is_empty() => {}
-            [] => return ask("several columns could have the credits and the debits", &[credits, debits].concat()),
-            several => return ask("several columns are named like the amount", several),
+            [] => return ask("several columns could hold the credits and the debits", &[credits, debits].concat()),
+            several => return ask("several columns could hold the amount", several),
         }
-        let others = self.free(|column| !self.columns.empty.contains(&column));
-        let numbers = self.free(|column| self.holds(column, is_amount));
+        let others = self.unassigned(|column| !self.columns.empty.contains(&column));
+        let numbers = self.unassigned(|column| self.mostly(column, is_amount));
         if others.is_empty() {
             return Ok(others);
         }
-        ask("no column is named like the amount", if numbers.is_empty() { &others } else { &numbers })
+        ask("cannot detect the amount column by its name", if numbers.is_empty() { &others } else { &numbers })
     }
 
-    /// Where the effects are the credits, the refunds are the debits, and the other way round.
+    /// Finds the refund column. If the effects are the credits, the refunds are the debits, and vice versa.
     fn refund(&self) -> Vec<usize> {
         match names::kind(self.columns.cell(&self.columns.header, Role::Amount)) {
             Some(Name::Credit) => self.best(Name::Debit),
             Some(Name::Debit) => self.best(Name::Credit),
-            _ => self.named(Name::Refunded).into_iter().filter(|it| self.cells(*it).all(is_amount)).take(1).collect(),
+            _ => self
+                .named(Name::Refunded)
+                .into_iter()
+                .filter(|column| self.cells(*column).all(is_amount))
+                .take(1)
+                .collect(),
         }
     }
 
-    /// An original amount is of use only together with its currency.
+    /// Finds the original amount or currency column. Each is useless without the other.
     fn original(&self, kind: Name) -> Vec<usize> {
         let has = |role, kind| self.columns.get(role).is_some() || !self.named(kind).is_empty();
         let has_both =
@@ -277,17 +287,17 @@ impl Finder<'_> {
     fn currency(&self) -> Result<Vec<usize>, Error> {
         let mut columns = self.named(Name::Currency);
         if columns.is_empty() {
-            columns = self.free(|column| {
-                let is_named = names::mentions_a_currency(self.header(column));
+            columns = self.unassigned(|column| {
+                let is_named = names::mentions_currency(self.header(column));
                 let fits = |cell: &str| currency::is_iso_code(cell) || is_named && currency::is_code_or_symbol(cell);
-                !names::is_unrelated(self.header(column)) && self.holds(column, fits) && self.cells(column).all(fits)
+                !names::is_unrelated(self.header(column)) && self.mostly(column, fits) && self.cells(column).all(fits)
             });
         }
-        // A column beside the amount may be named after it: `Net Currency` and `Net`.
-        let amount = plain(self.columns.cell(&self.columns.header, Role::Amount));
-        let own = format!("{} currency", amount.split(' ').next().unwrap_or_default());
-        if let [column] = self.free(|column| plain(self.header(column)) == own)[..]
-            && !["amount currency", " currency"].contains(&own.as_str())
+        // The currency column may be named after the amount column, as with `Net` and `Net Currency`.
+        let amount = normalize(self.columns.cell(&self.columns.header, Role::Amount));
+        let derived_name = format!("{} currency", amount.split(' ').next().unwrap_or_default());
+        if let [column] = self.unassigned(|column| normalize(self.header(column)) == derived_name)[..]
+            && !["amount currency", " currency"].contains(&derived_name.as_str())
         {
             return Ok(vec![column]);
         }
@@ -299,38 +309,39 @@ impl Finder<'_> {
         }
     }
 
-    /// Under another name, a column has to have both directions, or words that can mean nothing else.
+    /// Finds the direction column. One with an unknown name must contain both directions, or only unambiguous words.
     fn direction(&self) -> Vec<usize> {
         let by_values = |column: usize| {
-            let has = |meaning| self.cells(column).any(|cell| words::direction(cell) == Some(meaning));
+            let has = |meaning| self.cells(column).any(|cell| values::direction(cell) == Some(meaning));
             let is_certain = has(Meaning::Credit) && has(Meaning::Debit)
                 || self.cells(column).all(|cell| cell.trim_end_matches('.').len() > 2);
-            let fits = |cell: &str| words::direction(cell).is_some();
+            let fits = |cell: &str| values::direction(cell).is_some();
             !names::is_unrelated(self.header(column))
-                && self.holds(column, fits)
+                && self.mostly(column, fits)
                 && self.cells(column).all(fits)
                 && is_certain
         };
-        self.best(Name::Direction).into_iter().chain(self.free(by_values)).take(1).collect()
+        self.best(Name::Direction).into_iter().chain(self.unassigned(by_values)).take(1).collect()
     }
 
-    /// The columns that are named like a status or only have statuses, and flags such as `Captured`.
+    /// Finds the columns that have a status name or only status values, and flag columns such as `Captured`.
     fn statuses(&self) -> Vec<usize> {
         let named = self.named(Name::Status);
-        self.free(|column| {
+        self.unassigned(|column| {
             let (name, all) = (self.header(column), |fits: &dyn Fn(&str) -> bool| {
-                self.holds(column, fits) && self.cells(column).all(fits)
+                self.mostly(column, fits) && self.cells(column).all(fits)
             });
-            let has_statuses = all(&|cell| words::status(cell).is_some());
+            let has_statuses = all(&|cell| values::status(cell).is_some());
             // `State` is also a part of an address.
-            let is_a_region = plain(name) == "state" && !self.cells(column).any(|cell| words::status(cell).is_some());
-            named.contains(&column) && !is_a_region
-                || all(&|cell| words::flag(name, cell).is_some())
+            let is_region =
+                normalize(name) == "state" && !self.cells(column).any(|cell| values::status(cell).is_some());
+            named.contains(&column) && !is_region
+                || all(&|cell| values::flag(name, cell).is_some())
                 || named.is_empty()
                     && has_statuses
                     && !names::is_unrelated(name)
                     && !names::is_adverse(name)
-                    && !plain(name).contains("payout")
+                    && !normalize(name).contains("payout")
         })
     }
 }

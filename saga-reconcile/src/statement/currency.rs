@@ -2,7 +2,7 @@
 
 use iso_currency::Currency;
 
-/// Symbols that only one currency uses, in capitals.
+/// Symbols that only one currency uses, in upper case.
 const SYMBOLS: [(&str, &str); 27] = [
     ("€", "EUR"),
     ("EURO", "EUR"),
@@ -37,18 +37,18 @@ fn is_shared_symbol(word: &str) -> bool {
     ["¥", "KR", "FR", "R"].contains(&word) || word.ends_with('$') && word.len() <= 4
 }
 
-fn capitals(text: &str) -> String {
+fn normalize_symbol(text: &str) -> String {
     text.trim_end_matches('.').to_uppercase()
 }
 
-fn of_symbol(word: &str) -> Option<&'static str> {
+fn code_for_symbol(word: &str) -> Option<&'static str> {
     SYMBOLS.iter().find(|(symbol, _)| *symbol == word).map(|(_, code)| *code)
 }
 
-/// The code for a word or a symbol, in capitals. `None` for a symbol that several currencies use.
+/// Returns the upper-case code for a word or a symbol, or `None` for a symbol that several currencies share.
 pub(super) fn code(text: &str) -> Option<String> {
-    let word = capitals(text);
-    match of_symbol(&word) {
+    let word = normalize_symbol(text);
+    match code_for_symbol(&word) {
         Some(code) => Some(code.to_owned()),
         None => Some(word).filter(|word| !word.is_empty() && !is_shared_symbol(word)),
     }
@@ -57,29 +57,30 @@ pub(super) fn code(text: &str) -> Option<String> {
 /// Whether this is a symbol of a currency, or has the shape of a code.
 pub(super) fn is_code_or_symbol(text: &str) -> bool {
     text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_uppercase())
-        || text.len() <= 6 && (of_symbol(&capitals(text)).is_some() || is_shared_symbol(&capitals(text)))
+        || text.len() <= 6
+            && (code_for_symbol(&normalize_symbol(text)).is_some() || is_shared_symbol(&normalize_symbol(text)))
 }
 
-/// Whether this is a code of ISO 4217, in capitals or in lower case.
+/// Whether this is an ISO 4217 code, all in upper or all in lower case.
 pub(super) fn is_iso_code(text: &str) -> bool {
-    let is_a_name = text.chars().any(char::is_uppercase) && text.chars().any(char::is_lowercase);
-    text.len() == 3 && !is_a_name && Currency::from_code(&text.to_ascii_uppercase()).is_some()
+    let is_name = text.chars().any(char::is_uppercase) && text.chars().any(char::is_lowercase);
+    text.len() == 3 && !is_name && Currency::from_code(&text.to_ascii_uppercase()).is_some()
 }
 
 /// Whether an amount in this currency may be written with a symbol that several currencies use.
 pub(super) fn may_have_symbol(code: &str, symbol: &str) -> bool {
     Currency::from_code(code).is_none_or(|currency| {
-        let (own, symbol) = (currency.symbol().to_string().to_uppercase(), capitals(symbol));
+        let (own, symbol) = (currency.symbol().to_string().to_uppercase(), normalize_symbol(symbol));
         own.contains('$') && symbol.contains('$') || own.contains(&symbol) || symbol == "FR" && code.ends_with('F')
     })
 }
 
-/// The currency in the name of a column, such as `Amount (THB)` or `amount_eur`.
+/// Returns the currency in a column name such as `Amount (THB)` or `amount_eur`.
 pub(super) fn in_name(name: &str) -> Option<String> {
     // These codes are also words.
     const WORDS: [&str; 8] = ["all", "top", "try", "pen", "cup", "mad", "gel", "sos"];
     let mut words = name.split(|character: char| " _-()[]/,".contains(character));
-    words.find_map(|word| match of_symbol(&capitals(word)) {
+    words.find_map(|word| match code_for_symbol(&normalize_symbol(word)) {
         Some(code) => Some(code.to_owned()),
         None => (is_iso_code(word) && !WORDS.contains(&word)).then(|| word.to_ascii_uppercase()),
     })

@@ -1,11 +1,12 @@
-//! Reads dates as people write them. Says which days a text can mean, and leaves the choice to the caller.
+//! Parses dates in common formats. For an ambiguous date, the caller chooses among the candidates.
 
 use crate::options::DateOrder;
 use jiff::civil::{Date, Time, date};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 
-/// The names of the months in English, German, French, Spanish, Italian and Dutch. Three letters of one are enough.
+/// The month names in English, German, French, Spanish, Italian and Dutch. A prefix of three letters is enough to
+/// match.
 const MONTHS: [&str; 12] = [
     "january januar j\u{e4}nner janvier enero gennaio januari",
     "february februar f\u{e9}vrier fevrier febrero febbraio februari",
@@ -21,17 +22,17 @@ const MONTHS: [&str; 12] = [
     "december dezember d\u{e9}cembre decembre diciembre dicembre",
 ];
 
-/// What a cell can mean.
+/// The dates that a cell can mean.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Day {
-    /// One day, whatever the order of the file.
+    /// An unambiguous date.
     Certain(Date),
-    /// A day for each of [`DateOrder::ALL`] that gives one.
+    /// The date under each order of [`DateOrder::ALL`], where that is valid.
     ByOrder([Option<Date>; 3]),
 }
 
-/// A date as it is written in a cell.
-pub(super) struct Written<'a> {
+/// A parsed date cell.
+pub(super) struct ParsedDate<'a> {
     pub(super) day: Day,
     /// The time of day, and the zone or offset after it.
     pub(super) time: Option<(Time, &'a str)>,
@@ -45,7 +46,7 @@ impl Day {
         }
     }
 
-    /// The day, if all these orders that give one give the same.
+    /// Returns the date if all of the `orders` in which it is valid agree on it.
     pub(super) fn among(self, orders: &[DateOrder]) -> Option<Date> {
         let mut days = orders.iter().filter_map(|order| self.by(*order));
         days.next().filter(|first| days.all(|day| day == *first))
@@ -68,14 +69,18 @@ fn day_of(year: &str, month: i8, day: &str) -> Option<Date> {
     Date::new(year, month, day.parse().ok().filter(|_| day.len() <= 2)?).ok()
 }
 
-/// Parses `9:30`, `09:30:15.250` or `9:30 PM`, and returns what follows too.
+/// Parses `9:30`, `09:30:15.250` or `9:30 PM`. Returns the time and the zone that follows it.
 pub(super) fn time(text: &str) -> Option<(Time, &str)> {
-    let (clock, rest) =
-        text.split_at(text.find(|it: char| !it.is_ascii_digit() && !":.,".contains(it)).unwrap_or(text.len()));
+    let (clock, rest) = text.split_at(
+        text.find(|character: char| !character.is_ascii_digit() && !":.,".contains(character)).unwrap_or(text.len()),
+    );
     let mut numbers = clock.split([':', '.', ',']).map(|number| number.parse::<i8>().ok());
     let (hour, minute, rest) = (numbers.next()??, numbers.next()??, rest.trim_start());
-    let after =
-        |mark: &str| rest.split_at_checked(mark.len()).filter(|(it, _)| it.eq_ignore_ascii_case(mark)).map(|it| it.1);
+    let after = |suffix: &str| {
+        rest.split_at_checked(suffix.len())
+            .filter(|(start, _)| start.eq_ignore_ascii_case(suffix))
+            .map(|(_, rest)| rest)
+    };
     let (hour, rest) = match (after("am").or(after("a.m.")), after("pm").or(after("p.m."))) {
         (Some(rest), _) => (hour % 12, rest),
         (_, Some(rest)) => (hour % 12 + 12, rest),
@@ -87,21 +92,21 @@ pub(super) fn time(text: &str) -> Option<(Time, &str)> {
     Some((Time::new(hour, minute, 0, 0).ok()?, zone))
 }
 
-/// A date that is written with marks or words between its parts, perhaps with a time.
-pub(super) fn written(cell: &str) -> Option<Written<'_>> {
+/// Parses a date with separators or a month name, and an optional time.
+pub(super) fn parse(cell: &str) -> Option<ParsedDate<'_>> {
     if cell.len() > 64 {
         return None;
     }
-    let Some(colon) = cell.find(':') else { return Some(Written { day: day(cell)?, time: None }) };
+    let Some(colon) = cell.find(':') else { return Some(ParsedDate { day: day(cell)?, time: None }) };
     let before = cell[..colon].trim_end_matches(|character: char| character.is_ascii_digit());
-    Some(Written { day: day(before.strip_suffix([' ', 'T'])?)?, time: Some(time(&cell[before.len()..])?) })
+    Some(ParsedDate { day: day(before.strip_suffix([' ', 'T'])?)?, time: Some(time(&cell[before.len()..])?) })
 }
 
 pub(super) fn is_date(cell: &str) -> bool {
-    written(cell).is_some()
+    parse(cell).is_some()
 }
 
-pub(super) fn fits_a_date_column(cell: &str) -> bool {
+pub(super) fn fits_date_column(cell: &str) -> bool {
     in_date_column(cell).is_some()
 }
 
@@ -128,12 +133,12 @@ fn day(text: &str) -> Option<Day> {
                 || text.contains('/')
                 || text.matches('.').count() == 2 =>
         {
-            let of = |year, month: &str, day| day_of(year, month.parse().ok().filter(|_| month.len() <= 2)?, day);
-            let days = [of(three, two, one), of(three, one, two), of(one, two, three)];
+            let to_date = |year, month: &str, day| day_of(year, month.parse().ok().filter(|_| month.len() <= 2)?, day);
+            let days = [to_date(three, two, one), to_date(three, one, two), to_date(one, two, three)];
             match days {
                 [None, None, None] => None,
                 [.., Some(day)] if one.len() == 4 => Some(Day::Certain(day)),
-                // Those who write points put the day first.
+                // Locales that separate with dots put the day first.
                 [Some(day), ..] if text.contains('.') && three.len() == 4 => Some(Day::Certain(day)),
                 [day_first @ Some(_), _, year_first] if text.contains('.') => {
                     Some(Day::ByOrder([day_first, None, year_first]))
@@ -151,9 +156,10 @@ fn is_weekday(word: &str) -> bool {
     word.len() >= 2 && names.split(' ').any(|name| name.starts_with(&word))
 }
 
-/// The same, and for a column that is known to hold dates also a bare number: `20260301`, the serial number of a spreadsheet, or Unix time.
-pub(super) fn in_date_column(cell: &str) -> Option<Written<'_>> {
-    written(cell).or_else(|| {
+/// Parses a cell of a known date column. Unlike [`parse`], it also accepts a bare number: `20260301`, a spreadsheet
+/// serial number, or Unix time.
+pub(super) fn in_date_column(cell: &str) -> Option<ParsedDate<'_>> {
+    parse(cell).or_else(|| {
         let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
         if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
             return None;
@@ -161,7 +167,7 @@ pub(super) fn in_date_column(cell: &str) -> Option<Written<'_>> {
         let number: i64 = whole.parse().ok()?;
         let instant = |at: Timestamp| {
             let at = TimeZone::UTC.to_datetime(at);
-            Some(Written { day: Day::Certain(at.date()), time: Some((at.time(), "UTC")) })
+            Some(ParsedDate { day: Day::Certain(at.date()), time: Some((at.time(), "UTC")) })
         };
         let day = match whole.len() {
             5 if number >= 36_526 => date(1899, 12, 30).checked_add(Span::new().try_days(number).ok()?).ok()?,
@@ -170,7 +176,7 @@ pub(super) fn in_date_column(cell: &str) -> Option<Written<'_>> {
             13 => return instant(Timestamp::from_millisecond(number).ok()?),
             _ => return None,
         };
-        Some(Written { day: Day::Certain(day), time: None })
+        Some(ParsedDate { day: Day::Certain(day), time: None })
     })
 }
 
@@ -183,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_read_as_people_write_them() {
+    fn common_date_formats_are_parsed() {
         let cells = "2026-03-14|2026/3/14|14.03.2026|14.3.2026, 09:30|14/03/2026|3/14/2026 9:30 PM|14 Mar 2026|14-MAR-26|March 14th, 2026|\
                      Sa, 14. M\u{e4}rz 2026|14 de marzo de 2026|2026\u{5e74}3\u{6708}14\u{65e5}|20260314|46095|46095.5|1773480000|\
                      2026-03-14T23:59:00|2026-03-14T23:30:00Z|2026/03/14 18:30:00 -0500";

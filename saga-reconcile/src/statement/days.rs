@@ -1,4 +1,4 @@
-//! Reads the day of a row, in the time zone of the period. Decides the order of the dates in a table.
+//! Parses the date of a row, and converts it to the period's time zone. Detects the date order of a table.
 
 use super::columns::Columns;
 use super::date::{self, Day};
@@ -20,7 +20,7 @@ pub(super) struct DayReader<'a> {
     zone: TimeZone,
     /// The zone in the name of the date or the time column.
     header_zone: Option<TimeZone>,
-    /// The orders that all dates of the file allow. Known once a user has set it, or a date has needed it.
+    /// The orders that fit all dates in the file. Set by the user, or detected when the first ambiguous date is read.
     pub(super) orders: Option<Vec<DateOrder>>,
 }
 
@@ -42,50 +42,50 @@ impl<'a> DayReader<'a> {
             return Ok(None);
         };
         let (cell, columns) = (row.cell(column), self.columns);
-        let wrong = |why: &str| {
-            Error::line(row.line, format!("`{}` in column `{}` {why}", excerpt(cell), columns.name(column)))
+        let invalid = |reason: &str| {
+            Error::line(row.line, format!("`{}` in column `{}` {reason}", excerpt(cell), columns.name(column)))
         };
-        let written = date::in_date_column(cell);
-        let written =
-            written.ok_or_else(|| wrong("is no date: write it as 2026-03-31, or give another `--date-column`"))?;
-        if self.orders.is_none() && written.day.among(&DateOrder::ALL).is_none() {
+        let parsed = date::in_date_column(cell);
+        let parsed = parsed
+            .ok_or_else(|| invalid("is not a date: use a form such as 2026-03-31, or pass another `--date-column`"))?;
+        if self.orders.is_none() && parsed.day.among(&DateOrder::ALL).is_none() {
             self.orders = Some(self.find_orders(column)?);
         }
         let orders = self.orders.as_deref().unwrap_or(&DateOrder::ALL);
-        let Some(day) = written.day.among(orders) else {
+        let Some(day) = parsed.day.among(orders) else {
             let choices: Vec<_> =
-                orders.iter().filter_map(|order| Some((order.name(), written.day.by(*order)?.to_string()))).collect();
+                orders.iter().filter_map(|order| Some((order.name(), parsed.day.by(*order)?.to_string()))).collect();
             if choices.is_empty() {
-                return Err(wrong("is no date in the order of `--date-order`"));
+                return Err(invalid("is not a valid date in the given `--date-order`"));
             }
             let text = format!("`{cell}` in line {} can mean several days", row.line);
             return Err(Error::ask(Setting::DateOrder, text, choices));
         };
-        let Some((time, suffix)) = written.time.or_else(|| date::time(columns.cell(row, Role::Time))) else {
+        let Some((time, suffix)) = parsed.time.or_else(|| date::time(columns.cell(row, Role::Time))) else {
             return Ok(Some(day));
         };
         let Some(zone) = self.zone_of(row, suffix)? else { return Ok(Some(day)) };
-        let instant = zone.to_timestamp(day.to_datetime(time)).map_err(|_| wrong("is out of range"))?;
+        let instant = zone.to_timestamp(day.to_datetime(time)).map_err(|_| invalid("is out of range"))?;
         Ok(Some(self.zone.to_datetime(instant).date()))
     }
 
-    /// The zone of a time that is followed by `suffix`. `None` if nothing names one.
+    /// Returns the zone of a time that is followed by `suffix`, or `None` if no zone is specified anywhere.
     fn zone_of(&self, row: &Row, suffix: &str) -> Result<Option<TimeZone>, Error> {
         let named = if suffix.is_empty() { self.columns.cell(row, Role::TimeZone) } else { suffix };
         match zone::parse(named).or_else(|| self.options.date_zone.clone()) {
             None if !named.is_empty() => {
                 let text = format!("the time zone `{}` in line {} is unknown or ambiguous", excerpt(named), row.line);
-                Err(Error::ask_freely(Setting::DateZone, text))
+                Err(Error::ask_free_text(Setting::DateZone, text))
             }
             zone => Ok(zone.or_else(|| self.header_zone.clone())),
         }
     }
 
-    /// The orders in which all dates of the file are dates; all of them if the dates contradict each other.
+    /// Returns the orders in which all dates of the file are valid, or all orders if the dates contradict each other.
     fn find_orders(&self, column: usize) -> Result<Vec<DateOrder>, Error> {
         let mut orders = DateOrder::ALL.to_vec();
         self.source.each(&mut |row| {
-            if let Some(day @ Day::ByOrder(_)) = date::written(row.cell(column)).map(|written| written.day)
+            if let Some(day @ Day::ByOrder(_)) = date::parse(row.cell(column)).map(|parsed| parsed.day)
                 && row.line > self.columns.header.line
             {
                 orders.retain(|order| day.by(*order).is_some());

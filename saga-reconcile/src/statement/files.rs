@@ -12,12 +12,12 @@ use std::path::Path;
 pub(super) struct Part {
     pub(super) name: String,
     pub(super) source: Source,
-    /// False for a sheet without effect keys beside one that has some.
+    /// False for a sheet without effect keys in a workbook where another sheet has some.
     pub(super) is_read: bool,
 }
 
 fn has_meaning(cell: &str) -> bool {
-    let is_a_key = || {
+    let is_key = || {
         let found = key::in_row(&Row { cells: vec![cell.to_owned()], ..Row::default() }, "");
         found.first().is_some_and(|found| cell.len() <= found.key.text().len() + ":undo".len())
     };
@@ -25,10 +25,10 @@ fn has_meaning(cell: &str) -> bool {
         || currency::is_code_or_symbol(cell)
         || header::is_amount(cell)
         || date::is_date(cell)
-        || is_a_key()
+        || is_key()
 }
 
-fn has_a_key(source: &Source, step: &str) -> Result<bool, Error> {
+fn has_key(source: &Source, step: &str) -> Result<bool, Error> {
     let mut found = false;
     source.each(&mut |row| {
         found = !key::in_row(&row, step).is_empty();
@@ -37,16 +37,18 @@ fn has_a_key(source: &Source, step: &str) -> Result<bool, Error> {
     Ok(found)
 }
 
-/// `name` is how messages refer to the file.
+/// Opens a file, and returns its sheets. `name` is how messages refer to it.
 pub(super) fn open(path: &Path, name: &str, options: &Options) -> Result<Vec<Part>, Error> {
     let reads_all = options.sheet.as_deref() == Some("all");
     let sheet = options.sheet.clone().filter(|_| !reads_all);
     let sources = Source::open(path, &Options { sheet, ..options.clone() }, &has_meaning)?;
     let (has_several, mut parts) = (sources.len() > 1, Vec::new());
     for source in sources {
-        let name =
-            source.sheet().filter(|_| has_several).map_or_else(|| name.to_owned(), |it| format!("{name}, sheet {it}"));
-        let is_read = !has_several || reads_all || has_a_key(&source, &options.step)?;
+        let name = source
+            .sheet()
+            .filter(|_| has_several)
+            .map_or_else(|| name.to_owned(), |sheet| format!("{name}, sheet {sheet}"));
+        let is_read = !has_several || reads_all || has_key(&source, &options.step)?;
         parts.push(Part { name, source, is_read });
     }
     if has_several && !parts.iter().any(|part| part.is_read) {

@@ -1,4 +1,4 @@
-//! Finds the row with the names of the columns.
+//! Finds the header row.
 
 use super::{currency, date, key, names, number};
 use crate::error::Error;
@@ -7,14 +7,15 @@ use crate::source::Row;
 
 pub(super) fn is_amount(cell: &str) -> bool {
     // A name such as `VWZ1` has the shape of a code and a number.
-    let is_a_name =
+    let is_name =
         |code: &str| code.len() == 3 && code.is_ascii() && !code.contains('$') && !currency::is_iso_code(code);
-    let is_a_number =
-        |number: number::Written<'_>| !number.readings().is_empty() && !number.currency.is_some_and(is_a_name);
-    number::written(cell).is_some_and(is_a_number) && !date::is_date(cell)
+    let is_number =
+        |number: number::ParsedNumber<'_>| !number.readings().is_empty() && !number.currency.is_some_and(is_name);
+    number::parse(cell).is_some_and(is_number) && !date::is_date(cell)
 }
 
-/// The row above the first key that has the most known names, and then the most cells. Line 0 without cells if there is none.
+/// Returns the row above the first key with the most known column names, and then the most cells. Returns an empty row
+/// at line 0 if there is none.
 pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     if let Some(line) = options.header_line {
         let row = sample.iter().find(|row| row.line == line).cloned().or((line == 0).then(Row::default));
@@ -29,7 +30,7 @@ pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     let above_the_keys = sample.iter().take_while(|row| key::in_row(row, &options.step).is_empty());
     for row in above_the_keys.filter(|row| !is_data(row)) {
         let score = (row.filled().filter(is_known).count(), row.filled().count());
-        // The first of equals: a later one repeats it on a new page, and the rows between them are bookings.
+        // On a tie the first row wins: a later one is the header repeated on a new page, with bookings in between.
         if (score.0 > 0 || score.1 > 1) && best.is_none_or(|(most, _)| score > most) {
             best = Some((score, row));
         }
@@ -37,7 +38,7 @@ pub(super) fn find(sample: &[Row], options: &Options) -> Result<Row, Error> {
     Ok(best.map(|(_, row)| row.clone()).unwrap_or_default())
 }
 
-/// The name of a column, or its number if the name does not identify it.
+/// Returns the name of a column, or its number if the name is empty or not unique.
 pub(super) fn name(header: &Row, column: usize) -> String {
     match header.cell(column) {
         name if name.is_empty() || header.filled().filter(|other| *other == name).count() > 1 => {

@@ -1,10 +1,10 @@
-//! Describes how a file was read, so that a person can see a wrong reading.
+//! The detected layout of a file.
 
 use crate::options::{DateOrder, Decimal};
 use crate::role::Role;
 use serde::Serialize;
 
-/// How a file was read. Show it, so that a person can see a wrong reading.
+/// A description of how a file was read. Show it to the user, so that they can spot a wrong detection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Layout {
@@ -12,7 +12,7 @@ pub struct Layout {
     pub source: String,
     /// The format, such as `CSV` or `camt.053`.
     pub format: String,
-    /// The built-in profile that fits the file, such as `Stripe payments`.
+    /// The built-in profile that matches the file, such as `Stripe payments`.
     pub profile: Option<String>,
     /// Every column, used or not.
     pub columns: Vec<Column>,
@@ -24,7 +24,7 @@ pub struct Layout {
     pub separator: Option<String>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
-    /// The line with the names of the columns.
+    /// The line number of the header, if there is one.
     pub header_line: Option<u64>,
     /// The column with the keys: its name, or else its number.
     pub key_column: String,
@@ -36,17 +36,17 @@ pub struct Layout {
     pub date_column: Option<String>,
     /// The column with the currencies.
     pub currency_column: Option<String>,
-    /// The decimal mark, if it was given, or a number had two readings.
+    /// The decimal separator, if it was set or had to be detected for an ambiguous number.
     pub decimal: Option<Decimal>,
-    /// The order of dates, if it was given, or a date had two readings.
+    /// The date order, if it was set or had to be detected for an ambiguous date.
     pub date_order: Option<DateOrder>,
     /// Whether amounts are in the smallest unit of their currency.
     pub minor_units: bool,
-    /// The first day of the period, as `2026-03-01`.
+    /// The first day of the period, such as `2026-03-01`.
     pub from: String,
     /// The last day of the period.
     pub to: String,
-    /// The time zone of these days.
+    /// The time zone of the period.
     pub time_zone: String,
 }
 
@@ -54,8 +54,8 @@ pub struct Layout {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Column {
-    /// Its name, or else its number from 1.
+    /// The column's name, or else its number counted from 1.
     pub name: String,
-    /// What it is used for; `None` if it is ignored.
+    /// The column's role, or `None` if it is ignored.
     pub role: Option<Role>,
 }

@@ -1,14 +1,15 @@
-//! Decides what each row is: a booking, or something to pass over. A booking that cannot be read is an error, never a gap.
+//! Classifies each row as a booking or as a line to pass over. A booking that cannot be parsed is an error, and is
+//! never skipped.
 
 use super::amounts::{AmountReader, Amounts};
 use super::columns::Columns;
 use super::days::DayReader;
-use super::ignored::Watch;
 use super::key::{self, Found};
 use super::meanings::{self, MeaningReader, Meanings};
 use super::sections::Sections;
-use super::{date, names, number, words};
-use crate::booking::{Booking, Entry, Key, Since};
+use super::unused_columns::UnusedColumns;
+use super::{date, names, number, values};
+use crate::booking::{Booking, Entry, Fallback, Key, LaterStatus};
 use crate::error::Error;
 use crate::finding::{Money, PassedOverAs};
 use crate::meaning::Meaning;
@@ -18,22 +19,22 @@ use crate::setting::Setting;
 use crate::source::{Row, Source};
 use jiff::civil::Date;
 
-/// Of a cell without an effect key, so many characters are kept. An adopted run may have any key.
-const LONGEST_REFERENCE: usize = 512;
+/// The number of characters kept of a reference that is not an effect key. An adopted run may have any key.
+const MAX_REFERENCE_LENGTH: usize = 512;
 
 pub(super) enum Line {
     Header,
-    PassedOver { why: PassedOverAs, amount: Option<Money>, day: Option<Date> },
-    Booking(Box<Read>),
+    PassedOver { reason: PassedOverAs, amount: Option<Money>, day: Option<Date> },
+    Booking(Box<ParsedBooking>),
 }
 
-/// A booking, and what the table has to know about it.
-pub(super) struct Read {
+/// A booking, with the details that the table reader needs.
+pub(super) struct ParsedBooking {
     pub(super) booking: Booking,
     pub(super) day: Option<Date>,
     /// Whether it takes money from the account.
     pub(super) is_debit: bool,
-    /// What has to be asked if the line belongs to an effect.
+    /// The question to ask if the line belongs to an effect.
     pub(super) question: Option<Error>,
     pub(super) unknown_type: Option<Error>,
 }
@@ -46,17 +47,17 @@ pub(super) struct Lines<'a> {
     pub(super) days: DayReader<'a>,
     meanings: MeaningReader<'a>,
     sections: Sections<'a>,
-    watch: Watch<'a>,
-    /// The columns that may say what a line is for.
+    unused_columns: UnusedColumns<'a>,
+    /// The columns that may describe the purpose of a line.
     texts: Vec<usize>,
     /// The line of a later header with other columns.
     other_header: Option<u64>,
-    /// All amounts so far. A total without a label has this sum.
+    /// The running total of all amounts, used to recognize a total that has no label.
     sum: i128,
 }
 
-fn passed_over(why: PassedOverAs) -> Line {
-    Line::PassedOver { why, amount: None, day: None }
+fn passed_over(reason: PassedOverAs) -> Line {
+    Line::PassedOver { reason, amount: None, day: None }
 }
 
 impl<'a> Lines<'a> {
@@ -69,8 +70,10 @@ impl<'a> Lines<'a> {
             days: DayReader::new(source, columns, options),
             meanings: MeaningReader::new(columns, options),
             sections: Sections::new(source.sheet().as_deref(), options),
-            watch: Watch::new(columns, sample, options),
-            texts: (0..columns.roles.len()).filter(|it| !names::is_about_the_party(columns.header.cell(*it))).collect(),
+            unused_columns: UnusedColumns::new(columns, sample, options),
+            texts: (0..columns.roles.len())
+                .filter(|column| !names::describes_counterparty(columns.header.cell(*column)))
+                .collect(),
             other_header: None,
             sum: 0,
         }
@@ -93,77 +96,112 @@ impl<'a> Lines<'a> {
         let (key, meanings) = (self.key(row, &found)?, self.meanings.read(row, self.sections.meaning()));
         let cells =
             columns.all(Role::Key).map(|column| row.cell(column)).filter(|cell| key.is_none() && !cell.is_empty());
-        let references: Vec<String> = cells.map(|cell| cell.chars().take(LONGEST_REFERENCE).collect()).collect();
-        let has_a_reference = key.is_some() || !columns.has_keys && !references.is_empty();
-        let mut booking = Booking { line: row.line, key, references, ..Booking::default() };
-        let has_no_amount = self.amounts.cells(row).next().is_none();
-        let is_anonymous = booking.key.is_none() && (booking.references.is_empty() || has_no_amount);
-        let is_a_payout = meanings.has(Meaning::Payout)
-            && self.options.negative != Some(true)
-            && !booking.references.iter().any(|text| words::mentions_a_refund(text));
-        let own = match () {
-            () if meanings.has(Meaning::Fee) => Some(PassedOverAs::Fee),
-            () if meanings.has(Meaning::Internal) => Some(PassedOverAs::Internal),
-            () if is_a_payout && is_anonymous => Some(PassedOverAs::Payout),
-            () => columns.profile.own_line(row),
-        };
-        if let Some(why) = own {
-            return Ok(self.own_line(row, why, &meanings, Some(booking).filter(|_| has_a_reference)));
+        let references = cells.map(|cell| cell.chars().take(MAX_REFERENCE_LENGTH).collect()).collect();
+        let booking = Booking { line: row.line, key, references, ..Booking::default() };
+        let has_reference = self.has_reference(&booking);
+        if let Some(reason) = self.account_activity(row, &booking, &meanings) {
+            return Ok(self.read_account_activity(row, reason, &meanings, Some(booking).filter(|_| has_reference)));
         }
         if found.is_empty()
-            && let Some(why) = self.no_booking(row, &booking.references)
+            && let Some(reason) = self.classify_keyless(row, &booking.references)
         {
-            return Ok(passed_over(why));
+            return Ok(passed_over(reason));
         }
-        if let Some(line) = self.other_header.filter(|line| has_a_reference && *line < row.line) {
-            let why = "another table with other columns begins here: save each table as a file, and give all of them";
-            return Err(Error::line(line, why));
+        if let Some(line) = self.other_header.filter(|line| has_reference && *line < row.line) {
+            let reason =
+                "a table with different columns starts here: save each table as its own file, and pass them all";
+            return Err(Error::line(line, reason));
         }
         self.sections.note_booking();
-        let is_unbooked = meanings.is_unbooked() || has_no_amount && meanings.has(Meaning::Failure);
+        self.read_booking(row, booking, meanings)
+    }
+
+    /// Whether the line may refer to an effect.
+    fn has_reference(&self, booking: &Booking) -> bool {
+        booking.key.is_some() || !self.columns.has_keys && !booking.references.is_empty()
+    }
+
+    fn has_no_amount(&self, row: &Row) -> bool {
+        self.amounts.cells(row).next().is_none()
+    }
+
+    /// Whether the line has neither a key, nor a reference together with an amount.
+    fn is_anonymous(&self, row: &Row, booking: &Booking) -> bool {
+        booking.key.is_none() && (booking.references.is_empty() || self.has_no_amount(row))
+    }
+
+    fn is_payout(&self, booking: &Booking, meanings: &Meanings) -> bool {
+        meanings.has(Meaning::Payout)
+            && self.options.negative != Some(true)
+            && !booking.references.iter().any(|text| values::mentions_refund(text))
+    }
+
+    /// Recognizes the account's own activity: a fee, an internal transfer or a payout.
+    fn account_activity(&self, row: &Row, booking: &Booking, meanings: &Meanings) -> Option<PassedOverAs> {
+        if meanings.has(Meaning::Fee) {
+            Some(PassedOverAs::Fee)
+        } else if meanings.has(Meaning::Internal) {
+            Some(PassedOverAs::Internal)
+        } else if self.is_payout(booking, meanings) && self.is_anonymous(row, booking) {
+            Some(PassedOverAs::Payout)
+        } else {
+            self.columns.profile.account_activity(row)
+        }
+    }
+
+    /// Parses the date and the amounts of a row that looks like a booking. They may still reveal it as a total, a note
+    /// or a zero line.
+    fn read_booking(&mut self, row: &Row, mut booking: Booking, meanings: Meanings) -> Result<Line, Error> {
+        let (columns, has_reference) = (self.columns, self.has_reference(&booking));
+        let is_unbooked = meanings.is_unbooked() || self.has_no_amount(row) && meanings.has(Meaning::Failure);
         let (day, mut amounts) = (self.days.read(row)?, self.amounts.read(row)?);
         if amounts.is_none() && (meanings.has(Meaning::Refund) || meanings.has(Meaning::RefundReturned)) {
-            amounts = self.amounts.of_chargeback(row)?;
+            amounts = self.amounts.chargeback(row)?;
         }
         let units = amounts.as_ref().map(|read| directed(&read.amount, &meanings).units);
-        if is_anonymous && day.is_none() && units == Some(self.sum) && self.sum != 0 {
+        if self.is_anonymous(row, &booking) && day.is_none() && units == Some(self.sum) && self.sum != 0 {
             return Ok(passed_over(PassedOverAs::Total));
         }
         self.sum += units.unwrap_or(0);
         if let Some(column) = columns.get(Role::Amount).filter(|_| amounts.is_none() && !is_unbooked) {
-            self.watch.check_zero(row)?;
-            if !has_a_reference {
+            self.unused_columns.check_zero(row)?;
+            if !has_reference {
                 return Ok(passed_over(PassedOverAs::Note));
             }
-            let why = format!("column `{}` has no amount: fill it in, or remove the line", columns.name(column));
-            return Err(Error::line(row.line, why));
+            let reason = format!("column `{}` has no amount: fill it in, or remove the line", columns.name(column));
+            return Err(Error::line(row.line, reason));
         }
         if units == Some(0) && !is_unbooked && !meanings.has(Meaning::Refund) && !meanings.has(Meaning::Void) {
-            if has_a_reference {
-                self.watch.check_zero(row)?;
+            if has_reference {
+                self.unused_columns.check_zero(row)?;
             }
-            return Ok(Line::PassedOver { why: PassedOverAs::Zero, amount: None, day });
+            return Ok(Line::PassedOver { reason: PassedOverAs::Zero, amount: None, day });
         }
         if booking.key.is_none() {
-            let texts = self.texts.iter().map(|column| row.cell(*column));
-            let texts = texts.filter(|cell| units.is_some() && !cell.is_empty() && cell.len() <= LONGEST_REFERENCE);
-            let why = match words::in_texts(texts, units < Some(0)) {
-                _ if is_a_payout => Some(PassedOverAs::Payout),
-                Some(Meaning::Fee) => Some(PassedOverAs::Fee),
-                Some(_) if self.options.negative != Some(true) => Some(PassedOverAs::Payout),
-                _ => None,
-            };
-            booking.if_unmatched = why.map(|why| (why, row.excerpt()));
+            booking.fallback = self.fallback(row, units, self.is_payout(&booking, &meanings));
         }
         Ok(Line::Booking(Box::new(self.interpret(row, booking, day, amounts, meanings))))
     }
 
-    /// Notes a title or a header among the lines, because it changes what the lines below it mean.
+    /// Returns the fallback for a line without a key, whose text may describe a fee or a payout.
+    fn fallback(&self, row: &Row, units: Option<i128>, is_payout: bool) -> Fallback {
+        let texts = self.texts.iter().map(|column| row.cell(*column));
+        let texts = texts.filter(|cell| units.is_some() && !cell.is_empty() && cell.len() <= MAX_REFERENCE_LENGTH);
+        let reason = match values::from_free_text(texts, units < Some(0)) {
+            _ if is_payout => PassedOverAs::Payout,
+            Some(Meaning::Fee) => PassedOverAs::Fee,
+            Some(_) if self.options.negative != Some(true) => PassedOverAs::Payout,
+            _ => return Fallback::Report,
+        };
+        Fallback::PassOver(reason, row.excerpt())
+    }
+
+    /// Tracks titles and headers between the lines, because they change the meaning of the lines below.
     fn follow_sections(&mut self, row: &Row) {
         let (columns, filled) = (self.columns, row.filled().count());
         let is_above = row.line < columns.header.line;
-        if filled == 1 || filled == 2 && !is_above && self.amounts.cells(row).next().is_none() {
-            row.filled().take(1).for_each(|title| self.sections.take(title));
+        if filled == 1 || filled == 2 && !is_above && self.has_no_amount(row) {
+            row.filled().take(1).for_each(|title| self.sections.note_title(title));
         } else if row.filled().eq(columns.header.filled()) {
             self.other_header = None;
         } else if !is_above && columns.profile.record.is_none() && columns.is_renamed_by(row) {
@@ -171,25 +209,34 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// A fee, a payout or an internal transfer. `booking` is there if the line may refer to an effect.
-    fn own_line(&mut self, row: &Row, why: PassedOverAs, meanings: &Meanings, booking: Option<Booking>) -> Line {
+    /// Reads a fee, a payout or an internal transfer. `booking` is `Some` if the line may refer to an effect.
+    fn read_account_activity(
+        &mut self,
+        row: &Row,
+        reason: PassedOverAs,
+        meanings: &Meanings,
+        booking: Option<Booking>,
+    ) -> Line {
         let amounts = self.amounts.read(row).ok().flatten().filter(|read| read.amount.units != 0);
         let amount = amounts.map(|read| directed(&read.amount, meanings)).or_else(|| self.amounts.net(row));
         self.sum += amount.as_ref().map_or(0, |amount| amount.units);
         let (amount, day) = (amount.filter(|_| !meanings.is_unbooked()), self.days.read(row).ok().flatten());
         // The effects may be fees themselves, such as those of a membership.
         let (Some(column), Some(booking), Some(money)) = (meanings.guessed_fee, booking, &amount) else {
-            return Line::PassedOver { why, amount, day };
+            return Line::PassedOver { reason, amount, day };
         };
         let is_debit = money.units < 0;
         let booking = Booking {
             amount: Some(money.times(if self.options.negative == Some(true) { -1 } else { 1 })),
-            if_unmatched: Some((why, row.excerpt())),
-            is_probably_a_fee: !is_debit || !words::ends_with_a_refund(row.cell(column)),
+            fallback: if is_debit && values::ends_with_refund(row.cell(column)) {
+                Fallback::PassOver(reason, row.excerpt())
+            } else {
+                Fallback::ProbableFee(row.excerpt())
+            },
             ..booking
         };
         let question = Some(meanings::fee_question(row, column));
-        Line::Booking(Box::new(Read { booking, day, is_debit, question, unknown_type: None }))
+        Line::Booking(Box::new(ParsedBooking { booking, day, is_debit, question, unknown_type: None }))
     }
 
     /// Applies the direction, the type and the status to a booking.
@@ -200,14 +247,14 @@ impl<'a> Lines<'a> {
         day: Option<Date>,
         amounts: Option<Amounts>,
         meanings: Meanings,
-    ) -> Read {
+    ) -> ParsedBooking {
         let (columns, options, has) = (self.columns, self.options, |meaning| meanings.has(meaning));
         let (mut is_debit, mut conflict) = (has(Meaning::Debit), None);
-        // A user who names the amount and the refund column has said which of them has the effects.
+        // A user who names both the amount and the refund column has already specified which one holds the effects.
         let is_inverted = options.negative == Some(true)
             && (columns.get(Role::Refund).is_none() || columns.has_sides || columns.has_refunded_amounts());
         if let Some(Amounts { mut amount, refunded, is_signed }) = amounts {
-            if columns.profile.is_unsigned || has(Meaning::Credit) && options.names(Role::Direction) {
+            if columns.profile.is_unsigned || has(Meaning::Credit) && options.has_column(Role::Direction) {
                 amount.units = amount.units.abs();
             }
             if let Some(column) = columns.get(Role::Direction).filter(|_| has(Meaning::Credit) && amount.units < 0) {
@@ -235,7 +282,7 @@ impl<'a> Lines<'a> {
             () if has(Meaning::Failed) => Entry::Failed,
             () if has(Meaning::Pending) => Entry::Pending,
             () if has(Meaning::Void) => Entry::Void,
-            // A refund that fails shows either as an attempt, or as a line that books it back.
+            // A failed refund appears either as an attempt, or as a line that reverses the refund.
             () if has(Meaning::Failure) && !is_negative || has(Meaning::RefundReturned) && is_negative => Entry::Failed,
             () if has(Meaning::RefundReturned) => Entry::RefundReturned,
             () if is_negative => Entry::Refund,
@@ -246,45 +293,46 @@ impl<'a> Lines<'a> {
             () if has(Meaning::Captured) => Entry::Captured,
             () => Entry::Plain,
         };
-        let marks = [
-            (Meaning::Reversed, Since::Reversed),
-            (Meaning::PartlyRefunded, Since::PartlyRefunded),
-            (Meaning::Refunded, Since::Refunded),
+        let statuses = [
+            (Meaning::Reversed, LaterStatus::Reversed),
+            (Meaning::PartlyRefunded, LaterStatus::PartlyRefunded),
+            (Meaning::Refunded, LaterStatus::Refunded),
         ];
-        booking.since = marks.into_iter().find(|(meaning, _)| has(*meaning)).map(|(_, since)| since);
+        booking.later_status =
+            statuses.into_iter().find(|(meaning, _)| has(*meaning)).map(|(_, later_status)| later_status);
         booking.has_refund_type = has(Meaning::Refund) || has(Meaning::Reversal) || booking.entry == Entry::Void;
         if booking.entry == Entry::Void && !is_negative {
-            booking.if_unmatched = Some((PassedOverAs::Failed, row.excerpt()));
+            booking.fallback = Fallback::PassOver(PassedOverAs::Failed, row.excerpt());
         }
         let question = match booking.is_booked() {
-            true => meanings.unknown.or(conflict).or_else(|| self.watch.check(row, &booking, is_debit).err()),
+            true => meanings.unknown.or(conflict).or_else(|| self.unused_columns.check(row, &booking, is_debit).err()),
             false => None,
         };
-        Read { booking, day, is_debit, question, unknown_type: meanings.unknown_type }
+        ParsedBooking { booking, day, is_debit, question, unknown_type: meanings.unknown_type }
     }
 
-    /// The key of the row, among those that were found in it.
+    /// Chooses the row's key among those found in it.
     fn key(&self, row: &Row, found: &[Found]) -> Result<Option<Key>, Error> {
         let columns = self.columns;
-        let is_chosen = |found: &&Found| match self.options.names(Role::Key) {
+        let is_chosen = |found: &&Found| match self.options.has_column(Role::Key) {
             true => columns.get(Role::Key).is_some_and(|column| found.columns.contains(&column)),
             false => !columns.ignored.contains(found.columns.start()),
         };
         let mut chosen: Vec<&Found> = found.iter().filter(is_chosen).collect();
-        // One in a million IDs of the other side looks like a UUID key, so a long key comes first.
+        // One in a million provider IDs looks like a UUID key, so a long key takes precedence.
         chosen.sort_by_key(|found| matches!(found.key, Key::Compact(_)));
         self.check_shape(row, found, chosen.first().copied())?;
         let Some(first) = chosen.first() else { return Ok(None) };
         // An undo may be listed with the key of its effect in another column.
-        match chosen.iter().find(|other| !key::may_be_of_one_call(&first.key, &other.key)) {
-            None => Ok(chosen.iter().find(|it| it.key.is_undo()).or(Some(first)).map(|found| found.key.clone())),
+        match chosen.iter().find(|other| !key::may_be_same_call(&first.key, &other.key)) {
+            None => Ok(chosen.iter().find(|found| found.key.is_undo()).or(Some(first)).map(|found| found.key.clone())),
             Some(other) if other.columns.start() == first.columns.start() => {
-                let why = "it has several effect keys and one amount: give each effect a line, or close the quote that opens here";
-                Err(Error::line(row.line, why))
+                let reason = "the line has several effect keys but one amount: give each effect its own line, or close the quote that opens here";
+                Err(Error::line(row.line, reason))
             }
             Some(other) => {
-                let choices =
-                    [first, other].map(|it| (columns.name(*it.columns.start()), format!("has `{}`", it.key.text())));
+                let choices = [first, other]
+                    .map(|found| (columns.name(*found.columns.start()), format!("has `{}`", found.key.text())));
                 Err(Error::ask(
                     Setting::KeyColumn,
                     format!("line {} has effect keys in several columns", row.line),
@@ -294,62 +342,63 @@ impl<'a> Lines<'a> {
         }
     }
 
-    /// Refuses a row whose cells have slipped, or that has swallowed others.
+    /// Rejects a row with shifted cells, or with a quote that swallowed the following rows.
     fn check_shape(&self, row: &Row, found: &[Found], own: Option<&Found>) -> Result<(), Error> {
         if !self.source.is_delimited() {
             return Ok(());
         }
         let named = self.columns.header.cells.len();
         let width = if named == 0 { self.columns.roles.len() } else { named };
-        let has_a_reference =
+        let has_reference =
             !found.is_empty() || !self.columns.has_keys && !self.columns.cell(row, Role::Key).is_empty();
-        if has_a_reference && row.cells.iter().skip(width).any(|cell| !cell.is_empty()) {
-            let why = format!(
-                "it has {} cells, and the header {width}: put quotes around a cell that has the separator in it, or give `--header-line`",
+        if has_reference && row.cells.iter().skip(width).any(|cell| !cell.is_empty()) {
+            let reason = format!(
+                "the line has {} cells but the header has {width}: quote cells that contain the separator, or pass `--header-line`",
                 row.cells.len()
             );
-            return Err(Error::line(row.line, why));
+            return Err(Error::line(row.line, reason));
         }
         let mut broken = found.iter().filter(|found| row.cell(*found.columns.start()).contains('\n'));
         if broken.any(|other| own.is_none_or(|own| own.key.text() != other.key.text())) {
-            return Err(Error::line(row.line, "a quote opens here, and takes in the next lines with their keys"));
+            return Err(Error::line(row.line, "a quote opens here and encloses the next lines with their keys"));
         }
         Ok(())
     }
 
-    /// Why a row without an effect key is no booking, if it is none.
-    fn no_booking(&self, row: &Row, references: &[String]) -> Option<PassedOverAs> {
+    /// Classifies a row without an effect key. Returns `None` if it is a booking.
+    fn classify_keyless(&self, row: &Row, references: &[String]) -> Option<PassedOverAs> {
         let columns = self.columns;
         if row.filled().eq(columns.header.filled()) {
             return Some(PassedOverAs::Header);
         }
         let date = columns.cell(row, Role::Date);
-        let has_a_date = date::fits_a_date_column(date);
-        let has_an_amount = self.amounts.cells(row).any(|(_, cell)| number::written(cell).is_some());
-        let has_a_text = !references.is_empty();
-        let is_total = match (has_a_date, columns.get(Role::Date)) {
+        let has_date = date::fits_date_column(date);
+        let has_amount = self.amounts.cells(row).any(|(_, cell)| number::parse(cell).is_some());
+        let has_text = !references.is_empty();
+        let is_total = match (has_date, columns.get(Role::Date)) {
             // A booking may well be for the customer `Total`, so the label counts only in place of the key.
             (true, _) => {
-                references.iter().any(|it| names::is_total(it)) || !has_a_text && row.filled().any(names::is_total)
+                references.iter().any(|text| names::is_total(text)) || !has_text && row.filled().any(names::is_total)
             }
             (false, Some(_)) => {
                 let lacks_its_currency = columns.get(Role::Currency).is_some() && row.filled().count() == 1;
-                row.filled().any(names::begins_with_total) || has_an_amount && lacks_its_currency
+                row.filled().any(names::begins_with_total) || has_amount && lacks_its_currency
             }
             (false, None) => row.filled().any(names::is_total),
         };
         let is_booking = match columns.get(Role::Amount) {
-            Some(_) if has_a_date => row.filled().count() > 1,
+            Some(_) if has_date => row.filled().count() > 1,
             Some(_) => {
-                has_an_amount && (date.is_empty() || has_a_text || date.starts_with(|it: char| it.is_ascii_digit()))
+                has_amount
+                    && (date.is_empty() || has_text || date.starts_with(|character: char| character.is_ascii_digit()))
             }
-            None => has_a_text,
+            None => has_text,
         };
         if is_total { Some(PassedOverAs::Total) } else { (!is_booking).then_some(PassedOverAs::Note) }
     }
 }
 
-/// The amount with the sign of its direction column.
+/// Applies the sign from the direction column to an amount.
 fn directed(amount: &Money, meanings: &Meanings) -> Money {
     amount.times(if meanings.has(Meaning::Debit) { -amount.units.signum() } else { 1 })
 }

@@ -1,8 +1,8 @@
 //! Reads the status, type and direction columns of a row.
 
 use super::columns::Columns;
-use super::text::{is_among, plain};
-use super::{date, words};
+use super::text::{is_listed, normalize};
+use super::{date, values};
 use crate::error::{Error, excerpt};
 use crate::meaning::Meaning;
 use crate::options::Options;
@@ -10,15 +10,15 @@ use crate::role::Role;
 use crate::setting::Setting;
 use crate::source::Row;
 
-/// What these columns say about one row.
+/// The meanings of these columns for one row.
 #[derive(Default)]
 pub(super) struct Meanings {
     all: Vec<Meaning>,
-    /// The question about a status or a direction that is unknown.
+    /// The question to ask about an unknown status or direction.
     pub(super) unknown: Option<Error>,
-    /// The question about a type that is unknown. It matters only if the amounts have no signs.
+    /// The question to ask about an unknown type. It matters only if the amounts have no signs.
     pub(super) unknown_type: Option<Error>,
-    /// The column whose type is taken for a fee only because of a word in it.
+    /// The column whose value was classified as a fee only because it contains a word such as `fee`.
     pub(super) guessed_fee: Option<usize>,
 }
 
@@ -35,27 +35,28 @@ impl Meanings {
 pub(super) struct MeaningReader<'a> {
     columns: &'a Columns,
     options: &'a Options,
-    /// Each column with its role, its last value and the meaning of that.
+    /// Each column with its role, and a cache of its last value and that value's meaning.
     read: Vec<(usize, Role, String, Option<Meaning>)>,
 }
 
 impl<'a> MeaningReader<'a> {
     pub(super) fn new(columns: &'a Columns, options: &'a Options) -> MeaningReader<'a> {
-        let of = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
+        let with_role = |role| columns.all(role).map(move |column| (column, role, String::new(), None));
         MeaningReader {
             columns,
             options,
-            read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(of).collect(),
+            read: [Role::Status, Role::Type, Role::Direction].into_iter().flat_map(with_role).collect(),
         }
     }
 
-    /// `section` is what its title says about the row. The row's own status decides whether it has failed or is pending.
+    /// Reads a row. `section` is the meaning of the title above it; the row's own status overrides a failed or pending
+    /// section.
     pub(super) fn read(&mut self, row: &Row, mut section: Option<Meaning>) -> Meanings {
         let mut meanings = Meanings::default();
         for (column, role, last, meaning) in &mut self.read {
             let cell = row.cell(*column);
             if cell.is_empty() {
-                if *role == Role::Status && self.columns.needs_a_status(*column) {
+                if *role == Role::Status && self.columns.needs_status(*column) {
                     match self.options.meaning("") {
                         Some(meaning) => meanings.all.push(meaning),
                         None => meanings.unknown = Some(question(row, *column, *role, self.columns)),
@@ -71,24 +72,24 @@ impl<'a> MeaningReader<'a> {
             }
             let ask = || Some(question(row, *column, *role, self.columns));
             match (*meaning, *role) {
-                (Some(Meaning::Pending), Role::Type) if words::mentions_a_refund(cell) => {
+                (Some(Meaning::Pending), Role::Type) if values::mentions_refund(cell) => {
                     meanings.all.extend([Meaning::Pending, Meaning::Refund]);
                 }
-                (Some(Meaning::Fee), _) if stated(cell, self.columns, self.options).is_none() => {
+                (Some(Meaning::Fee), _) if configured_meaning(cell, self.columns, self.options).is_none() => {
                     meanings.all.push(Meaning::Fee);
                     meanings.guessed_fee = Some(*column);
                 }
-                // It may be the effect, or take it back.
+                // A line of this type may be the effect or its refund.
                 (Some(Meaning::Payout), Role::Type) if self.options.meaning(cell).is_none() => {
                     meanings.all.push(Meaning::Payout);
                     meanings.unknown_type = ask();
                 }
                 (Some(meaning), _) => meanings.all.push(meaning),
-                (None, Role::Type) if !words::is_a_request(cell) => meanings.unknown_type = ask(),
+                (None, Role::Type) if !values::is_request(cell) => meanings.unknown_type = ask(),
                 (None, _) => meanings.unknown = ask(),
             }
         }
-        // `Voided` is no failure of the void itself.
+        // On a void, the status `Voided` does not mean that the void failed.
         if meanings.has(Meaning::Void) && self.columns.cell(row, Role::Status).eq_ignore_ascii_case("voided") {
             meanings.all.retain(|meaning| *meaning != Meaning::Failed);
         }
@@ -99,24 +100,27 @@ impl<'a> MeaningReader<'a> {
     }
 }
 
-/// The meaning that the user or the profile gives a value.
-fn stated(cell: &str, columns: &Columns, options: &Options) -> Option<Meaning> {
-    let words = plain(cell);
-    let of_profile = || columns.profile.meanings.iter().find(|(list, _)| is_among(list, &words)).map(|(_, it)| *it);
-    options.meaning(cell).or_else(of_profile)
+/// Returns the meaning that the user or the profile gives a value.
+fn configured_meaning(cell: &str, columns: &Columns, options: &Options) -> Option<Meaning> {
+    let words = normalize(cell);
+    let from_profile =
+        || columns.profile.meanings.iter().find(|(list, _)| is_listed(list, &words)).map(|(_, meaning)| *meaning);
+    options.meaning(cell).or_else(from_profile)
 }
 
 fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options: &Options) -> Option<Meaning> {
     // A date in a column such as `Refunded at`.
-    let of_dated_event =
-        || words::status(plain(columns.header.cell(column)).split(' ').next()?).filter(|_| date::is_date(cell));
+    let from_event_date =
+        || values::status(normalize(columns.header.cell(column)).split(' ').next()?).filter(|_| date::is_date(cell));
     match role {
-        Role::Status => stated(cell, columns, options)
-            .or_else(|| words::flag(columns.header.cell(column), cell))
-            .or_else(|| words::status(cell))
-            .or_else(of_dated_event),
-        Role::Type => stated(cell, columns, options).or_else(|| words::direction(cell)).or_else(|| words::kind(cell)),
-        _ => options.meaning(cell).or_else(|| words::direction(cell)).or(match plain(cell).as_str() {
+        Role::Status => configured_meaning(cell, columns, options)
+            .or_else(|| values::flag(columns.header.cell(column), cell))
+            .or_else(|| values::status(cell))
+            .or_else(from_event_date),
+        Role::Type => configured_meaning(cell, columns, options)
+            .or_else(|| values::direction(cell))
+            .or_else(|| values::kind(cell)),
+        _ => options.meaning(cell).or_else(|| values::direction(cell)).or(match normalize(cell).as_str() {
             "memo" => Some(Meaning::Pending),
             "neutral" => Some(Meaning::Internal),
             _ => None,
@@ -124,7 +128,7 @@ fn meaning_of(cell: &str, column: usize, role: Role, columns: &Columns, options:
     }
 }
 
-/// The question about a line of an effect that is either a fee, or a payment or a refund of one.
+/// Builds the question about an effect's line that could be a fee, a payment or a refund.
 pub(super) fn fee_question(row: &Row, column: usize) -> Error {
     let cell = excerpt(row.cell(column));
     let choices = [("fee", "a fee of the bank or the provider"), ("booked", "a payment"), ("refund", "a refund")];

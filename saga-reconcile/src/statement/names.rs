@@ -1,13 +1,13 @@
-//! The names that statements give to their columns and their totals.
+//! Known column names and labels of totals, in several languages.
 
-use super::text::{has_any, is_among, plain, position};
+use super::text::{has_any, is_listed, normalize, position};
 use super::{currency, zone};
 
-/// What the name of a column says of it.
+/// The kind of column that a name indicates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Name {
     Key,
-    /// A text that may have the key in it.
+    /// Free text that may contain the key.
     Purpose,
     Amount,
     Debit,
@@ -25,7 +25,7 @@ pub(super) enum Name {
     Currency,
 }
 
-/// Where several columns have the same kind of name, the earlier name in a list is the better one.
+/// The names of each kind, in order of preference.
 const NAMES: [(Name, &str); 15] = [
     (Name::Key, "key|effect key|idempotency key|schlüssel"),
     (
@@ -88,7 +88,7 @@ const NAMES: [(Name, &str); 15] = [
     ),
 ];
 
-/// Words that say that a column is about something other than the payment itself.
+/// Words that mark a column as being about something other than the payment itself.
 const UNRELATED: &str = "fee|fees|net|netto|balance|tax|taxes|vat|rate|fx|commission|markup|interchange|discount|tip|shipping|\
                      insurance|quantity|size|converted|exchange|deduction|reserve|payable|original|orig|local|foreign|address|cvc|avs|\
                      secure|trace|review|protection|card|funding|method|counterparty|billing|*gebühr|*gebühren|saldo|*saldo|\
@@ -103,20 +103,20 @@ const TOTALS: &str = "total|totals|subtotal|grand total|total amount|sum|balance
                       turnover|summe|\
                       zwischensumme|gesamt|gesamtsumme|gesamtbetrag|saldo|anfangssaldo|endsaldo|kontostand|solde|totale|totaal";
 
-/// The kind of a column with this name, and the rank of the name within its kind. A unit or a time zone after the name does not
-/// count: `Amount (EUR)`, `amount_in_cents`, `Created (UTC)`.
+/// Returns the kind of a column name, and its rank within that kind. A trailing unit or time zone is ignored, as in
+/// `Amount (EUR)`, `amount_in_cents` and `Created (UTC)`.
 pub(super) fn ranked(name: &str) -> Option<(Name, usize)> {
-    let of = |name: &str| NAMES.iter().find_map(|(kind, list)| Some((*kind, position(list, name)?)));
-    let words = plain(name);
+    let lookup = |name: &str| NAMES.iter().find_map(|(kind, list)| Some((*kind, position(list, name)?)));
+    let words = normalize(name);
     let without_unit = || {
         let (rest, unit) = words.rsplit_once(' ')?;
-        let found = of(rest.strip_suffix(" in").unwrap_or(rest))?;
+        let found = lookup(rest.strip_suffix(" in").unwrap_or(rest))?;
         let is_money = matches!(found.0, Name::Amount | Name::Debit | Name::Credit | Name::Refunded);
         (is_money && (["cents", "gc"].contains(&unit) || currency::in_name(name).is_some())).then_some(found)
     };
     let without_zone =
-        || of(&plain(zone::in_name(name)?.1)).filter(|(kind, _)| matches!(kind, Name::Date | Name::Time));
-    of(&words).or_else(without_unit).or_else(without_zone)
+        || lookup(&normalize(zone::in_name(name)?.1)).filter(|(kind, _)| matches!(kind, Name::Date | Name::Time));
+    lookup(&words).or_else(without_unit).or_else(without_zone)
 }
 
 pub(super) fn kind(name: &str) -> Option<Name> {
@@ -125,55 +125,55 @@ pub(super) fn kind(name: &str) -> Option<Name> {
 
 /// Whether the column is about a fee, a balance, an address or the like, and so cannot change what a line means.
 pub(super) fn is_unrelated(name: &str) -> bool {
-    let name = plain(name);
+    let name = normalize(name);
     has_any(UNRELATED, &name) && !name.ends_with("after fees") && !name.ends_with("nach gebühren")
 }
 
-/// Whether the column has the other party of a booking, or a category that somebody has given it.
-pub(super) fn is_about_the_party(name: &str) -> bool {
+/// Whether the column holds the counterparty of a booking, or a user-assigned category.
+pub(super) fn describes_counterparty(name: &str) -> bool {
     let parties = "name|payee|payer|counterparty|beneficiary|customer|merchant|category|*empfänger|auftraggeber|begünstigter|\
                    beguenstigter|kategorie|naam|nom|bénéficiaire";
-    let name = plain(name);
+    let name = normalize(name);
     has_any(parties, &name) && !name.split(' ').any(|word| kind(word) == Some(Name::Purpose))
 }
 
 pub(super) fn mentions_money(name: &str) -> bool {
-    has_any(MONEY, &plain(name))
+    has_any(MONEY, &normalize(name))
 }
 
-pub(super) fn mentions_a_currency(name: &str) -> bool {
-    has_any("currency|ccy|*währung|waehrung|devise|moneda|divisa|munt|valuta", &plain(name))
+pub(super) fn mentions_currency(name: &str) -> bool {
+    has_any("currency|ccy|*währung|waehrung|devise|moneda|divisa|munt|valuta", &normalize(name))
 }
 
-pub(super) fn mentions_a_status(name: &str) -> bool {
-    has_any("*status|sts|statut|stato|estado|response|result", &plain(name))
+pub(super) fn mentions_status(name: &str) -> bool {
+    has_any("*status|sts|statut|stato|estado|response|result", &normalize(name))
 }
 
-/// Whether any value in the column is bad news, as in `Refunded at` or `Decline reason`.
+/// Whether any value in the column indicates a problem with the payment, as in `Refunded at` or `Decline reason`.
 pub(super) fn is_adverse(name: &str) -> bool {
-    let name = plain(name);
+    let name = normalize(name);
     let adverse = "refund*|chargeback*|dispute*|voided|reversed|reversal|returned|cancel*|fail*|decline*|reject*|error|erstatt*|\
                    retour|storno*|rückgabe*|ablehnung*";
     has_any(adverse, &name) && !has_any("refundable|policy|url|deadline|period|until", &name)
 }
 
-/// Whether a success in this adverse column is one of the payment, and not one of its refund.
-pub(super) fn is_about_a_failure(name: &str) -> bool {
-    has_any("fail*|decline*|reject*|error|ablehnung*", &plain(name))
+/// Whether this adverse column is about failures, so that "success" in it refers to the payment and not to a refund.
+pub(super) fn describes_failure(name: &str) -> bool {
+    has_any("fail*|decline*|reject*|error|ablehnung*", &normalize(name))
 }
 
-pub(super) fn says_cents(name: &str) -> bool {
-    has_any("cents", &plain(name))
+pub(super) fn mentions_cents(name: &str) -> bool {
+    has_any("cents", &normalize(name))
 }
 
 /// Whether the cell is the label of a total, and nothing else.
 pub(super) fn is_total(cell: &str) -> bool {
     let label = cell.rsplit_once(' ').filter(|(_, last)| currency::is_code_or_symbol(last));
-    is_among(TOTALS, &plain(label.map_or(cell, |(rest, _)| rest)))
+    is_listed(TOTALS, &normalize(label.map_or(cell, |(rest, _)| rest)))
 }
 
-/// Whether the cell begins with such a label.
+/// Whether the cell starts with the label of a total.
 pub(super) fn begins_with_total(cell: &str) -> bool {
-    let cell = plain(cell);
+    let cell = normalize(cell);
     TOTALS.split('|').any(|label| cell.strip_prefix(label).is_some_and(|rest| rest.is_empty() || rest.starts_with(' ')))
 }

@@ -1,48 +1,52 @@
-//! Reads amounts as people write them, into whole numbers. Never rounds, and never picks one of two readings.
+//! Parses amounts in common formats into integers. Never rounds, and never guesses when a number is ambiguous.
 
 use super::currency::is_code_or_symbol;
 use crate::options::Decimal;
 
-/// An amount as it stands in a cell.
+/// An amount whose decimal separator is not decided yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Written<'a> {
+pub(super) struct ParsedNumber<'a> {
     negative: bool,
-    /// Digits and the marks between them.
+    /// The digits, with their decimal and group separators.
     digits: &'a str,
     exponent: i32,
     /// A code or a symbol beside the number.
     pub(super) currency: Option<&'a str>,
 }
 
-fn is_group_mark(letter: char) -> bool {
-    matches!(letter, ' ' | '\'' | '\u{2019}')
+fn is_group_separator(character: char) -> bool {
+    matches!(character, ' ' | '\'' | '\u{2019}')
 }
 
-/// Splits a cell into sign, number and currency. `None` if anything else is in it.
-pub(super) fn written(cell: &str) -> Option<Written<'_>> {
-    let start = cell.find(|letter: char| letter.is_ascii_digit())?;
+/// Splits a cell into sign, number and currency. Returns `None` if it contains anything else.
+pub(super) fn parse(cell: &str) -> Option<ParsedNumber<'_>> {
+    let start = cell.find(|character: char| character.is_ascii_digit())?;
     let start = start - usize::from(cell[..start].ends_with(['.', ',']));
-    let end = cell.rfind(|letter: char| letter.is_ascii_digit())? + 1;
+    let end = cell.rfind(|character: char| character.is_ascii_digit())? + 1;
     let (digits, exponent) = match cell[start..end].split_once(['e', 'E']) {
         Some((digits, exponent)) => (digits, exponent.parse::<i8>().ok()?.into()),
         None => (&cell[start..end], 0),
     };
-    if !digits.chars().all(|letter| letter.is_ascii_digit() || matches!(letter, '.' | ',') || is_group_mark(letter)) {
+    if !digits
+        .chars()
+        .all(|character| character.is_ascii_digit() || matches!(character, '.' | ',') || is_group_separator(character))
+    {
         return None;
     }
     let (before, after) = (&cell[..start], &cell[end..]);
-    // `12,-` is twelve, and no negative number.
+    // `12,-` means twelve. The dash is not a minus sign.
     let after =
         after.strip_prefix(",-").or(after.strip_prefix(".-")).map_or(after, |rest| rest.trim_start_matches('-'));
-    let is_sign = |letter: char| matches!(letter, '-' | '\u{2212}' | '\u{2013}' | '+' | '(' | ')');
-    let signs: String = before.chars().chain(after.chars()).filter(|letter| is_sign(*letter)).collect();
+    let is_sign = |character: char| matches!(character, '-' | '\u{2212}' | '\u{2013}' | '+' | '(' | ')');
+    let signs: String = before.chars().chain(after.chars()).filter(|character| is_sign(*character)).collect();
     let mut negative = match signs.as_str() {
         "" | "+" => false,
         "-" | "\u{2212}" | "\u{2013}" | "()" => true,
         _ => return None,
     };
     let mut currency = None;
-    let words = [before, after].into_iter().flat_map(|side| side.split(|letter| letter == ' ' || is_sign(letter)));
+    let words =
+        [before, after].into_iter().flat_map(|side| side.split(|character| character == ' ' || is_sign(character)));
     for word in words.filter(|word| !word.is_empty()) {
         match word {
             "S" | "DR" | "Dr" if signs.is_empty() => negative = true,
@@ -51,17 +55,17 @@ pub(super) fn written(cell: &str) -> Option<Written<'_>> {
             _ => return None,
         }
     }
-    Some(Written { negative, digits, exponent, currency })
+    Some(ParsedNumber { negative, digits, exponent, currency })
 }
 
-impl Written<'_> {
-    /// The digits before and behind the decimal mark; `None` if the number is not well formed with this mark.
+impl ParsedNumber<'_> {
+    /// Returns the digits before and after the decimal separator, or `None` if the number is malformed with it.
     fn parts(&self, decimal: Decimal) -> Option<(String, &str)> {
-        let (mark, other) = if decimal == Decimal::Point { ('.', ',') } else { (',', '.') };
-        let (whole, fraction) = self.digits.split_once(mark).unwrap_or((self.digits, ""));
-        let groups: Vec<&str> = whole.split(|letter| letter == other || is_group_mark(letter)).collect();
+        let (separator, other) = if decimal == Decimal::Point { ('.', ',') } else { (',', '.') };
+        let (whole, fraction) = self.digits.split_once(separator).unwrap_or((self.digits, ""));
+        let groups: Vec<&str> = whole.split(|character| character == other || is_group_separator(character)).collect();
         let is_grouped = match groups.as_slice() {
-            // India groups by two, but for the last three digits.
+            // India groups digits in twos, except for the last three.
             [first, middle @ .., last] => {
                 (1..=3).contains(&first.len())
                     && !first.starts_with('0')
@@ -73,7 +77,7 @@ impl Written<'_> {
         (is_grouped && fraction.bytes().all(|byte| byte.is_ascii_digit())).then(|| (groups.concat(), fraction))
     }
 
-    /// The decimal marks with which the number is well formed.
+    /// Returns the decimal separators with which the number is well formed.
     pub(super) fn readings(&self) -> &'static [Decimal] {
         match (self.parts(Decimal::Point).is_some(), self.parts(Decimal::Comma).is_some()) {
             (true, true) => &[Decimal::Point, Decimal::Comma],
@@ -83,39 +87,39 @@ impl Written<'_> {
         }
     }
 
-    /// How many digits follow this decimal mark, if the number is well formed with it.
+    /// Returns the number of decimal places, if the number is well formed with this separator.
     pub(super) fn decimals(&self, decimal: Decimal) -> Option<usize> {
         self.parts(decimal).map(|(_, fraction)| fraction.len())
     }
 
-    /// The number times ten to the power of `exponent`.
+    /// Multiplies the number by ten to the power of `exponent`.
     pub(super) fn shifted(self, exponent: i32) -> Self {
-        Written { exponent: self.exponent + exponent, ..self }
+        ParsedNumber { exponent: self.exponent + exponent, ..self }
     }
 
-    /// Whether it has a point or a comma.
-    pub(super) fn has_a_mark(&self) -> bool {
+    /// Whether the number contains a point or a comma.
+    pub(super) fn has_separator(&self) -> bool {
         self.digits.contains(['.', ','])
     }
 
-    /// The number, times ten to the power of `decimals`.
+    /// Returns the number multiplied by ten to the power of `decimals`.
     pub(super) fn units(&self, decimal: Decimal, decimals: u32) -> Result<i64, &'static str> {
-        const LARGE: &str = "is too large";
+        const TOO_LARGE: &str = "is too large";
         let (mut digits, fraction) = self.parts(decimal).ok_or(match decimal {
-            Decimal::Point => "is no number with a decimal point",
-            Decimal::Comma => "is no number with a decimal comma",
+            Decimal::Point => "is not a number with a decimal point",
+            Decimal::Comma => "is not a number with a decimal comma",
         })?;
         digits.push_str(fraction);
         let mut shift =
-            i64::from(self.exponent) + i64::from(decimals) - i64::try_from(fraction.len()).or(Err(LARGE))?;
+            i64::from(self.exponent) + i64::from(decimals) - i64::try_from(fraction.len()).or(Err(TOO_LARGE))?;
         while shift < 0 {
             if digits.pop().is_some_and(|digit| digit != '0') {
                 return Err("has too many decimals");
             }
             shift += 1;
         }
-        let number = if digits.is_empty() { 0 } else { digits.parse::<i64>().or(Err(LARGE))? };
-        let units = (0..shift).try_fold(number, |number, _| number.checked_mul(10)).ok_or(LARGE)?;
+        let number = if digits.is_empty() { 0 } else { digits.parse::<i64>().or(Err(TOO_LARGE))? };
+        let units = (0..shift).try_fold(number, |number, _| number.checked_mul(10)).ok_or(TOO_LARGE)?;
         Ok(if self.negative { -units } else { units })
     }
 }
@@ -125,12 +129,12 @@ mod tests {
     use super::*;
 
     fn cents(cell: &str) -> Option<i64> {
-        let written = written(cell)?;
-        written.units(*written.readings().first()?, 2).ok()
+        let parsed = parse(cell)?;
+        parsed.units(*parsed.readings().first()?, 2).ok()
     }
 
     #[test]
-    fn amounts_are_read_to_the_cent_as_people_write_them() {
+    fn common_amount_formats_are_parsed_exactly() {
         for cell in
             ["1234.5", "1234,50", "1,234.50", "1.234,50 \u{20ac}", "1 234,5", "CHF 1'234.50", "+1234.500", "1.2345E+3"]
         {
@@ -147,8 +151,8 @@ mod tests {
     }
 
     #[test]
-    fn three_digits_behind_one_mark_have_two_readings() {
-        let readings = |cell| written(cell).unwrap().readings().len();
+    fn three_digits_after_one_separator_are_ambiguous() {
+        let readings = |cell| parse(cell).unwrap().readings().len();
         assert_eq!(["1.234", "12,500", "0.500", "1234.500", "1.234.567"].map(readings), [2, 2, 1, 1, 1]);
     }
 }

@@ -1,6 +1,6 @@
-//! The built-in profiles: what the exports of Stripe, PayPal, Adyen and Wise do not say about themselves.
+//! Built-in profiles for the exports of Stripe, PayPal, Adyen and Wise. They supply what cannot be detected.
 
-use super::text::{has_any, plain, position};
+use super::text::{has_any, normalize, position};
 use crate::error::Error;
 use crate::finding::PassedOverAs;
 use crate::meaning::Meaning;
@@ -8,31 +8,35 @@ use crate::options::{DateOrder, Options};
 use crate::role::Role;
 use crate::source::Row;
 
-/// One kind of export. Names and values are in the form of [`plain`], and alternatives are separated by `|`.
+/// One kind of export. Names and values are in the form of [`normalize`], and alternatives are separated by `|`.
 #[derive(Debug)]
 pub(super) struct Profile {
     provider: &'static str,
     pub(super) name: &'static str,
-    /// The columns by which it is recognized.
+    /// The columns that identify the export.
     signature: &'static [&'static str],
-    /// The column for each role that has no usual name. That for keys is used if no column has effect keys.
+    /// The columns whose role cannot be detected from their names. The key columns apply only if no column has effect
+    /// keys.
     columns: &'static [(Role, &'static str)],
-    /// The columns that look as if they could change what a line means, and do not.
+    /// Whether every column with `metadata` in its name may also refer to the effect.
+    has_metadata_keys: bool,
+    /// The columns that look as if they could change the meaning of a line, but do not.
     pub(super) ignored: &'static str,
-    /// The first of these that has a value decides its meaning.
+    /// The meanings of values. The first matching list wins.
     pub(super) meanings: &'static [(&'static str, Meaning)],
-    /// The first cell of each line that is a booking, if the file also has other records.
+    /// The record type in the first cell of each booking, if the file also has other records.
     pub(super) record: Option<&'static str>,
     pub(super) date_order: Option<DateOrder>,
     /// Amounts are in hundredths, whatever their currency.
     pub(super) in_hundredths: bool,
-    /// The signs of the amounts say nothing; the type of a line gives its direction.
+    /// The signs of the amounts are meaningless; the type of a line gives its direction.
     pub(super) is_unsigned: bool,
-    /// The account is as likely to send payments as to receive them, so the usual sign of the keyed lines is that of the effects.
+    /// The account is as likely to send payments as to receive them, so effects have the sign of most lines with a key.
     pub(super) infers_sign: bool,
     /// The column with the amount of a chargeback, if the amount column is empty for those.
     chargeback_amount: &'static str,
-    /// The ID in the first column begins with the kind of the line, and the text of a fee ends with it in any language.
+    /// The ID in the first column starts with the kind of the line, and the text of a fee ends with an ID in any
+    /// language.
     has_typed_ids: bool,
 }
 
@@ -41,6 +45,7 @@ pub(super) const GENERIC: Profile = Profile {
     name: "",
     signature: &[],
     columns: &[],
+    has_metadata_keys: false,
     ignored: "",
     meanings: &[],
     record: None,
@@ -75,6 +80,7 @@ const PROFILES: [Profile; 9] = [
             (Role::Status, "captured"),
             (Role::Status, "dispute status"),
         ],
+        has_metadata_keys: true,
         ignored: "disputed amount|dispute reason|seller message|decline reason",
         meanings: &[
             ("warning closed|warning needs response|warning under review", Meaning::Booked),
@@ -87,6 +93,7 @@ const PROFILES: [Profile; 9] = [
         name: "Stripe balance report",
         signature: &["balance transaction id", "gross", "reporting category"],
         columns: &[(Role::Key, "charge id|source id"), (Role::Key, "description")],
+        has_metadata_keys: true,
         meanings: STRIPE_TYPES,
         ..GENERIC
     },
@@ -95,6 +102,7 @@ const PROFILES: [Profile; 9] = [
         name: "Stripe balance history",
         signature: &["id", "type", "source", "amount", "fee", "net"],
         columns: &[(Role::Key, "source"), (Role::Key, "description")],
+        has_metadata_keys: true,
         meanings: STRIPE_TYPES,
         ..GENERIC
     },
@@ -194,7 +202,7 @@ const PROFILES: [Profile; 9] = [
             (Role::OriginalAmount, "source amount after fees|ausgangsbetrag nach gebühren"),
             (Role::OriginalCurrency, "source currency|ausgangswährung"),
         ],
-        // The transfer came back, also if it was a refund.
+        // The transfer was returned, even if it was itself a refund.
         meanings: &[("refunded", Meaning::Reversed)],
         infers_sign: true,
         ..GENERIC
@@ -203,12 +211,12 @@ const PROFILES: [Profile; 9] = [
 
 fn find(header: &Row, names: &str) -> Option<usize> {
     let ranks =
-        header.cells.iter().enumerate().filter_map(|(column, name)| Some((position(names, &plain(name))?, column)));
+        header.cells.iter().enumerate().filter_map(|(column, name)| Some((position(names, &normalize(name))?, column)));
     ranks.min().map(|(_, column)| column)
 }
 
 impl Profile {
-    /// The profile for a table with this header.
+    /// Returns the profile that matches a header.
     pub(super) fn of(header: &Row, options: &Options) -> Result<&'static Profile, Error> {
         let wanted = options.provider.as_deref();
         let fits = |profile: &&Profile| {
@@ -232,25 +240,25 @@ impl Profile {
         find(header, self.chargeback_amount).filter(|_| !self.chargeback_amount.is_empty())
     }
 
-    /// Recognizes a line of the account itself in an export without types.
-    pub(super) fn own_line(&self, row: &Row) -> Option<PassedOverAs> {
+    /// Recognizes a fee or an internal transfer in an export that has no type column.
+    pub(super) fn account_activity(&self, row: &Row) -> Option<PassedOverAs> {
         let id = Some(row.cell(0)).filter(|_| self.has_typed_ids)?;
-        let names_the_id =
-            |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, own)| own.contains('-') && id.ends_with(own));
+        let mentions_id =
+            |cell: &str| cell.rsplit_once(": ").is_some_and(|(_, suffix)| suffix.contains('-') && id.ends_with(suffix));
         match id.split_once('-')?.0 {
-            _ if row.filled().any(names_the_id) => Some(PassedOverAs::Fee),
+            _ if row.filled().any(mentions_id) => Some(PassedOverAs::Fee),
             "FEE" | "BALANCE_CASHBACK" | "BALANCE_INTEREST" => Some(PassedOverAs::Fee),
             "BALANCE" => Some(PassedOverAs::Internal),
             _ => None,
         }
     }
 
-    /// The columns of the header that it gives this role.
+    /// Returns the columns that have this role in the profile.
     pub(super) fn columns(&self, header: &Row, role: Role) -> Vec<usize> {
         let named = self.columns.iter().filter(|(own, _)| *own == role).filter_map(|(_, names)| find(header, names));
-        let has_metadata = role == Role::Key && self.provider == "stripe";
-        let metadata =
-            (0..header.cells.len()).filter(|column| has_metadata && has_any("metadata", &plain(header.cell(*column))));
+        let has_metadata = role == Role::Key && self.has_metadata_keys;
+        let metadata = (0..header.cells.len())
+            .filter(|column| has_metadata && has_any("metadata", &normalize(header.cell(*column))));
         named.chain(metadata).collect()
     }
 }

@@ -1,19 +1,19 @@
-//! Follows the titles within a table, such as `Pending transactions`, and decides what they say about the lines below them.
+//! Tracks section titles such as `Pending transactions`, which apply to the lines below them.
 
-use super::text::{has_any, is_among, plain};
-use super::words::{BOOKED, FAILED};
+use super::text::{has_any, is_listed, normalize};
+use super::values::{BOOKED, FAILED};
 use crate::meaning::Meaning;
 use crate::options::Options;
 
-/// Words of a note, of a summary, or of a company's name.
+/// Words that mark a line as a note, a summary or a company name, rather than a title.
 const NOT_IN_TITLES: &str = "no|not|none|are|is|excl*|incl*|without|keine|nicht|ohne|inkl*|balance|total|amount|saldo|summe|\
                              policy|ltd|inc|gmbh";
 
 pub(super) struct Sections<'a> {
     options: &'a Options,
-    /// What the name of the sheet says.
+    /// The meaning of the sheet name.
     sheet: Option<Meaning>,
-    /// What the latest title says.
+    /// The meaning of the latest title.
     current: Option<Meaning>,
     has_bookings: bool,
 }
@@ -23,15 +23,15 @@ impl<'a> Sections<'a> {
         Sections { options, sheet: sheet.and_then(|name| meaning(name, options)), current: None, has_bookings: false }
     }
 
-    /// Takes a line that may be a title. A page number, or an address below a title, does not end its section.
-    pub(super) fn take(&mut self, line: &str) {
-        let (meaning, text) = (meaning(line, self.options), plain(line));
+    /// Processes a line that may be a title. A page number, or an address below a title, does not end the section.
+    pub(super) fn note_title(&mut self, line: &str) {
+        let (meaning, text) = (meaning(line, self.options), normalize(line));
         let names_bookings = has_any(BOOKED, &text)
             || has_any("transactions|payments|transfers|charges|payouts|umsätze|zahlungen", &text);
-        let is_a_page_number = text
-            .split(' ')
-            .all(|word| is_among("page|of|seite|von", word) || word.chars().all(|it| it.is_ascii_digit()));
-        if meaning.is_some() || names_bookings || self.has_bookings && !is_a_page_number {
+        let is_page_number = text.split(' ').all(|word| {
+            is_listed("page|of|seite|von", word) || word.chars().all(|character| character.is_ascii_digit())
+        });
+        if meaning.is_some() || names_bookings || self.has_bookings && !is_page_number {
             (self.current, self.has_bookings) = (meaning, false);
         }
     }
@@ -40,7 +40,7 @@ impl<'a> Sections<'a> {
         self.has_bookings = true;
     }
 
-    /// What the next line is, by its section.
+    /// Returns the meaning that the current section gives its lines.
     pub(super) fn meaning(&self) -> Option<Meaning> {
         self.current.or(self.sheet)
     }
@@ -50,19 +50,19 @@ fn meaning(title: &str, options: &Options) -> Option<Meaning> {
     if let Some(meaning) = options.meaning(title) {
         return Some(meaning);
     }
-    let is_a_count =
+    let is_count =
         title.split_once(':').is_some_and(|(_, rest)| !rest.is_empty() && !rest.contains(char::is_alphabetic));
-    if is_a_count || has_any(NOT_IN_TITLES, &plain(title)) {
+    if is_count || has_any(NOT_IN_TITLES, &normalize(title)) {
         return None;
     }
-    // `Payments & Refunds` says nothing about a line. A date may have slashes too.
+    // A combined title such as `Payments & Refunds` does not classify its lines. Slashes also occur in dates.
     let parts = title.to_lowercase().replace(" and ", "&").replace(" und ", "&");
     let parts = parts.split(['&', '+', '/']).filter(|part| part.contains(char::is_alphabetic));
-    let meanings = parts.map(|part| plain(part).split(' ').take(2).find_map(of_word));
+    let meanings = parts.map(|part| normalize(part).split(' ').take(2).find_map(word_meaning));
     meanings.collect::<Option<Vec<_>>>()?.into_iter().next()
 }
 
-fn of_word(word: &str) -> Option<Meaning> {
+fn word_meaning(word: &str) -> Option<Meaning> {
     let lists = [
         (FAILED, Meaning::Failed),
         ("declines|failures|fehlgeschlagen*|abgelehnt*|refusé*", Meaning::Failed),
@@ -70,5 +70,5 @@ fn of_word(word: &str) -> Option<Meaning> {
         ("refunds|chargebacks|disputes|returns|*erstattungen|rücklastschriften", Meaning::Refund),
         ("returned|refunded|reversed", Meaning::Reversed),
     ];
-    lists.into_iter().find(|(list, _)| is_among(list, word)).map(|(_, meaning)| meaning)
+    lists.into_iter().find(|(list, _)| is_listed(list, word)).map(|(_, meaning)| meaning)
 }

@@ -1,9 +1,9 @@
-//! Reads one file or sheet into the temporary file, and notes what its lines have in common.
+//! Reads one file or sheet into the temporary file, and collects the properties of the table as a whole.
 
 use super::columns::Columns;
 use super::layout::{Column, Layout};
-use super::lines::{Line, Lines, Read};
-use crate::booking::{Entry, Key, Signs};
+use super::lines::{Line, Lines, ParsedBooking};
+use crate::booking::{Entry, Fallback, Key, Signs};
 use crate::error::{Error, Question};
 use crate::finding::{Money, PassedOver, PassedOverAs};
 use crate::options::Options;
@@ -17,11 +17,11 @@ use saga_core::Timestamp;
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-/// The header and the columns are found in so many rows.
+/// The number of rows from which the header and the columns are detected.
 pub(super) const SAMPLE: usize = 500;
 
-/// So many different questions wait until their lines are matched. The next one is asked at once.
-const MOST_QUESTIONS: usize = 1_000;
+/// The number of distinct questions that can be deferred until their lines are matched. Further ones are asked at once.
+const MAX_QUESTIONS: usize = 1_000;
 
 /// A file or sheet that was read.
 #[derive(Debug)]
@@ -32,8 +32,8 @@ pub(crate) struct Table {
     pub(super) infers_sign: bool,
 }
 
-/// What the lines of all tables have shown so far.
-pub(super) struct Reading<'a> {
+/// The state that accumulates across all tables of a statement.
+pub(super) struct StatementBuilder<'a> {
     pub(super) options: &'a Options,
     pub(super) has_several_tables: bool,
     pub(super) spill: Spill,
@@ -44,15 +44,15 @@ pub(super) struct Reading<'a> {
     pub(super) bookings: u64,
     pub(super) days: Option<(Date, Date)>,
     pub(super) currencies: BTreeSet<String>,
-    /// How many lines that seem to be effects are positive, and how many negative.
+    /// The numbers of positive and of negative lines that appear to be effects.
     pub(super) signs: [u64; 2],
     pub(super) has_compact_keys: bool,
     pub(super) has_references: bool,
 }
 
-/// What the lines of one table have shown so far.
+/// The state that accumulates within one table.
 #[derive(Default)]
-struct Seen {
+struct TableState {
     has_debits: bool,
     /// Whether a line that refers to an effect states its sign.
     has_signed_effects: bool,
@@ -69,7 +69,7 @@ pub(super) fn start_of(day: Date, options: &Options) -> Result<Timestamp, Error>
         .map_err(|error| Error::Setting(format!("{day} is out of range: {error}")))
 }
 
-impl Reading<'_> {
+impl StatementBuilder<'_> {
     pub(super) fn read(
         &mut self,
         name: &str,
@@ -81,33 +81,33 @@ impl Reading<'_> {
             return Err(Error::file("the file is empty: export the statement again"));
         }
         let columns = self.columns(&sample, source)?;
-        let (mut lines, mut seen) = (Lines::new(source, &columns, &sample, options), Seen::default());
+        let (mut lines, mut state) = (Lines::new(source, &columns, &sample, options), TableState::default());
         let declared = source.each(&mut |row| {
             self.position += 1;
             match lines.read(&row)? {
                 Line::Header => {}
-                Line::PassedOver { why, amount, day } => {
-                    seen.has_debits |= amount.as_ref().is_some_and(|amount| amount.units < 0);
+                Line::PassedOver { reason, amount, day } => {
+                    state.has_debits |= amount.as_ref().is_some_and(|amount| amount.units < 0);
                     self.add_day(day);
-                    self.pass_over(name, &row, why, amount)?;
+                    self.pass_over(name, &row, reason, amount)?;
                 }
-                Line::Booking(read) => self.add(name, &row, *read, &columns, &mut seen)?,
+                Line::Booking(read) => self.add(name, &row, *read, &columns, &mut state)?,
             }
             if self.position % 1_000 == 0 {
                 progress(Progress { stage: Stage::Statement, done: self.position.unsigned_abs(), of: None });
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        // A statement of less than a day has no whole one.
+        // A statement that covers less than a day declares no whole day.
         self.add_day(declared.first.filter(|first| Some(*first) <= declared.last));
         self.add_day(declared.last.filter(|last| declared.first.is_none_or(|first| first <= *last)));
-        let signs = match (seen.has_signed_effects, seen.has_debits && !columns.profile.is_unsigned) {
+        let signs = match (state.has_signed_effects, state.has_debits && !columns.profile.is_unsigned) {
             (true, _) => Signs::Present,
             (false, true) => Signs::Unclear,
             (false, false) => Signs::Absent,
         };
-        // Without signs, only its type can tell a refund from a payment.
-        if let Some(question) = seen.unknown_type.filter(|_| signs == Signs::Absent && seen.has_several_types) {
+        // Without signs, only the type distinguishes a refund from a payment.
+        if let Some(question) = state.unknown_type.filter(|_| signs == Signs::Absent && state.has_several_types) {
             return Err(question);
         }
         let (layout, infers_sign) = (layout(name, source, &columns, &lines, options), columns.profile.infers_sign);
@@ -115,7 +115,7 @@ impl Reading<'_> {
         Ok(())
     }
 
-    /// A file without any key, such as one with only fees, has the key column of the one before.
+    /// Detects the columns. A file without any key, such as one with only fees, reuses the previous table's key column.
     fn columns(&self, sample: &[Row], source: &Source) -> Result<Columns, Error> {
         let find = |options: &Options| Columns::of(sample, source.is_bank_format(), options);
         match (find(self.options), self.tables.last()) {
@@ -132,12 +132,14 @@ impl Reading<'_> {
         &mut self,
         name: &str,
         row: &Row,
-        why: PassedOverAs,
+        reason: PassedOverAs,
         amount: Option<Money>,
     ) -> Result<(), Error> {
         let source = self.has_several_tables.then(|| name.to_owned());
-        self.spill
-            .add_passed_over(self.position, &PassedOver { line: row.line, source, amount, why, text: row.excerpt() })
+        self.spill.add_passed_over(
+            self.position,
+            &PassedOver { line: row.line, source, amount, why: reason, text: row.excerpt() },
+        )
     }
 
     fn add_day(&mut self, day: Option<Date>) {
@@ -146,21 +148,28 @@ impl Reading<'_> {
         }
     }
 
-    fn add(&mut self, name: &str, row: &Row, read: Read, columns: &Columns, seen: &mut Seen) -> Result<(), Error> {
-        let Read { mut booking, day, is_debit, question, unknown_type } = read;
+    fn add(
+        &mut self,
+        name: &str,
+        row: &Row,
+        read: ParsedBooking,
+        columns: &Columns,
+        state: &mut TableState,
+    ) -> Result<(), Error> {
+        let ParsedBooking { mut booking, day, is_debit, question, unknown_type } = read;
         self.add_day(day);
         booking.table = self.tables.len();
         booking.day = day.map(|day| start_of(day, self.options).map(|at| (day.to_string(), at))).transpose()?;
-        let is_of_an_effect = match &booking.key {
-            _ if booking.if_unmatched.is_some() => false,
+        let refers_to_effect = match &booking.key {
+            _ if booking.fallback != Fallback::Report => false,
             Some(Key::Long { effect, .. }) => {
-                effect.strip_suffix(&self.options.step).is_some_and(|it| it.ends_with(':'))
+                effect.strip_suffix(&self.options.step).is_some_and(|rest| rest.ends_with(':'))
             }
             Some(Key::Compact(_)) => true,
             None => !columns.has_keys && !booking.references.is_empty(),
         };
         match question {
-            Some(Error::Ambiguous(question)) if !is_of_an_effect && self.questions.len() < MOST_QUESTIONS => {
+            Some(Error::Ambiguous(question)) if !refers_to_effect && self.questions.len() < MAX_QUESTIONS => {
                 let known = self.questions.iter().position(|known| known.choices == question.choices);
                 booking.question = Some(known.unwrap_or(self.questions.len()));
                 self.questions.extend(known.is_none().then_some(question));
@@ -168,20 +177,23 @@ impl Reading<'_> {
             Some(question) => return Err(question),
             None => {}
         }
-        seen.has_debits |= is_debit;
+        state.has_debits |= is_debit;
         if !booking.is_booked() {
-            let why = if booking.entry == Entry::Failed { PassedOverAs::Failed } else { PassedOverAs::Pending };
-            let amount = booking.amount.as_ref().map(|it| it.abs().times(if is_debit { -1 } else { 1 }));
-            self.pass_over(name, row, why, amount)?;
-        } else if is_of_an_effect {
-            seen.has_signed_effects |= is_debit || booking.is_signed;
-            seen.unknown_type = seen.unknown_type.take().or(unknown_type);
+            let reason = if booking.entry == Entry::Failed { PassedOverAs::Failed } else { PassedOverAs::Pending };
+            let amount = booking.amount.as_ref().map(|amount| amount.abs().times(if is_debit { -1 } else { 1 }));
+            self.pass_over(name, row, reason, amount)?;
+        } else if refers_to_effect {
+            state.has_signed_effects |= is_debit || booking.is_signed;
+            state.unknown_type = state.unknown_type.take().or(unknown_type);
             let kind = columns.cell(row, Role::Type);
-            seen.has_several_types |= seen.first_type.get_or_insert_with(|| kind.to_owned()) != kind;
-            let names_a_refund = booking.key.as_ref().is_some_and(Key::is_undo) || booking.has_refund_type;
-            let has_chosen_sides = columns.get(Role::Refund).is_some() && self.options.names(Role::Amount);
-            self.signs[usize::from(booking.is_negative())] += u64::from(!names_a_refund && !has_chosen_sides);
-        } else if !columns.has_keys && !is_debit && matches!(booking.if_unmatched, Some((PassedOverAs::Payout, _))) {
+            state.has_several_types |= state.first_type.get_or_insert_with(|| kind.to_owned()) != kind;
+            let names_refund = booking.key.as_ref().is_some_and(Key::is_undo) || booking.has_refund_type;
+            let has_chosen_sides = columns.get(Role::Refund).is_some() && self.options.has_column(Role::Amount);
+            self.signs[usize::from(booking.is_negative())] += u64::from(!names_refund && !has_chosen_sides);
+        } else if !columns.has_keys
+            && !is_debit
+            && matches!(booking.fallback, Fallback::PassOver(PassedOverAs::Payout, _))
+        {
             // Some banks call every incoming payment a top-up.
             self.signs[usize::from(booking.is_negative())] += 1;
         }
@@ -193,7 +205,7 @@ impl Reading<'_> {
     }
 }
 
-/// The period is filled in when all tables are read.
+/// Builds the layout of a table. Its period is filled in after all tables are read.
 fn layout(name: &str, source: &Source, columns: &Columns, lines: &Lines<'_>, options: &Options) -> Layout {
     let named = |role| columns.get(role).map(|column| columns.name(column));
     let all = columns.roles.iter().enumerate().filter(|(column, role)| {

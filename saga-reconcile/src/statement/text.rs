@@ -1,22 +1,22 @@
 //! Splits names and values into words, so that they can be compared with lists of known words.
 
-/// The words of a text in lower case, with one space between them. `SentForSettle` has three.
-pub(super) fn plain(text: &str) -> String {
-    let (mut plain, mut previous) = (String::with_capacity(text.len()), ' ');
+/// Splits a text into lower-case words, joined by single spaces. `SentForSettle` becomes `sent for settle`.
+pub(super) fn normalize(text: &str) -> String {
+    let (mut result, mut previous) = (String::with_capacity(text.len()), ' ');
     for character in text.chars() {
-        let is_in_a_word = character.is_alphanumeric() || "€£".contains(character);
-        if is_in_a_word {
-            if !plain.is_empty() && (previous == ' ' || previous.is_lowercase() && character.is_uppercase()) {
-                plain.push(' ');
+        let is_in_word = character.is_alphanumeric() || "€£".contains(character);
+        if is_in_word {
+            if !result.is_empty() && (previous == ' ' || previous.is_lowercase() && character.is_uppercase()) {
+                result.push(' ');
             }
-            plain.extend(character.to_lowercase());
+            result.extend(character.to_lowercase());
         }
-        previous = if is_in_a_word { character } else { ' ' };
+        previous = if is_in_word { character } else { ' ' };
     }
-    plain
+    result
 }
 
-/// The position of a plain text in a list whose items are separated by `|`.
+/// Returns the position of a normalized text in a `|`-separated list.
 pub(super) fn position(list: &str, text: &str) -> Option<usize> {
     list.split('|').position(|item| match item.strip_suffix('*') {
         Some(start) => text.starts_with(start) && !text[start.len()..].contains(' '),
@@ -27,12 +27,12 @@ pub(super) fn position(list: &str, text: &str) -> Option<usize> {
     })
 }
 
-/// Whether the list has this plain text. An item that begins or ends with `*` stands for the rest of a word there.
-pub(super) fn is_among(list: &str, text: &str) -> bool {
+/// Whether the list contains a normalized text. A leading or trailing `*` in an item matches the rest of a word.
+pub(super) fn is_listed(list: &str, text: &str) -> bool {
     position(list, text).is_some()
 }
 
-/// Whether the list has one of the words of a plain text.
+/// Whether the list contains any word of a normalized text.
 pub(super) fn has_any(list: &str, text: &str) -> bool {
-    text.split(' ').any(|word| is_among(list, word))
+    text.split(' ').any(|word| is_listed(list, word))
 }

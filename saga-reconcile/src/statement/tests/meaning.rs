@@ -1,13 +1,14 @@
-//! Columns that change what a line means, and the exports of providers. All files here are invented.
+//! Tests of columns that change the meaning of a line, and of provider exports. All files are synthetic.
 
 use super::{SAMPLE, Settings, bookings, keyed, read};
+use crate::booking::Fallback;
 use crate::error::Error;
 use crate::finding::PassedOverAs;
 use crate::role::Role;
 use crate::setting::Setting;
 
-/// A statement with two more columns, and a line of 10 EUR for each item of `values`.
-fn with(names: &str, values: &[&str]) -> String {
+/// Builds a statement with the extra columns `names`, and a line of 10 EUR for each item of `values`.
+fn with_columns(names: &str, values: &[&str]) -> String {
     let lines: String = values.iter().map(|values| format!("2026-03-01,{{a}},10,EUR,{values}\n")).collect();
     format!("date,key,amount,currency,{names}\n{lines}")
 }
@@ -30,20 +31,20 @@ fn statuses_types_and_directions_are_recognized_by_name_and_by_value() {
         ("State,Card funding,Fee,Net", &["CA,debit,0.30,9.70"], &[paid]),
     ];
     for (names, values, expected) in cases {
-        assert_eq!(bookings(&with(names, values), &[]), expected.join(", "), "{names}: {values:?}");
+        assert_eq!(bookings(&with_columns(names, values), &[]), expected.join(", "), "{names}: {values:?}");
     }
 }
 
 #[test]
-fn an_ignored_column_is_watched_beyond_the_first_rows() {
+fn an_unused_column_is_checked_beyond_the_sample() {
     let values = [vec![""; SAMPLE + 9], vec!["declined"]].concat();
-    let asked = read(keyed(&with("note", &values)), &[]).unwrap_err();
-    assert!(matches!(&asked, Error::Ambiguous(it) if it.choices[0].0 == "note=status"), "{asked}");
-    assert!(bookings(&with("note", &values), &[(Setting::Column, "note=status")]).ends_with("unbooked"));
+    let error = read(keyed(&with_columns("note", &values)), &[]).unwrap_err();
+    assert!(matches!(&error, Error::Ambiguous(question) if question.choices[0].0 == "note=status"), "{error}");
+    assert!(bookings(&with_columns("note", &values), &[(Setting::Column, "note=status")]).ends_with("unbooked"));
 }
 
 #[test]
-fn an_undo_with_the_sign_of_an_effect_came_back_if_the_file_has_signs() {
+fn a_positive_undo_in_a_signed_file_is_a_returned_refund() {
     let last = |lines: &str| bookings(&format!("date;key;amount EUR\n2026-03-01;{{a}};5\n{lines}"), &[]);
     assert!(last("2026-03-01;{b}:undo;9").ends_with("b -9.00 EUR"));
     assert!(last("2026-03-01;{b}:undo;+9").ends_with("b 9.00 EUR returned"));
@@ -51,7 +52,7 @@ fn an_undo_with_the_sign_of_an_effect_came_back_if_the_file_has_signs() {
 }
 
 #[test]
-fn a_time_counts_for_its_day_in_the_zone_of_the_period() {
+fn times_are_converted_to_the_zone_of_the_period() {
     for (names, values) in [
         ("Created (UTC)", "2026-03-26 05:22"),
         ("created_utc", "2026-03-26 05:22:00"),
@@ -145,12 +146,12 @@ fn the_exports_of_four_providers_need_no_setting() {
 
 #[test]
 fn a_debit_is_a_fee_only_if_its_text_is_about_nothing_else() {
-    let why = |text: &str| {
+    let fallback = |text: &str| {
         let statement = read(keyed(&format!("date;text;amount EUR\n2026-03-01;{{a}};9\n2026-03-01;{text};-4")), &[]);
-        statement.unwrap().spill.bookings_after(0).unwrap().remove(1).1.if_unmatched.map(|(why, _)| why)
+        statement.unwrap().spill.bookings_after(0).unwrap().remove(1).1.fallback
     };
     for text in ["Monthly account fee", "Kosten betaalrekening inclusief 1 betaalpas"] {
-        assert_eq!(why(text), Some(PassedOverAs::Fee), "{text}");
+        assert!(matches!(fallback(text), Fallback::PassOver(PassedOverAs::Fee, _)), "{text}");
     }
     for text in [
         "Chargeback fee and order 17",
@@ -160,10 +161,10 @@ fn a_debit_is_a_fee_only_if_its_text_is_about_nothing_else() {
         "Shipping costs back",
         "Auszahlung an Kunde",
     ] {
-        assert_eq!(why(text), None, "{text}");
+        assert_eq!(fallback(text), Fallback::Report, "{text}");
     }
     let text = keyed("date;text;payee;amount EUR\n2026-03-01;{a};Ann;9\n2026-03-01;order 17;Fee Schneider;-4");
-    assert_eq!(read(text, &[]).unwrap().spill.bookings_after(0).unwrap()[1].1.if_unmatched, None);
+    assert_eq!(read(text, &[]).unwrap().spill.bookings_after(0).unwrap()[1].1.fallback, Fallback::Report);
 }
 
 #[test]
@@ -171,7 +172,7 @@ fn fees_and_payouts_are_totalled_and_every_column_is_listed() {
     let text = "date,key,amount,currency,type,shop\n2026-03-01,{a},10,EUR,charge,x\n2026-03-01,,-0.25,EUR,fee,x\n\
                 2026-03-01,,-0.50,EUR,fee,x\n2026-03-02,,-9.25,EUR,payout,x\n2026-03-02,{a},0,EUR,charge,x";
     let statement = read(keyed(text), &[]).unwrap();
-    let total = |why| statement.spill.passed_over_totals[&why]["EUR"];
+    let total = |reason| statement.spill.passed_over_totals[&reason]["EUR"];
     assert_eq!((statement.bookings, total(PassedOverAs::Fee), total(PassedOverAs::Payout)), (1, -75, -925));
     let roles: Vec<_> = statement.layout().columns.iter().map(|column| column.role).collect();
     let used = [Role::Date, Role::Key, Role::Amount, Role::Currency, Role::Type].map(Some);

@@ -1,4 +1,4 @@
-//! Whole files as banks and spreadsheets save them: each is read to the right bookings, asked about, or refused.
+//! Tests with whole files as banks and spreadsheets export them. Each is parsed, raises a question, or is rejected.
 
 mod meaning;
 
@@ -22,15 +22,15 @@ fn read(bytes: impl AsRef<[u8]>, settings: Settings<'_>) -> Result<Statement, Er
     Statement::read(file.path(), &options, |_| ())
 }
 
-/// The period and the bookings.
+/// Formats the period and the bookings.
 fn summary(statement: &Statement) -> String {
     let bookings = statement.spill.bookings_after(0).unwrap().into_iter().map(|(_, booking)| {
         let is_undo = booking.key.as_ref().is_some_and(crate::booking::Key::is_undo);
         let (sign, note) = match statement.movement(&booking, is_undo).unwrap() {
             Movement::Refund if !booking.is_negative() => (-1, ""),
             Movement::Return => (1, " returned"),
-            Movement::Nothing => (1, " unbooked"),
-            _ if booking.since.is_some() || booking.refunded.is_some() => (1, " refunded"),
+            Movement::PaymentAttempt => (1, " unbooked"),
+            _ if booking.later_status.is_some() || booking.refunded.is_some() => (1, " refunded"),
             _ => (1, ""),
         };
         let amount = booking.amount.as_ref().map(|amount| amount.times(sign).to_string()).unwrap_or_default();
@@ -39,15 +39,16 @@ fn summary(statement: &Statement) -> String {
     format!("{} {}{}", statement.layout().from, statement.layout().to, bookings.collect::<String>())
 }
 
-/// The bookings of a text, without the period.
+/// Parses a statement, and formats its bookings without the period.
 fn bookings(text: &str, settings: Settings<'_>) -> String {
     let statement = read(keyed(text), settings).unwrap_or_else(|error| panic!("{text}: {error}"));
     summary(&statement).split_once(", ").map(|(_, bookings)| bookings.to_owned()).unwrap_or_default()
 }
 
-/// Without it, a booking that is missing on the first or the last day would only shorten the period.
+/// Otherwise a booking that is missing on the first or the last day would go unnoticed: it would only shorten the
+/// period.
 #[test]
-fn the_period_includes_the_whole_days_that_a_bank_file_declares() {
+fn the_period_includes_the_days_that_a_bank_file_declares() {
     let ofx = |start: &str, end: &str| {
         format!(
             "OFXHEADER:100\n\n<OFX><STMTRS><CURDEF>EUR<BANKTRANLIST><DTSTART>{start}<DTEND>{end}\n\
@@ -78,7 +79,7 @@ fn the_period_includes_the_whole_days_that_a_bank_file_declares() {
     }
 }
 
-const RIGHT: &str = "2026-03-01 2026-03-14, a 1250.50 EUR, b 12.00 EUR, b -12.00 EUR";
+const EXPECTED: &str = "2026-03-01 2026-03-14, a 1250.50 EUR, b 12.00 EUR, b -12.00 EUR";
 
 #[test]
 fn every_form_of_one_statement_gives_the_same_bookings() {
@@ -93,7 +94,7 @@ fn every_form_of_one_statement_gives_the_same_bookings() {
     ] {
         let settings: Settings<'_> = if text.starts_with('1') { &[(Setting::AmountColumn, "3")] } else { &[] };
         let statement = read(keyed(text), settings).unwrap_or_else(|error| panic!("{text}: {error}"));
-        assert_eq!(summary(&statement), RIGHT, "{text}");
+        assert_eq!(summary(&statement), EXPECTED, "{text}");
         let filled = text.split(['\r', '\n']).filter(|line| !line.trim_matches(';').is_empty()).count() as u64;
         let header = u64::from(statement.layout().header_line.is_some());
         assert_eq!(
@@ -109,25 +110,25 @@ fn every_encoding_gives_the_same_bookings() {
     let text = keyed(
         "Datum;Schl\u{fc}ssel;Betrag\r\n01.03.2026;{a};1250,50 \u{20ac}\r\n02.03.2026;{b};12 \u{20ac}\r\n14.03.2026;{b};-12 \u{20ac}\r\n",
     );
-    let marked = format!("\u{feff}{text}");
+    let with_bom = format!("\u{feff}{text}");
     let wide = |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     for (bytes, encoding) in [
         (text.clone().into_bytes(), "UTF-8"),
-        (marked.clone().into_bytes(), "UTF-8"),
+        (with_bom.clone().into_bytes(), "UTF-8"),
         (wide(&text, u16::to_le_bytes), "UTF-16LE"),
-        (wide(&marked, u16::to_le_bytes), "UTF-16LE"),
+        (wide(&with_bom, u16::to_le_bytes), "UTF-16LE"),
         (wide(&text, u16::to_be_bytes), "UTF-16BE"),
-        (wide(&marked, u16::to_be_bytes), "UTF-16BE"),
+        (wide(&with_bom, u16::to_be_bytes), "UTF-16BE"),
         (encoding_rs::WINDOWS_1252.encode(&text).0.into_owned(), "windows-1252"),
     ] {
         let statement = read(bytes, &[]).unwrap();
-        assert_eq!((summary(&statement).as_str(), statement.layout().encoding.as_deref()), (RIGHT, Some(encoding)));
+        assert_eq!((summary(&statement).as_str(), statement.layout().encoding.as_deref()), (EXPECTED, Some(encoding)));
         assert_eq!(statement.layout().key_column, "Schl\u{fc}ssel");
     }
 }
 
 #[test]
-fn what_has_two_readings_is_asked_and_the_answer_settles_it() {
+fn an_ambiguity_raises_a_question_that_a_setting_answers() {
     let day = "2026-03-01 2026-03-01";
     for (text, setting, answer, bookings) in [
         ("date;key;amount\n2026-03-01;{a};1.250 EUR", Setting::Decimal, "comma", "a 1250.00 EUR"),
@@ -161,8 +162,11 @@ fn what_has_two_readings_is_asked_and_the_answer_settles_it() {
         ("date;key;amount;d/c\n2026-03-01;{a};-1 EUR;C", Setting::DirectionColumn, "d/c", "a 1.00 EUR"),
         ("date;key;amount\n2026-02-28 23:00 CST;{a};1 EUR", Setting::DateZone, "America/Chicago", "a 1.00 EUR"),
     ] {
-        let asked = read(keyed(text), &[]).map(|statement| summary(&statement));
-        assert!(matches!(&asked, Err(Error::Ambiguous(question)) if question.setting == setting), "{text}: {asked:?}");
+        let result = read(keyed(text), &[]).map(|statement| summary(&statement));
+        assert!(
+            matches!(&result, Err(Error::Ambiguous(question)) if question.setting == setting),
+            "{text}: {result:?}"
+        );
         assert_eq!(summary(&read(keyed(text), &[(setting, answer)]).unwrap()), format!("{day}, {bookings}"), "{text}");
     }
     assert!(matches!(read(A, &[]), Err(Error::Ambiguous(question)) if question.setting == Setting::From));
@@ -171,36 +175,38 @@ fn what_has_two_readings_is_asked_and_the_answer_settles_it() {
 }
 
 #[test]
-fn the_last_line_of_a_long_file_settles_the_first() {
+fn the_last_line_of_a_long_file_disambiguates_the_first() {
     let text = format!("date;key;amount\n{}13/03/2026;{{b}};0,50 EUR", "01/03/2026;{a};1.250 EUR\n".repeat(2 * SAMPLE));
     let statement = read(keyed(&text), &[]).unwrap();
     assert!(summary(&statement).starts_with("2026-03-01 2026-03-13, a 1250.00 EUR"));
 }
 
 #[test]
-fn a_booking_that_cannot_be_read_stops_everything_and_is_named_by_its_line() {
-    for (line, why) in [
-        ("2026-03-01,{b},n/a,EUR,x", "`n/a` in column `amount` is no amount"),
+fn an_invalid_booking_fails_with_its_line_number() {
+    for (line, expected) in [
+        ("2026-03-01,{b},n/a,EUR,x", "`n/a` in column `amount` is not an amount"),
         ("2026-03-01,{b},,EUR,x", "has no amount"),
-        ("2026-03-01,fee,#REF!,EUR,x", "is no amount"),
+        ("2026-03-01,fee,#REF!,EUR,x", "is not an amount"),
         ("2026-03-01,{b},0.125,EUR,x", "too many decimals; `EUR` is read with 2"),
-        ("2026-02-30,{b},1,EUR,x", "is no date"),
-        ("2026-03-01,{b},12,50,EUR,x", "it has 6 cells"),
-        ("2026-03-01,{b},12,50,EUR", "`50` is no currency"),
+        ("2026-02-30,{b},1,EUR,x", "is not a date"),
+        ("2026-03-01,{b},12,50,EUR,x", "the line has 6 cells"),
+        ("2026-03-01,{b},12,50,EUR", "`50` is not a currency"),
         ("2026-03-01,{b},12 USD,EUR,x", "two currencies"),
         ("2026-03-01,{a} {b},1,EUR,x", "several effect keys"),
-        ("2026-03-01,{b},1,EUR,\"x\r\n2026-03-01,{a},1,EUR,x", "none closes it"),
-        ("2026-03-01,{b},1,EUR,\"x\r\n2026-03-01,{a},1,EUR,x\"", "takes in the next lines"),
+        ("2026-03-01,{b},1,EUR,\"x\r\n2026-03-01,{a},1,EUR,x", "is never closed"),
+        ("2026-03-01,{b},1,EUR,\"x\r\n2026-03-01,{a},1,EUR,x\"", "encloses the next lines"),
         (&format!("2026-03-01,{{b}},1,EUR,\"{}", "x".repeat(2 << 20)), "longer than 1 MiB"),
     ] {
         let text =
             format!("date,key,amount,currency,name\r\n\r\n2026-03-01,{{a}},1,EUR,\"two\r\nlines\"\r\n{line}\r\n");
         let settings = [(Setting::KeyColumn, "key"), (Setting::DateColumn, "date")];
         let error = read(keyed(&text), &settings).unwrap_err().to_string();
-        assert!(error.starts_with("line 5: ") && error.contains(why), "{why}: {error}");
+        assert!(error.starts_with("line 5: ") && error.contains(expected), "{expected}: {error}");
     }
-    for (bytes, why) in [(&b"\n \n"[..], "empty"), (b"%PDF-1.7", "a PDF"), (b"PK\x03\x04cut", "as an xlsx workbook")] {
-        assert!(read(bytes, &[]).unwrap_err().to_string().contains(why), "{why}");
+    for (bytes, expected) in
+        [(&b"\n \n"[..], "empty"), (b"%PDF-1.7", "a PDF"), (b"PK\x03\x04cut", "as an xlsx workbook")]
+    {
+        assert!(read(bytes, &[]).unwrap_err().to_string().contains(expected), "{expected}");
     }
 }
 
@@ -212,12 +218,12 @@ fn the_period_begins_at_midnight_of_its_time_zone() {
 }
 
 #[test]
-fn a_workbook_has_dates_and_numbers_of_its_own_and_may_have_several_sheets() {
+fn workbooks_with_typed_cells_and_several_sheets_are_read() {
     let mut book = Workbook::new();
     book.add_worksheet();
     let sheet = book.add_worksheet().set_name("March").unwrap();
     sheet.write(0, 1, "Statement").unwrap().write_row(2, 1, ["Date", "Purpose", "Amount (EUR)"]).unwrap();
-    // Sums in binary fractions, a little beside the cent.
+    // These amounts have floating-point noise, as computed sums do.
     for (row, day, key, amount) in
         [(3, 1, A, 1_250.500_000_000_000_2), (4, 2, B, 11.999_999_999_999_998), (6, 14, B, -12.0)]
     {
@@ -232,12 +238,16 @@ fn a_workbook_has_dates_and_numbers_of_its_own_and_may_have_several_sheets() {
     }
     sheet.write(7, 1, "Total").unwrap().write(7, 3, 1_250.5).unwrap();
     let statement = read(book.save_to_buffer().unwrap(), &[(Setting::Decimal, "comma")]).unwrap();
-    assert_eq!((summary(&statement).as_str(), statement.spill.passed_over), (RIGHT, 2));
+    assert_eq!((summary(&statement).as_str(), statement.spill.passed_over), (EXPECTED, 2));
 
     book.add_worksheet().write(0, 0, "Notes").unwrap();
-    assert_eq!(summary(&read(book.save_to_buffer().unwrap(), &[]).unwrap()), RIGHT, "only one sheet has keys");
+    assert_eq!(summary(&read(book.save_to_buffer().unwrap(), &[]).unwrap()), EXPECTED, "only one sheet has keys");
     book.add_worksheet().write(0, 0, A).unwrap();
     let bytes = book.save_to_buffer().unwrap();
-    assert_eq!(summary(&read(&bytes, &[]).unwrap()), format!("{RIGHT}, a "), "all sheets with keys are one statement");
-    assert_eq!(summary(&read(&bytes, &[(Setting::Sheet, "march")]).unwrap()), RIGHT);
+    assert_eq!(
+        summary(&read(&bytes, &[]).unwrap()),
+        format!("{EXPECTED}, a "),
+        "all sheets with keys are one statement"
+    );
+    assert_eq!(summary(&read(&bytes, &[(Setting::Sheet, "march")]).unwrap()), EXPECTED);
 }

@@ -1,6 +1,6 @@
-//! The values that statements use in their status, type and direction columns. A value that is not certain has no meaning here.
+//! Known values of status, type and direction columns. Ambiguous values are left without a meaning.
 
-use super::text::{has_any, is_among, plain};
+use super::text::{has_any, is_listed, normalize};
 use crate::meaning::Meaning;
 
 pub(super) const BOOKED: &str = "paid|paidout|captured|settled|confirmed|succeeded|success|successful|complete|completed|booked|posted|cleared|processed|approved|executed|\
@@ -44,18 +44,18 @@ const DIRECTIONS: [(&str, &str); 9] = [
     ("+", "-"),
 ];
 
-/// The meaning of a status. Every word has to be known, and they must not contradict each other.
+/// Returns the meaning of a status. All of its words must be known, and must not contradict each other.
 pub(super) fn status(cell: &str) -> Option<Meaning> {
-    let text = plain(cell);
-    let count = |list| text.split(' ').filter(|word| is_among(list, word)).count();
+    let text = normalize(cell);
+    let count = |list| text.split(' ').filter(|word| is_listed(list, word)).count();
     let lists = [BOOKED, FAILED, PENDING, AUTHORIZED, REFUNDED, REVERSED, PARTLY, FILLERS];
-    if text.strip_prefix("not ").is_some_and(|rest| is_among(BOOKED, rest.trim_start_matches("yet "))) {
+    if text.strip_prefix("not ").is_some_and(|rest| is_listed(BOOKED, rest.trim_start_matches("yet "))) {
         return Some(Meaning::Pending);
     }
     if text == "partial refund" {
         return Some(Meaning::PartlyRefunded);
     }
-    if !text.split(' ').all(|word| lists.iter().any(|list| is_among(list, word))) || text == "charged" {
+    if !text.split(' ').all(|word| lists.iter().any(|list| is_listed(list, word))) || text == "charged" {
         return None;
     }
     Some(match [FAILED, PENDING, AUTHORIZED, REFUNDED, REVERSED, PARTLY].map(count) {
@@ -70,27 +70,29 @@ pub(super) fn status(cell: &str) -> Option<Meaning> {
 }
 
 fn is_false(cell: &str) -> bool {
-    is_among("false|no|n|nein|falsch|non|0", &cell.to_lowercase())
+    is_listed("false|no|n|nein|falsch|non|0", &cell.to_lowercase())
 }
 
-/// Whether the cell says that there is nothing.
+/// Whether the cell is a placeholder for "no value".
 pub(super) fn is_unset(cell: &str) -> bool {
-    is_false(cell) || is_among("none|null|n a|na", &plain(cell)) || cell.chars().all(|it| "0-.,".contains(it))
+    is_false(cell)
+        || is_listed("none|null|n a|na", &normalize(cell))
+        || cell.chars().all(|character| "0-.,".contains(character))
 }
 
-/// A payment request may or may not have been paid.
-pub(super) fn is_a_request(cell: &str) -> bool {
-    has_any("request", &plain(cell))
+/// Whether the type is a payment request, which may or may not have been paid.
+pub(super) fn is_request(cell: &str) -> bool {
+    has_any("request", &normalize(cell))
 }
 
-/// The meaning of `true` or `false` in a column whose name is a status, such as `Captured` or `Refunded`.
+/// Returns the meaning of `true` or `false` in a column whose name is a status, such as `Captured` or `Refunded`.
 pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
     let cell = cell.to_lowercase();
-    let is_set = is_among("true|yes|y|ja|wahr|oui|1", &cell);
+    let is_set = is_listed("true|yes|y|ja|wahr|oui|1", &cell);
     if !is_set && !is_false(&cell) {
         return None;
     }
-    let name = plain(name);
+    let name = normalize(name);
     Some(match (status(name.strip_prefix("is ").unwrap_or(&name))?, is_set) {
         (Meaning::Booked, false) => Meaning::Pending,
         (Meaning::Pending, true) if has_any(AUTHORIZED, &name) => Meaning::Booked,
@@ -99,9 +101,9 @@ pub(super) fn flag(name: &str, cell: &str) -> Option<Meaning> {
     })
 }
 
-/// The meaning of a type, which is often a phrase with other words too.
+/// Returns the meaning of a type, which is often a phrase that also has unknown words.
 pub(super) fn kind(cell: &str) -> Option<Meaning> {
-    let text = plain(cell);
+    let text = normalize(cell);
     let has = |list| has_any(list, &text);
     // `Chargeback fee` is a fee, and `Chargeback and fee` is not.
     let is_joined = cell.contains(['+', '&']) || has("and|with|plus|of|und|mit|inkl|zzgl|shipping");
@@ -115,13 +117,13 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
         "payment release" | "payment review release" => Meaning::Internal,
         "standard transfer" | "instant transfer" => Meaning::Payout,
         _ if text.starts_with("sent for") || text == "received" || has("pending") => Meaning::Pending,
-        _ if is_a_request(cell) => return None,
-        // Stripe takes back a payment that has failed with this type.
+        _ if is_request(cell) => return None,
+        // Stripe uses this type to reverse a payment that has failed.
         "payment failure refund" => Meaning::Refund,
         _ if has(REFUND) && (has(REVERSAL) || has(FAILED) || has("won")) => Meaning::RefundReturned,
         _ if has(REFUND) => Meaning::Refund,
         _ if has(REVERSAL) => Meaning::Reversal,
-        _ if is_void && text.split(' ').filter(|word| is_among(FAILED, word)).count() == 1 => Meaning::Void,
+        _ if is_void && text.split(' ').filter(|word| is_listed(FAILED, word)).count() == 1 => Meaning::Void,
         _ if has(FAILED) => Meaning::Failure,
         _ if has(AUTHORIZED) && !has(PAYMENT) => Meaning::Pending,
         _ if has(PAYOUT) => Meaning::Payout,
@@ -132,33 +134,33 @@ pub(super) fn kind(cell: &str) -> Option<Meaning> {
     })
 }
 
-pub(super) fn mentions_a_refund(cell: &str) -> bool {
-    has_any(REFUND, &plain(cell))
+pub(super) fn mentions_refund(cell: &str) -> bool {
+    has_any(REFUND, &normalize(cell))
 }
 
-/// `Fee refund` is a refund, and `Refund fee` is a fee.
-pub(super) fn ends_with_a_refund(cell: &str) -> bool {
-    plain(cell).rsplit(' ').next().is_some_and(|word| is_among(REFUND, word))
+/// Whether the last word means a refund: `Fee refund` is a refund, but `Refund fee` is a fee.
+pub(super) fn ends_with_refund(cell: &str) -> bool {
+    normalize(cell).rsplit(' ').next().is_some_and(|word| is_listed(REFUND, word))
 }
 
-/// Whether the texts of a line describe a fee or a payout. A text that only mentions one further on does not, and a credit
-/// can only be interest.
-pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool) -> Option<Meaning> {
-    let texts: Vec<String> = cells.map(plain).collect();
-    let is_for_a_customer = |text: &String| {
-        let mut before_the_fee = text.split(' ').take_while(|word| !is_among(FEE, word));
+/// Detects a fee or a payout from the free text of a line. The keyword must be near the start of the text. A credit
+/// counts only if it is interest.
+pub(super) fn from_free_text<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool) -> Option<Meaning> {
+    let texts: Vec<String> = cells.map(normalize).collect();
+    let is_for_customer = |text: &String| {
+        let mut before_fee = text.split(' ').take_while(|word| !is_listed(FEE, word));
         [REFUND, REVERSAL, "back|zurück|customer|client|kunde|kunden|klant"].iter().any(|list| has_any(list, text))
-            || before_the_fee.any(|word| is_among("incl*|inkl*|zzgl", word))
+            || before_fee.any(|word| is_listed("incl*|inkl*|zzgl", word))
     };
-    if texts.iter().any(is_for_a_customer) {
+    if texts.iter().any(is_for_customer) {
         return None;
     }
     texts.iter().find_map(|text| {
-        let starts_with = |list| text.split(' ').take(3).any(|word| is_among(list, word));
+        let starts_with = |list| text.split(' ').take(3).any(|word| is_listed(list, word));
         match starts_with(FEE)
-            || ["wise charges for", "service charge", "bank charge"].iter().any(|it| text.starts_with(it))
+            || ["wise charges for", "service charge", "bank charge"].iter().any(|prefix| text.starts_with(prefix))
         {
-            _ if !is_debit => is_among(INTEREST, text).then_some(Meaning::Fee),
+            _ if !is_debit => is_listed(INTEREST, text).then_some(Meaning::Fee),
             true => Some(Meaning::Fee),
             false => (starts_with("payout|payouts|auszahlung") || text.contains("to bank account"))
                 .then_some(Meaning::Payout),
@@ -166,10 +168,10 @@ pub(super) fn in_texts<'a>(cells: impl Iterator<Item = &'a str>, is_debit: bool)
     })
 }
 
-/// [`Meaning::Credit`] or [`Meaning::Debit`].
+/// Parses a direction as [`Meaning::Credit`] or [`Meaning::Debit`].
 pub(super) fn direction(cell: &str) -> Option<Meaning> {
     let word = cell.trim_end_matches('.').to_lowercase();
-    DIRECTIONS.iter().find_map(|(credit, debit)| match (is_among(credit, &word), is_among(debit, &word)) {
+    DIRECTIONS.iter().find_map(|(credit, debit)| match (is_listed(credit, &word), is_listed(debit, &word)) {
         (true, _) => Some(Meaning::Credit),
         (_, is_debit) => is_debit.then_some(Meaning::Debit),
     })

@@ -1,4 +1,4 @@
-//! Decides whether the lines of an effect agree with its journal. Knows no files and no stores.
+//! Decides whether the statement lines of an effect agree with its journal. Does no I/O.
 
 use crate::finding::{Kind, Money};
 use crate::tally::Tally;
@@ -6,20 +6,20 @@ use saga_core::Timestamp;
 use saga_core::operator::{Effect, EffectState};
 use std::ops::Range;
 
-/// The time that a statement accounts for.
+/// The time range that a statement accounts for.
 #[derive(Debug, Clone)]
 pub(crate) struct Scope {
-    /// Effects and undos within it need a line.
+    /// Effects and undos within this range must have a line.
     pub(crate) period: Range<Timestamp>,
-    /// The period, and the days of all lines.
+    /// `period`, extended to include the dates of all lines.
     pub(crate) covered: Range<Timestamp>,
-    /// The longest usual delay of a booking, in microseconds.
+    /// The longest expected delay between an effect and its booking, in microseconds.
     pub(crate) delay: i64,
-    /// False if a refund shows only in the line of its payment, and so not at all if the payment was earlier.
+    /// False if refunds appear only in the line of their payment. The refund of an earlier payment is then invisible.
     pub(crate) lists_refunds: bool,
 }
 
-/// An effect, with its lines.
+/// An effect and its statement lines.
 pub(crate) struct Case<'a> {
     pub(crate) effect: &'a Effect,
     pub(crate) was_confirmed: bool,
@@ -34,7 +34,7 @@ impl Case<'_> {
         self.effect.at < self.scope.covered.start
     }
 
-    /// Whether the effect or its undo needs a line.
+    /// Whether the statement must have a line for the effect or its undo.
     pub(crate) fn is_due(&self) -> bool {
         self.scope.period.contains(&self.effect.at) || self.is_refund_due()
     }
@@ -51,14 +51,16 @@ impl Case<'_> {
         self.undone_at.is_some_and(|at| at >= self.scope.covered.end)
     }
 
-    /// Whether the effect is undone and its payment was in an earlier statement, so that only its refund is in this one.
+    /// Whether the effect is undone and its payment was in an earlier statement, so that only its refund is in this
+    /// one.
     fn is_refund_only(&self) -> bool {
         let tally = self.tally;
-        // Without the key of the undo, a refund that came back looks like a payment after its refund.
-        let came_back = tally.first_refund.zip(tally.first_payment).is_some_and(|(refund, payment)| refund < payment);
+        // Without an undo key, a returned refund looks like a payment that follows its refund.
+        let was_returned =
+            tally.first_refund.zip(tally.first_payment).is_some_and(|(refund, payment)| refund < payment);
         self.effect.state == EffectState::Undone
             && match tally.is_booked() {
-                true => self.is_earlier() && (tally.payments == 0 || came_back),
+                true => self.is_earlier() && (tally.payments == 0 || was_returned),
                 false => self.is_refund_due(),
             }
     }
@@ -73,7 +75,7 @@ impl Case<'_> {
             || self.tally.refunds > 0 && self.undone_at.is_some_and(|at| is_late(at, self.tally.first_refund))
     }
 
-    /// What the journal expects the lines to add up to.
+    /// Returns the sum that the lines should have, according to the journal.
     pub(crate) fn expected(&self) -> Option<Money> {
         let amount = Money::of(self.effect.amount.as_ref()?);
         if self.is_refund_only() {
@@ -85,10 +87,10 @@ impl Case<'_> {
     /// Whether the statement has only the chargeback of an earlier payment, and its reversal.
     fn is_dispute_won(&self) -> bool {
         let tally = self.tally;
-        self.is_earlier() && tally.payments == 0 && tally.returns > 0 && tally.nets_to_nothing()
+        self.is_earlier() && tally.payments == 0 && tally.returns > 0 && tally.nets_to_zero()
     }
 
-    /// The kind of the difference; `None` if there is none.
+    /// Returns the kind of difference, or `None` if the statement and the journal agree.
     pub(crate) fn difference(&self) -> Option<Kind> {
         let (tally, amount) = (self.tally, self.effect.amount.as_ref().map(Money::of));
         let nets_to = |times| tally.nets_to(times, amount.as_ref());
@@ -103,15 +105,15 @@ impl Case<'_> {
             EffectState::There if tally.balance() > 1 => Some(Kind::Twice),
             EffectState::There if nets_to(1) && (is_paid || self.is_earlier()) || self.is_dispute_won() => None,
             EffectState::There if !is_paid && (tally.refunds == 0 || nets_to(-1)) => Some(Kind::OnlyHere),
-            EffectState::There if tally.refunds > 0 && tally.nets_to_nothing() => Some(Kind::OnlyHere),
+            EffectState::There if tally.refunds > 0 && tally.nets_to_zero() => Some(Kind::OnlyHere),
             EffectState::There => Some(Kind::AmountDiffers),
             EffectState::Undone if self.is_refund_only() && nets_to(-1) => None,
             EffectState::Undone if self.is_refund_only() && tally.balance() >= 0 => Some(Kind::RefundMissing),
             EffectState::Undone if self.is_refund_only() => Some(Kind::AmountDiffers),
-            // An effect that is undone at once may be voided before it is booked. This one lasted beyond the statement.
+            // An effect that is undone quickly may be voided before it is booked. This one outlasted the statement.
             EffectState::Undone if !is_booked && self.was_confirmed && self.is_undone_later() => Some(Kind::OnlyHere),
-            EffectState::Undone if tally.nets_to_nothing() && has_another_amount => Some(Kind::AmountDiffers),
-            EffectState::Undone | EffectState::NotThere if tally.nets_to_nothing() && is_paid == is_booked => None,
+            EffectState::Undone if tally.nets_to_zero() && has_another_amount => Some(Kind::AmountDiffers),
+            EffectState::Undone | EffectState::NotThere if tally.nets_to_zero() && is_paid == is_booked => None,
             EffectState::Undone if self.is_undone_later() && is_paid && tally.refunds == 0 && nets_to(1) => {
                 Some(Kind::UndoneLater)
             }
@@ -122,19 +124,19 @@ impl Case<'_> {
         difference.or_else(|| self.is_booked_late().then_some(Kind::BookedLate))
     }
 
-    /// Both sides, in a sentence.
-    pub(crate) fn words(&self, kind: Kind) -> String {
-        let it = self.effect.amount.as_ref().map_or_else(|| "it".to_owned(), ToString::to_string);
+    /// Describes what the statement and the journal each record.
+    pub(crate) fn describe(&self, kind: Kind) -> String {
+        let amount = self.effect.amount.as_ref().map_or_else(|| "it".to_owned(), ToString::to_string);
         let day = |at: Timestamp| format!("{:.10}", at.to_string());
-        let here = match (self.effect.state, self.undone_at) {
+        let journal = match (self.effect.state, self.undone_at) {
             (EffectState::Undone, _) if self.is_undone_later() => {
-                format!("has {it} as undone after the statement's last day")
+                format!("has {amount} as undone after the statement's last day")
             }
-            (EffectState::Undone, Some(at)) if self.is_earlier() => format!("has {it} as undone on {}", day(at)),
-            (EffectState::Undone, _) => format!("has {it} as undone"),
-            (EffectState::There, _) => format!("has {it}"),
-            (EffectState::NotThere, _) => format!("has {it} as not applied"),
-            _ => format!("has {it} in doubt"),
+            (EffectState::Undone, Some(at)) if self.is_earlier() => format!("has {amount} as undone on {}", day(at)),
+            (EffectState::Undone, _) => format!("has {amount} as undone"),
+            (EffectState::There, _) => format!("has {amount}"),
+            (EffectState::NotThere, _) => format!("has {amount} as not applied"),
+            _ => format!("has {amount} in doubt"),
         };
         let advice = match kind {
             Kind::BookedLate => format!(
@@ -143,23 +145,25 @@ impl Case<'_> {
             ),
             _ => String::new(),
         };
-        format!("the statement has {}; the journal {here}{advice}", self.tally.words())
+        format!("the statement has {}; the journal {journal}{advice}", self.tally.describe())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::booking::{Entry, Since};
+    use crate::booking::{Entry, LaterStatus};
     use crate::finding::Place;
     use crate::tally::{MatchedLine, Movement};
     use serde_json::json;
 
     const DAY: i64 = 86_400_000_000;
 
-    /// Judges an effect of 100 cents against a statement of the days 100 to 109. `state` has the day on which it was sent, and
-    /// that of its undo. Each line is an amount and perhaps a suffix for its entry, and is booked a day after the one before.
-    fn judged(state: &str, lines: &str) -> Option<Kind> {
+    /// Compares an effect of 100 cents with a statement that covers days 100 to 109.
+    ///
+    /// `state` is the effect's state, the day it was sent and the day of its undo. `lines` has an `amount[:entry]` for
+    /// each line. The lines are booked on consecutive days.
+    fn difference_for(state: &str, lines: &str) -> Option<Kind> {
         let mut parts = state.split(' ');
         let (state, mut days) = (parts.next().unwrap(), parts.map(|day| Timestamp(day.parse::<i64>().unwrap() * DAY)));
         let effect = json!({
@@ -170,19 +174,19 @@ mod tests {
         for (day, line) in (100..).zip(lines.split_whitespace()) {
             let (units, suffix) = line.split_once(':').unwrap_or((line, ""));
             let units: i128 = units.parse().unwrap();
-            let (movement, entry, since) = match suffix {
+            let (movement, entry, later_status) = match suffix {
                 "return" => (Movement::Return, Entry::RefundReturned, None),
-                "failed" => (Movement::Nothing, Entry::Failed, None),
+                "failed" => (Movement::PaymentAttempt, Entry::Failed, None),
                 "attempt" => (Movement::RefundAttempt, Entry::Failed, None),
                 "captured" => (Movement::Payment, Entry::Captured, None),
                 "settled" => (Movement::Payment, Entry::Settled, None),
-                "refunded" => (Movement::Payment, Entry::Plain, Some(Since::Refunded)),
-                "partly" => (Movement::Payment, Entry::Plain, Some(Since::PartlyRefunded)),
+                "refunded" => (Movement::Payment, Entry::Plain, Some(LaterStatus::Refunded)),
+                "partly" => (Movement::Payment, Entry::Plain, Some(LaterStatus::PartlyRefunded)),
                 _ => (if units < 0 { Movement::Refund } else { Movement::Payment }, Entry::Plain, None),
             };
             let amount = Some(Money::new(units, if suffix == "usd" { "USD" } else { "EUR" }));
             let (place, at) = (Place { source: None, line: 1, date: None }, Some(Timestamp(day * DAY)));
-            tally.add(MatchedLine { place, at, movement, entry, since, amount, refunded: None });
+            tally.add(MatchedLine { place, at, movement, entry, later_status, amount, refunded: None });
         }
         tally.finish();
         let period = Timestamp(100 * DAY)..Timestamp(110 * DAY);
@@ -193,7 +197,7 @@ mod tests {
 
     fn assert_all(cases: &[(&str, &str, Option<Kind>)]) {
         for (state, lines, kind) in cases {
-            assert_eq!(judged(state, lines), *kind, "{state}: {lines}");
+            assert_eq!(difference_for(state, lines), *kind, "{state}: {lines}");
         }
     }
 
@@ -225,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_payment_counts_once_in_its_last_stage_and_with_its_status() {
+    fn a_payment_counts_once_with_its_final_status() {
         assert_all(&[
             ("there 100", "100:captured", None),
             ("there 100", "100:failed 100:captured 100:settled", None),
@@ -246,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn an_effect_from_before_the_statement_needs_its_refund_and_no_second_booking() {
+    fn earlier_effects_are_checked_for_missing_refunds_and_late_bookings() {
         assert_all(&[
             ("undone 50 100", "-100", None),
             ("undone 99 101", "100 -100", None),

@@ -1,0 +1,179 @@
+//! Checks the columns that have no role. A value that contradicts how its line was read raises a question.
+
+use super::columns::Columns;
+use super::header::is_amount;
+use super::names::{self, Name};
+use super::text::{has_any, normalize};
+use super::{currency, number, values};
+use crate::booking::{Booking, Entry, Key};
+use crate::error::{Error, excerpt};
+use crate::meaning::Meaning;
+use crate::options::{Decimal, Options};
+use crate::role::Role;
+use crate::setting::Setting;
+use crate::source::Row;
+
+/// Longer values are not considered as a status or a type.
+const MAX_VALUE_LENGTH: usize = 40;
+
+/// A column without a role, and what its name and its first values suggest about it.
+struct UnusedColumn {
+    column: usize,
+    kind: Option<Name>,
+    is_money: bool,
+    is_currency: bool,
+    is_status: bool,
+    /// Whether any value indicates a problem with the payment, as in `Refunded at` or `Chargeback amount`.
+    is_adverse: bool,
+    /// Whether it holds the part of the amount that was actually paid.
+    is_paid_part: bool,
+    /// Whether it describes the payout to the account holder, rather than the payment.
+    describes_payout: bool,
+    may_be_direction: bool,
+    /// A cache of the last value and its meaning as a status or a type.
+    last: (String, Option<Meaning>),
+}
+
+pub(super) struct UnusedColumns<'a> {
+    columns: &'a Columns,
+    options: &'a Options,
+    unused: Vec<UnusedColumn>,
+}
+
+/// Returns the digits of an amount without leading and trailing zeros, so that `30`, `-30.00` and `3000` are equal.
+fn digits(cell: &str) -> String {
+    cell.chars().filter(char::is_ascii_digit).collect::<String>().trim_matches('0').to_owned()
+}
+
+fn has_two_decimals(cell: &str) -> bool {
+    number::parse(cell).is_some_and(|number| {
+        number.currency.is_some()
+            || [Decimal::Point, Decimal::Comma].iter().any(|decimal| number.decimals(*decimal) == Some(2))
+    })
+}
+
+/// Whether a value in an adverse column means that nothing happened, such as `-`, `No error` or `Not refunded`.
+fn is_negation(name: &str, cell: &str) -> bool {
+    let text = normalize(cell);
+    values::is_unset(cell)
+        || text.split_once(' ').is_some_and(|(first, rest)| ["no", "not"].contains(&first) && names::is_adverse(rest))
+        || names::describes_failure(name) && values::status(cell) == Some(Meaning::Booked)
+}
+
+impl<'a> UnusedColumns<'a> {
+    pub(super) fn new(columns: &'a Columns, sample: &[Row], options: &'a Options) -> UnusedColumns<'a> {
+        let unused = |column: usize| {
+            let (name, words) = (columns.header.cell(column), normalize(columns.header.cell(column)));
+            let below = sample.iter().filter(|row| row.line > columns.header.line);
+            let cells = || below.clone().map(|row| row.cell(column)).filter(|cell| !cell.is_empty());
+            let mostly = |fits: &dyn Fn(&str) -> bool| 2 * cells().filter(|cell| fits(cell)).count() > cells().count();
+            let describes_payout = has_any("payout", &words) && options.negative != Some(true);
+            let is_id = has_any("id|ref|reference|number|no|nr|identifier|metadata|version", &words);
+            UnusedColumn {
+                column,
+                kind: names::kind(name),
+                is_money: !is_id && (names::mentions_money(name) || mostly(&has_two_decimals)),
+                is_currency: names::mentions_currency(name) || mostly(&currency::is_iso_code),
+                is_status: names::mentions_status(name) && !describes_payout,
+                describes_payout,
+                is_adverse: names::is_adverse(name),
+                is_paid_part: has_any("captured|paid|settled", &words),
+                may_be_direction: columns.empty.contains(&column) || mostly(&|cell| values::direction(cell).is_some()),
+                last: (String::new(), None),
+            }
+        };
+        let is_unused = |column: &usize| {
+            columns.roles[*column].is_none()
+                && !columns.ignored.contains(column)
+                && !names::is_unrelated(columns.header.cell(*column))
+        };
+        UnusedColumns { columns, options, unused: (0..columns.roles.len()).filter(is_unused).map(unused).collect() }
+    }
+
+    /// Checks a booked line. `is_debit` is true if it was read as taking money from the account.
+    pub(super) fn check(&mut self, row: &Row, booking: &Booking, is_debit: bool) -> Result<(), Error> {
+        for unused in &mut self.unused {
+            let cell = row.cell(unused.column);
+            if !cell.is_empty() && unused.last.0 != cell {
+                let may_be_word = cell.len() <= MAX_VALUE_LENGTH
+                    && !cell.contains(|character: char| character.is_ascii_digit() || character == '/');
+                // In free text, only a single word counts as a type.
+                let kind = || values::kind(cell).filter(|_| unused.kind == Some(Name::Type) || !cell.contains(' '));
+                unused.last = (cell.to_owned(), may_be_word.then(|| values::status(cell).or_else(kind)).flatten());
+            }
+        }
+        let mut filled = self.unused.iter().filter(|unused| !row.cell(unused.column).is_empty());
+        let found =
+            filled.find_map(|unused| Some((unused.column, self.conflicting_role(unused, row, booking, is_debit)?)));
+        found.map_or(Ok(()), |(column, role)| Err(self.question(row, column, role)))
+    }
+
+    /// Checks a line whose amount is zero: its money may be in another column.
+    pub(super) fn check_zero(&self, row: &Row) -> Result<(), Error> {
+        let has_money = |cell: &str| is_amount(cell) && !digits(cell).is_empty();
+        let found = self
+            .unused
+            .iter()
+            .find(|unused| (unused.is_money || unused.is_adverse) && has_money(row.cell(unused.column)));
+        found.map_or(Ok(()), |unused| Err(self.question(row, unused.column, Role::Refund)))
+    }
+
+    fn question(&self, row: &Row, column: usize, role: Role) -> Error {
+        let (name, role) = (self.columns.name(column), role.name());
+        let text = format!(
+            "column `{name}` is not used, but `{}` in line {} may change what the line means",
+            excerpt(row.cell(column)),
+            row.line
+        );
+        let choices = [
+            (format!("{name}={role}"), format!("use it as the {role} column")),
+            (format!("{name}=ignore"), "it does not matter".to_owned()),
+        ];
+        Error::ask(Setting::Column, text, choices)
+    }
+
+    /// Returns the role in which the cell would contradict the line, if there is one.
+    fn conflicting_role(&self, unused: &UnusedColumn, row: &Row, booking: &Booking, is_debit: bool) -> Option<Role> {
+        let cell = row.cell(unused.column);
+        let is_refund = booking.is_negative()
+            || booking.key.as_ref().is_some_and(Key::is_undo)
+            || matches!(booking.entry, Entry::Refund | Entry::Reversal | Entry::RefundReturned);
+        let is_refunded = is_refund || booking.refunded.is_some() || booking.later_status.is_some();
+        // A user who has chosen the column for a role has already considered the others.
+        let unless_named = |role| Some(role).filter(|role| !self.options.has_column(*role));
+        if let Some(amount) = &booking.amount {
+            if unused.is_currency && currency::is_iso_code(cell) {
+                return unless_named(Role::Currency).filter(|_| !cell.eq_ignore_ascii_case(&amount.currency));
+            }
+            let is_side = matches!(unused.kind, Some(Name::Credit | Name::Debit));
+            if (unused.is_money || unused.is_adverse || is_side) && is_amount(cell) {
+                let (digits, own) = (digits(cell), digits(&amount.units.to_string()));
+                return match unused.kind {
+                    _ if digits.is_empty() => unless_named(Role::Amount).filter(|_| unused.is_paid_part && !is_refund),
+                    _ if unused.is_adverse => unless_named(Role::Refund).filter(|_| !is_refunded),
+                    Some(Name::Debit) if !is_debit => unless_named(Role::Refund),
+                    _ => unless_named(Role::Amount).filter(|_| digits != own),
+                };
+            }
+        }
+        if unused.is_adverse && is_negation(self.columns.header.cell(unused.column), cell) {
+            return None;
+        }
+        if unused.may_be_direction && values::direction(cell) == Some(Meaning::Debit) {
+            return unless_named(Role::Direction).filter(|_| !is_debit);
+        }
+        let has_no_status = self.columns.get(Role::Status).is_none();
+        match values::flag(self.columns.header.cell(unused.column), cell).or(unused.last.1) {
+            Some(Meaning::Pending) if unused.describes_payout => None,
+            Some(Meaning::Failed | Meaning::Pending | Meaning::Failure) => unless_named(Role::Status),
+            Some(Meaning::Refunded | Meaning::PartlyRefunded | Meaning::Reversed) if !is_refunded => {
+                unless_named(Role::Status)
+            }
+            Some(Meaning::Refund | Meaning::Reversal) if !is_refunded => unless_named(Role::Type),
+            Some(Meaning::RefundReturned) if booking.entry != Entry::RefundReturned => unless_named(Role::Type),
+            _ if unused.is_adverse && !is_refunded => unless_named(Role::Status),
+            None if unused.is_status && has_no_status && !unused.is_adverse => unless_named(Role::Status),
+            _ => None,
+        }
+    }
+}
