@@ -1,4 +1,4 @@
-//! How each receiver wants to be told: its address, its body and how it knows the sender. Decides nothing about when a request is sent.
+//! The request format of each supported service: its URL, body and authentication.
 
 use crate::{WebhookError, signature};
 use saga_core::Notice;
@@ -9,16 +9,16 @@ use std::fmt;
 use std::str::FromStr;
 use ureq::http::Uri;
 
-/// The format of a receiver. Its name is what a program reads from a setting: `"slack".parse::<Format>()`.
+/// The service that a webhook sends to. Parse it from its name in your configuration: `"slack".parse::<Format>()`.
 ///
-/// | name | receiver | address | secret |
+/// | name | service | URL | secret |
 /// | --- | --- | --- | --- |
-/// | `standard` | your own, or any that knows [Standard Webhooks] | yours | `whsec_`, followed by 24 to 64 bytes in Base64 |
-/// | `slack` | [Slack] | of the incoming webhook | none |
-/// | `teams` | [Microsoft Teams] | of the workflow that starts when a Teams webhook request is received | none |
+/// | `standard` | any endpoint that supports [Standard Webhooks] | the endpoint's URL | `whsec_`, followed by 24 to 64 bytes in Base64 |
+/// | `slack` | [Slack] | the incoming webhook's URL | none |
+/// | `teams` | [Microsoft Teams] | the URL of a workflow that a Teams webhook request triggers | none |
 /// | `pagerduty` | [PagerDuty] | `https://events.pagerduty.com/v2/enqueue` | the integration key |
-/// | `jira` | [Jira Service Management], and Opsgenie before it | `https://api.atlassian.com/jsm/ops/integration/v2/alerts` | the API key of the integration |
-/// | `ntfy` | [ntfy] | of the topic | the access token, or none |
+/// | `jira` | [Jira Service Management] or Opsgenie | `https://api.atlassian.com/jsm/ops/integration/v2/alerts` | the integration's API key |
+/// | `ntfy` | [ntfy] | the topic's URL | an access token, or none |
 ///
 /// [Standard Webhooks]: https://www.standardwebhooks.com
 /// [Slack]: https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks
@@ -29,27 +29,27 @@ use ureq::http::Uri;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub enum Format {
-    /// JSON with all that a [`Notice`] has, signed as Standard Webhooks says.
+    /// The fields of a [`Notice`] as JSON, signed according to Standard Webhooks.
     #[default]
     Standard,
-    /// A message in a channel of Slack.
+    /// A message in a Slack channel.
     Slack,
-    /// A card in a channel or chat of Microsoft Teams.
+    /// A card in a Microsoft Teams channel or chat.
     Teams,
-    /// An alert of PagerDuty, by its Events API v2.
+    /// A PagerDuty alert, through the Events API v2.
     PagerDuty,
-    /// An alert of Jira Service Management. Opsgenie takes the same at its own address.
+    /// A Jira Service Management alert. Opsgenie accepts the same request at its own URL.
     Jira,
-    /// A push notification of ntfy.
+    /// An ntfy push notification.
     Ntfy,
 }
 
 impl Format {
-    /// All of them.
+    /// All supported formats.
     pub const ALL: &[Format] =
         &[Format::Standard, Format::Slack, Format::Teams, Format::PagerDuty, Format::Jira, Format::Ntfy];
 
-    /// Its name.
+    /// Returns the name that the format is parsed from, such as `slack`.
     pub fn name(self) -> &'static str {
         match self {
             Format::Standard => "standard",
@@ -77,7 +77,7 @@ impl FromStr for Format {
     }
 }
 
-/// A receiver, with what it needs to know the sender.
+/// A service, with the credentials that it requires.
 #[derive(Clone)]
 pub(crate) enum Recipient {
     Standard { key: Vec<u8> },
@@ -88,28 +88,28 @@ pub(crate) enum Recipient {
     Ntfy { topic: String, authorization: Option<String> },
 }
 
-/// What is posted.
+/// The body and headers of a request.
 pub(crate) struct Post {
     pub(crate) body: String,
     pub(crate) headers: Vec<(&'static str, String)>,
 }
 
 impl Recipient {
-    /// Checks the secret. Returns the receiver and the address to post to.
+    /// Validates the secret. Returns the recipient and the URL to post to.
     pub(crate) fn new(format: Format, url: &str, secret: &str) -> Result<(Recipient, String), WebhookError> {
         let address = url.to_owned();
-        // It becomes a header: letters that end a line are no part of any key.
+        // The key may go into a header, so reject line breaks and other control characters.
         let key = Some(secret.trim()).filter(|key| !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_graphic()));
         let is_empty = secret.trim().is_empty();
         Ok(match format {
             Format::Standard => {
                 let key = signature::key(secret)?;
-                if key.len() < signature::SHORTEST {
+                if key.len() < signature::RECOMMENDED_KEY_BYTES {
                     tracing::warn!(
                         bytes = key.len(),
-                        "the secret of a webhook is shorter than the {} bytes that Standard Webhooks asks for: replace it, for example by `whsec_` and the \
-                         output of `openssl rand -base64 32`",
-                        signature::SHORTEST
+                        "the webhook secret is shorter than the {} bytes that Standard Webhooks requires: replace it, \
+                         for example with `whsec_` and the output of `openssl rand -base64 32`",
+                        signature::RECOMMENDED_KEY_BYTES
                     );
                 }
                 (Recipient::Standard { key }, address)
@@ -129,7 +129,7 @@ impl Recipient {
             }
             Format::Ntfy => {
                 if key.is_none() && !is_empty {
-                    return Err(WebhookError::Key("must be an access token of ntfy, or empty"));
+                    return Err(WebhookError::Key("must be an ntfy access token, or empty"));
                 }
                 let (server, topic) = topic(url)?;
                 (Recipient::Ntfy { topic, authorization: key.map(|token| format!("Bearer {token}")) }, server)
@@ -137,14 +137,15 @@ impl Recipient {
         })
     }
 
-    /// `id` is the same for each attempt to tell this owner of this review, and no other; `at` is the time in seconds.
+    /// Builds the request for a notice. `id` identifies the notification across retries, and `at` is the Unix time in
+    /// seconds.
     ///
     /// # Errors
-    /// When the notice cannot be written as JSON.
+    /// Fails if the notice cannot be serialized.
     pub(crate) fn post(&self, notice: &Notice, id: &str, at: u64) -> serde_json::Result<Post> {
         let title = title(notice);
-        // A run that waits for an answer works as it should: it gets a low priority. The receiver's
-        // settings decide whether that pages anybody.
+        // A run that waits for an answer is working as intended, so it gets a low priority. The service's own settings
+        // decide whether that pages anyone.
         let (severity, priority, tag) =
             if notice.reason == Reason::AnswerWanted { ("info", 3, "question") } else { ("error", 4, "warning") };
         let (body, headers) = match self {
@@ -152,17 +153,17 @@ impl Recipient {
                 let message =
                     Message { kind: "review.opened", timestamp: notice.opened.to_string(), data: data(notice) };
                 let body = serde_json::to_string(&message)?;
-                // The signed text separates its parts by dots, so the specification allows none in an ID.
+                // Dots separate the parts of the signed content, so the specification forbids them in an ID.
                 let headers = signature::headers([key], &id.replace('.', "_"), at, body.as_bytes());
                 return Ok(Post { body, headers });
             }
-            // Escaped, and without its markup, a text is a text there.
+            // Escape the text and disable Slack's markup, so that user input is shown literally.
             Recipient::Slack => {
                 let text = format!("{title}\n{}", lines(notice).join("\n"));
                 let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
                 (json!({ "text": text, "mrkdwn": false }), vec![])
             }
-            // A run of text knows no Markdown, unlike all other texts of a card.
+            // A `TextRun` is the only text element of a card that does not interpret Markdown.
             Recipient::Teams => {
                 let line = |text: &str, weight: &str| json!({ "type": "RichTextBlock", "inlines": [{ "type": "TextRun", "text": text, "weight": weight }] });
                 let mut body = vec![line(&title, "Bolder")];
@@ -173,16 +174,16 @@ impl Recipient {
             }
             Recipient::PagerDuty { routing_key } => {
                 let payload = json!({
-                    "summary": cut(&title, 1_024), "source": notice.saga, "severity": severity, "timestamp": notice.opened.to_string(),
-                    "class": notice.reason.name(), "custom_details": texts(notice),
+                    "summary": truncate(&title, 1_024), "source": notice.saga, "severity": severity, "timestamp": notice.opened.to_string(),
+                    "class": notice.reason.name(), "custom_details": string_fields(notice),
                 });
                 let body = json!({ "routing_key": routing_key, "event_action": "trigger", "dedup_key": id, "client": "typed-sagas", "payload": payload });
                 (body, vec![])
             }
             Recipient::Jira { authorization } => {
                 let mut body = json!({
-                    "message": cut(&title, 130), "alias": id, "description": format!("{title}\n{}", lines(notice).join("\n")),
-                    "entity": notice.run.to_string(), "source": "typed-sagas", "tags": [notice.reason.name()], "details": texts(notice),
+                    "message": truncate(&title, 130), "alias": id, "description": format!("{title}\n{}", lines(notice).join("\n")),
+                    "entity": notice.run.to_string(), "source": "typed-sagas", "tags": [notice.reason.name()], "details": string_fields(notice),
                 });
                 if notice.reason == Reason::AnswerWanted {
                     body["priority"] = "P5".into();
@@ -197,7 +198,7 @@ impl Recipient {
         Ok(Post { body: body.to_string(), headers })
     }
 
-    /// The address and the request that close the alert with this `id`; `None` for a receiver without alerts.
+    /// Returns the URL and the request that close the alert `id`, or `None` for a service without alerts.
     pub(crate) fn resolve(&self, url: &str, id: &str) -> Option<(String, Post)> {
         let (url, body, headers) = match self {
             Recipient::PagerDuty { routing_key } => (
@@ -217,7 +218,7 @@ impl Recipient {
     }
 }
 
-/// The server of a topic, and its name: what is published as JSON names the topic in the body.
+/// Splits an ntfy URL into server and topic. A JSON message is posted to the server, with the topic in its body.
 fn topic(url: &str) -> Result<(String, String), WebhookError> {
     let address: Uri = url.parse().map_err(|_| WebhookError::Address)?;
     let is_name = |name: &str| {
@@ -233,22 +234,22 @@ fn topic(url: &str) -> Result<(String, String), WebhookError> {
     Ok((format!("{scheme}://{server}{folder}/"), name.to_owned()))
 }
 
-/// What is asked of whom, in a line.
+/// Returns a one-line summary of who has to do what.
 fn title(notice: &Notice) -> String {
     let Notice { owner, saga, .. } = notice;
-    let step = |before: &str| notice.step.as_ref().map_or_else(String::new, |step| format!("{before}{step}"));
-    let asked = match notice.reason {
+    let step = |prefix: &str| notice.step.as_ref().map_or_else(String::new, |step| format!("{prefix}{step}"));
+    let request = match notice.reason {
         Reason::AnswerWanted => format!("waits for your answer{}", step(": ")),
         Reason::Discrepancy => format!("differs from the other side's books{}", step(" at its step ")),
         reason => format!("needs a decision{}: {}", step(" at its step "), reason.name().replace('_', " ")),
     };
     match notice.reminder {
-        0 => format!("{owner}: {saga} {asked}"),
-        number => format!("Reminder {number} for {owner}: {saga} {asked}"),
+        0 => format!("{owner}: {saga} {request}"),
+        number => format!("Reminder {number} for {owner}: {saga} {request}"),
     }
 }
 
-/// What somebody needs who decides.
+/// Returns the details that the owner needs in order to decide.
 fn lines(notice: &Notice) -> Vec<String> {
     let mut lines = vec![format!("Run {}, review {}", notice.run, notice.review)];
     if notice.reason == Reason::AnswerWanted {
@@ -257,35 +258,33 @@ fn lines(notice: &Notice) -> Vec<String> {
         return lines;
     }
     let is_discrepancy = notice.reason == Reason::Discrepancy;
-    lines.extend(
-        notice
-            .code
-            .as_ref()
-            .map(|code| if is_discrepancy { difference(code) } else { format!("The last answer: {}", cut(code, 300)) }),
-    );
-    lines.extend(
-        notice.reference.as_ref().map(|reference| format!("Reference of the other side: {}", cut(reference, 300))),
-    );
-    let words = |action: &Action| match action {
+    lines.extend(notice.code.as_ref().map(|code| {
+        if is_discrepancy { describe_discrepancy(code) } else { format!("Last error code: {}", truncate(code, 300)) }
+    }));
+    lines.extend(notice.reference.as_ref().map(|reference| format!("Remote reference: {}", truncate(reference, 300))));
+    let label = |action: &Action| match action {
         Action::MarkUndone if is_discrepancy => "mark as put right".to_owned(),
         action => action.name().replace('_', " "),
     };
-    let actions: Vec<String> = notice.actions.iter().map(words).collect();
+    let actions: Vec<String> = notice.actions.iter().map(label).collect();
     if !actions.is_empty() {
         lines.push(format!("Possible decisions: {}", actions.join(", ")));
     }
-    lines.push(format!("To see it: saga review show {}", notice.run));
+    lines.push(format!("Details: saga review show {}", notice.run));
     lines
 }
 
-/// The code of a discrepancy, in words.
-fn difference(code: &str) -> String {
+/// Describes a discrepancy, given its code.
+fn describe_discrepancy(code: &str) -> String {
     let known = [
-        (Discrepancy::OnlyThere, "The other side has an effect that is undone here, or never took place"),
-        (Discrepancy::OnlyHere, "The other side does not have an effect that is confirmed here"),
-        (Discrepancy::AmountDiffers, "The other side has another amount, or has the effect more than once"),
+        (Discrepancy::OnlyThere, "The remote service has an effect that is undone here, or was never applied"),
+        (Discrepancy::OnlyHere, "The remote service does not have an effect that is confirmed here"),
+        (Discrepancy::AmountDiffers, "The remote service has a different amount, or has the effect more than once"),
     ];
-    known.iter().find(|(kind, _)| kind.name() == code).map_or_else(|| cut(code, 300), |(_, words)| (*words).to_owned())
+    known
+        .iter()
+        .find(|(kind, _)| kind.name() == code)
+        .map_or_else(|| truncate(code, 300), |(_, text)| (*text).to_owned())
 }
 
 /// The body of the standard format.
@@ -327,23 +326,23 @@ fn data(notice: &Notice) -> Data<'_> {
     }
 }
 
-/// The same for a receiver that takes only texts.
-fn texts(notice: &Notice) -> Value {
+/// Returns the fields of [`data`] as strings, for services that accept no other type.
+fn string_fields(notice: &Notice) -> Value {
     let Data { run, saga, review, step, reason, owner, code, reference, actions, reminder } = data(notice);
     let reminder = reminder.map(|number| number.to_string());
-    let mut texts = json!({ "run": run, "saga": saga, "review": review.to_string(), "reason": reason, "owner": owner, "actions": actions.join(", ") });
+    let mut fields = json!({ "run": run, "saga": saga, "review": review.to_string(), "reason": reason, "owner": owner, "actions": actions.join(", ") });
     for (name, text) in [("step", step), ("code", code), ("reference", reference), ("reminder", reminder.as_deref())] {
         if let Some(text) = text {
-            texts[name] = text.into();
+            fields[name] = text.into();
         }
     }
-    texts
+    fields
 }
 
-/// At most so many characters.
-fn cut(text: &str, most: usize) -> String {
-    if text.chars().count() <= most {
+/// Truncates a text to `max_chars` characters, including the ellipsis.
+fn truncate(text: &str, max_chars: usize) -> String {
+    if text.chars().count() <= max_chars {
         return text.to_owned();
     }
-    text.chars().take(most - 1).chain(['\u{2026}']).collect()
+    text.chars().take(max_chars - 1).chain(['\u{2026}']).collect()
 }

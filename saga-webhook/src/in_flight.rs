@@ -1,13 +1,13 @@
-//! The triggers that are under way. A blocking request goes on after the engine has stopped waiting for it.
+//! Tracks alert triggers that are in flight. A blocking request continues after the engine has stopped waiting for it.
 
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-/// The keys of their alerts. All clones of a webhook share it.
+/// The alert keys of the triggers in flight, shared by all clones of a webhook.
 #[derive(Debug, Default)]
 pub(crate) struct InFlight(Mutex<Vec<Weak<str>>>);
 
 impl InFlight {
-    /// The trigger counts as under way until the returned value is dropped.
+    /// Marks a trigger as in flight until the returned guard is dropped.
     pub(crate) fn begin(&self, key: &str) -> Arc<str> {
         let (guard, mut keys) = (Arc::from(key), self.0.lock().unwrap_or_else(PoisonError::into_inner));
         keys.retain(|key| key.strong_count() > 0);

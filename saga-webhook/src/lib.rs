@@ -1,8 +1,10 @@
-//! Signed webhooks, in both directions: a [`Webhook`] notifies the owner of a review, and a [`Receiver`] takes what a provider reports of effects.
+//! Signed webhooks in both directions: a [`Webhook`] notifies the owner of a review, and a [`Receiver`] accepts a
+//! provider's reports of effects.
 //!
 //! # Notifying people
 //!
-//! A [`Webhook`] signs as the [Standard Webhooks] specification says. If the receiver does not answer with success, the engine sends the message again.
+//! A [`Webhook`] signs its requests according to the [Standard Webhooks] specification. The engine retries a
+//! notification until the endpoint responds with success.
 //!
 //! ```
 //! use saga_webhook::Webhook;
@@ -15,7 +17,7 @@
 //! # }
 //! ```
 //!
-//! The body is JSON. It has no payload and no text of an error, see [`Notice`]:
+//! The body is JSON. It contains no payloads and no error messages (see [`Notice`]):
 //!
 //! ```json
 //! {"type":"review.opened","timestamp":"2026-03-12T03:11:13.000000Z",
@@ -23,10 +25,10 @@
 //!          "code":"timed_out","reference":"ch_1","actions":["retry","escalate"]}}
 //! ```
 //!
-//! The same message can arrive twice, with the same `webhook-id`. The receiver checks a message with [`verify`]. A reminder has an ID of its own, and
-//! its number in `data.reminder`.
+//! A message can arrive more than once, with the same `webhook-id`. The endpoint can check its signature with
+//! [`verify`]. Each reminder has its own ID, and its number in `data.reminder`.
 //!
-//! Chats and pagers have formats of their own: see [`Format`].
+//! For chat and paging services, choose a [`Format`]:
 //!
 //! ```
 //! # fn main() -> Result<(), saga_webhook::WebhookError> {
@@ -40,14 +42,15 @@
 //!
 //! # Receiving reports
 //!
-//! A [`Receiver`] checks the [`Signatures`] of a request, has a function of yours make a [`Report`](saga_core::operator::Report) of the body, and passes
-//! it on to the run that sent the effect. Call [`Receiver::receive`] from any web framework; with the feature `axum`, mount `Receiver::route`.
+//! A [`Receiver`] verifies the [`Signatures`] of a request, calls your function to parse the body into a
+//! [`Report`](saga_core::operator::Report), and forwards that to the run that sent the effect. Call
+//! [`Receiver::receive`] from any web framework, or enable the `axum` feature and mount `Receiver::route`.
 //!
 //! [Standard Webhooks]: https://www.standardwebhooks.com
 
+mod backoff;
 mod format;
 mod in_flight;
-mod patience;
 mod receiver;
 #[cfg(feature = "axum")]
 mod route;
@@ -59,9 +62,9 @@ pub use receiver::{LARGEST_BODY, Receipt, Receiver};
 pub use scheme::{SignatureError, Signatures};
 pub use signature::{TOLERANCE, verify};
 
+use backoff::Backoff;
 use format::{Post, Recipient};
 use in_flight::InFlight;
-use patience::Patience;
 use saga_core::{Notice, Notifier, NotifyError, Resolution};
 use std::fmt;
 use std::net::IpAddr;
@@ -71,77 +74,78 @@ use ureq::Agent;
 use ureq::http::Uri;
 use ureq::tls::{RootCerts, TlsConfig};
 
-/// How long one request may take. The engine has a limit of its own: see `Settings::notify_within`.
-const LIMIT: Duration = Duration::from_secs(20);
+/// The timeout of one request. The engine has its own, `Settings::notify_within`.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Why a webhook cannot be made, or why [`verify`] refuses a message.
+/// An error from configuring a webhook, or from [`verify`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WebhookError {
-    /// The address is not valid.
-    #[error("the address of a webhook must begin with https://; http:// is allowed only for this machine")]
+    /// The URL is invalid, or uses plain HTTP for a remote host.
+    #[error("the address of a webhook must start with https://; http:// is allowed only for localhost")]
     Address,
-    /// The address does not name a topic of ntfy.
+    /// The URL does not end with an ntfy topic.
     #[error(
         "the address must end with the name of a topic, as in https://ntfy.sh/my-topic: 1 to 64 letters, digits, `-` and `_`"
     )]
     Topic,
-    /// The name of a format is not known.
+    /// The format name is unknown.
     #[error("the format of a webhook must be one of standard, slack, teams, pagerduty, jira and ntfy")]
     Format,
-    /// The secret is not valid.
+    /// The secret is not a valid Standard Webhooks secret.
     #[error(
-        "the secret of a webhook must be 16 to 64 bytes in Base64, better 24 or more, with or without the prefix `whsec_`"
+        "the secret of a webhook must be 16 to 64 bytes in Base64 (24 or more are recommended), with or without the \
+         prefix `whsec_`"
     )]
     Secret,
-    /// The secret is not one of this receiver.
+    /// The secret does not have the form that the service requires. The text describes that form.
     #[error("the secret of this webhook {0}")]
     Key(&'static str),
-    /// The signature does not match this message and this secret.
+    /// The signature does not match the message and the secret.
     #[error("the signature does not match this message and this secret")]
     Signature,
-    /// The message is too old, or from the future.
-    #[error("the time of the message is more than 5 minutes in the past or in the future")]
+    /// The message's timestamp is outside the [`TOLERANCE`].
+    #[error("the timestamp of the message is more than 5 minutes in the past or in the future")]
     Time,
 }
 
-/// A notifier that posts each notice to an address.
+/// A notifier that posts each notice to a URL.
 ///
-/// A receiver that answers with a `Retry-After` gets nothing before that time. One that answers with `410 Gone` gets nothing more until the program starts
-/// again. The engine keeps the notices meanwhile.
+/// If the endpoint responds with `Retry-After`, no request is sent before that time. After `410 Gone`, none is sent
+/// until the process restarts. The engine keeps the pending notices in both cases.
 ///
-/// Alerts of PagerDuty and Jira are closed when their review ends. Requests go through the proxy that the environment
-/// names, except those for this machine.
+/// PagerDuty and Jira alerts are closed when their review ends. Requests use the proxy from the environment, unless
+/// they go to localhost.
 #[derive(Clone)]
 pub struct Webhook {
     url: Arc<str>,
-    receiver: Arc<Recipient>,
-    patience: Arc<Patience>,
+    recipient: Arc<Recipient>,
+    backoff: Arc<Backoff>,
     in_flight: Arc<InFlight>,
     agent: Agent,
 }
 
 impl fmt::Debug for Webhook {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // An address may hold a token.
+        // The URL may contain a token.
         f.write_str("Webhook")
     }
 }
 
 impl Webhook {
-    /// Makes a notifier that posts to `url` as [`Format::Standard`] says, and signs with `secret`.
+    /// Creates a notifier that posts to `url` in [`Format::Standard`], signed with `secret`.
     ///
     /// # Errors
-    /// [`WebhookError::Address`] or [`WebhookError::Secret`].
+    /// Returns [`WebhookError::Address`] or [`WebhookError::Secret`] if the URL or the secret is invalid.
     pub fn new(url: &str, secret: &str) -> Result<Webhook, WebhookError> {
         Webhook::with_format(Format::Standard, url, secret)
     }
 
-    /// Makes a notifier for a receiver with a format of its own. [`Format`] says which address and which secret each needs; the secret can be empty where
-    /// it needs none.
+    /// Creates a notifier for a specific service. [`Format`] lists the URL and the secret that each one needs. Pass an
+    /// empty secret if it needs none.
     ///
     /// # Errors
-    /// What is wrong with the address or the secret.
+    /// Returns an error if the URL or the secret is invalid for the format.
     pub fn with_format(format: Format, url: &str, secret: &str) -> Result<Webhook, WebhookError> {
         let address: Uri = url.parse().map_err(|_| WebhookError::Address)?;
         let is_local = matches!(address.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
@@ -150,38 +154,38 @@ impl Webhook {
             Some("http") if is_local => {}
             _ => return Err(WebhookError::Address),
         }
-        let (receiver, url) = Recipient::new(format, url, secret)?;
+        let (recipient, url) = Recipient::new(format, url, secret)?;
         #[allow(
             deprecated,
-            reason = "a notice holds nothing that must stay secret for decades, and `ring` is built already"
+            reason = "a notice holds nothing that must stay secret for decades, and `ring` is already built"
         )]
         let provider = rustls::crypto::ring::default_provider();
         let tls = TlsConfig::builder()
             .unversioned_rustls_crypto_provider(Arc::new(provider))
             .root_certs(RootCerts::PlatformVerifier)
             .build();
-        let config = Agent::config_builder().tls_config(tls).timeout_global(Some(LIMIT)).max_redirects(0);
+        let config = Agent::config_builder().tls_config(tls).timeout_global(Some(REQUEST_TIMEOUT)).max_redirects(0);
         let config = if address.host().is_some_and(is_loopback) { config.proxy(None) } else { config };
-        // An answer that is no success says more than its status.
+        // Keep error responses, because their `Retry-After` header is needed.
         let agent = config.http_status_as_error(false).build().into();
         Ok(Webhook {
             url: url.into(),
-            receiver: Arc::new(receiver),
-            patience: Arc::default(),
+            recipient: Arc::new(recipient),
+            backoff: Arc::default(),
             in_flight: Arc::default(),
             agent,
         })
     }
 
-    /// `guard` lives as long as the request, even if this future is dropped.
+    /// Posts a request. `guard` lives as long as the request does, even if this future is dropped.
     async fn send(
         &self,
         url: Arc<str>,
         Post { body, headers }: Post,
         guard: Option<Arc<str>>,
     ) -> Result<(), NotifyError> {
-        if let Some(why) = self.patience.hindrance() {
-            return Err(why.into());
+        if let Some(reason) = self.backoff.refusal() {
+            return Err(reason.into());
         }
         let agent = self.agent.clone();
         let posting = tokio::task::spawn_blocking(move || {
@@ -189,19 +193,19 @@ impl Webhook {
             let request = agent.post(&*url).header("content-type", "application/json");
             headers.into_iter().fold(request, |request, (name, value)| request.header(name, value)).send(body)
         });
-        // Words of an address stay out of the log: it may hold a token.
+        // The errors omit the URL, because they are logged and it may contain a token.
         match posting.await? {
-            Ok(answer) if answer.status().is_success() => Ok(()),
-            // A login before the receiver, for one: nobody has read it.
-            Ok(answer) => {
-                let (status, headers) = (answer.status(), answer.headers());
-                self.patience
-                    .answered(status.as_u16(), headers.get("retry-after").and_then(|value| value.to_str().ok()));
+            Ok(response) if response.status().is_success() => Ok(()),
+            // A redirect is a failure too: it may lead to a login page, and then nobody has seen the notice.
+            Ok(response) => {
+                let (status, headers) = (response.status(), response.headers());
+                self.backoff
+                    .record_failure(status.as_u16(), headers.get("retry-after").and_then(|value| value.to_str().ok()));
                 let hint =
                     if matches!(status.as_u16(), 400..=404) { ": check its address, secret and format" } else { "" };
-                Err(format!("the webhook answered {status}{hint}").into())
+                Err(format!("the webhook responded with {status}{hint}").into())
             }
-            Err(ureq::Error::Timeout(_)) => Err("the webhook did not answer in time".into()),
+            Err(ureq::Error::Timeout(_)) => Err("the webhook request timed out".into()),
             Err(ureq::Error::Io(error)) => Err(format!("the webhook cannot be reached: {}", error.kind()).into()),
             Err(_) => Err("the webhook cannot be reached".into()),
         }
@@ -212,26 +216,26 @@ impl Notifier for Webhook {
     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
         let key = alert_key(&Resolution::of(notice));
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let post = self.receiver.post(notice, &key, at)?;
+        let post = self.recipient.post(notice, &key, at)?;
         self.send(self.url.clone(), post, Some(self.in_flight.begin(&key))).await
     }
 
     fn resolves(&self) -> bool {
-        matches!(*self.receiver, Recipient::PagerDuty { .. } | Recipient::Jira { .. })
+        matches!(*self.recipient, Recipient::PagerDuty { .. } | Recipient::Jira { .. })
     }
 
     async fn resolve(&self, resolution: &Resolution) -> Result<(), NotifyError> {
         let key = alert_key(resolution);
-        let Some((url, post)) = self.receiver.resolve(&self.url, &key) else { return Ok(()) };
+        let Some((url, post)) = self.recipient.resolve(&self.url, &key) else { return Ok(()) };
         if self.in_flight.contains(&key) {
-            return Err("the request that raises this alert is still under way".into());
+            return Err("the request that raises this alert is still in flight".into());
         }
         self.send(url.into(), post, None).await
     }
 }
 
-/// The same for every attempt to send one notice, and for its resolution. A reminder has its own, because receivers
-/// drop a message whose key they know.
+/// Returns the deduplication ID of a notice, which its retries and its resolution share. A reminder has its own,
+/// because services drop messages whose ID they have seen.
 fn alert_key(Resolution { run, review, opened, owner, reminder, .. }: &Resolution) -> String {
     let key = format!("{run}.{review}.{}.{:x}", opened.0, digest(owner));
     if *reminder > 0 { format!("{key}.{reminder}") } else { key }
@@ -242,7 +246,7 @@ fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost") || address.is_ok_and(|address| address.to_canonical().is_loopback())
 }
 
-/// FNV-1a: tells owners apart in an identity; nothing depends on it.
+/// Hashes an owner's name for the deduplication ID, with FNV-1a. It does not have to be collision-resistant.
 fn digest(text: &str) -> u64 {
     text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
@@ -255,7 +259,7 @@ mod tests {
     const SECRET: &str = "whsec_plJ3nmyCDGBKInavdOK15jsl";
 
     #[test]
-    fn an_address_or_a_secret_that_is_none_is_refused() {
+    fn an_invalid_url_or_secret_is_rejected() {
         for url in
             ["http://pager.example/x", "ftp://x", "", "http://localhost.example/x", "http://localhost:x@127.0.0.2/"]
         {
@@ -267,8 +271,8 @@ mod tests {
     }
 
     #[test]
-    fn each_format_says_which_address_and_secret_it_needs() {
-        let made = |format: &str, url: &str, secret: &str| {
+    fn each_format_validates_its_url_and_secret() {
+        let create = |format: &str, url: &str, secret: &str| {
             let format = format.parse().map_err(|error: WebhookError| error.to_string())?;
             Webhook::with_format(format, url, secret).map(drop).map_err(|error| error.to_string())
         };
@@ -280,13 +284,13 @@ mod tests {
             ("ntfy", "https://a.example", "", "must end with the name of a topic"),
             ("ntfy", "https://a.example/a/b?c", "", "must end with the name of a topic"),
         ] {
-            let error = made(format, url, secret).unwrap_err();
+            let error = create(format, url, secret).unwrap_err();
             assert!(error.contains(expected), "{format}: {error}");
         }
         for (format, secret) in
             [("Slack ", ""), ("teams", ""), ("pagerduty", "k"), ("jira", "k"), ("ntfy", ""), ("standard", SECRET)]
         {
-            assert_eq!(made(format, "https://a.example/a/b", secret), Ok(()), "{format}");
+            assert_eq!(create(format, "https://a.example/a/b", secret), Ok(()), "{format}");
         }
     }
 }

@@ -1,5 +1,4 @@
-//! Takes the webhooks of a provider, and passes what they report on to the runs. Decides which answer makes the provider send a request again. Knows no
-//! web framework.
+//! Receives a provider's webhooks and forwards their reports to the runs, independently of any web framework.
 
 use crate::{SignatureError, Signatures};
 use saga_core::ClientError;
@@ -10,20 +9,22 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-/// The largest body that a [`Receiver`] takes unless it is told otherwise: 1 MiB.
+/// The default limit on the size of a request body for a [`Receiver`]: 1 MiB.
 pub const LARGEST_BODY: usize = 1 << 20;
 
 type Cause = Box<dyn Error + Send + Sync>;
-type Read = dyn Fn(&[u8]) -> Result<Option<Report>, Cause> + Send + Sync;
+type Parse = dyn Fn(&[u8]) -> Result<Option<Report>, Cause> + Send + Sync;
 
-/// Receives the webhooks of one provider. It checks the signature, has your function read the body, and calls [`Operator::report`]. Cheap to clone.
+/// Receives the webhooks of one provider.
 ///
-/// It needs no list of the requests that it has seen: a report that the journal has already changes nothing.
+/// It verifies the signature, parses the body with your function, and calls [`Operator::report`]. Cloning is cheap.
+///
+/// Deliveries need no deduplication: a report that is already in the journal changes nothing.
 #[derive(Clone)]
 pub struct Receiver {
     operator: Operator,
     signatures: Signatures,
-    read: Arc<Read>,
+    read: Arc<Parse>,
     pub(crate) largest_body: usize,
 }
 
@@ -33,32 +34,36 @@ impl fmt::Debug for Receiver {
     }
 }
 
-/// What became of a request. Answer with its [`status`](Receipt::status), and with its text as the body: the text quotes nothing of the request or the
-/// store.
+/// The result of handling a request.
+///
+/// Respond with its [`status`](Receipt::status), and with its `Display` text as the body. That text reveals nothing
+/// from the request or the store.
 #[derive(Debug)]
-#[must_use = "answer the request with its status"]
+#[must_use = "respond to the request with its status"]
 #[non_exhaustive]
 pub enum Receipt {
-    /// The report was passed on.
+    /// The report was forwarded, with this result.
     Reported(Reported),
     /// Your function found no report in the body.
     Ignored,
-    /// The request is not proven to be the provider's.
+    /// The signature could not be verified.
     Unsigned(SignatureError),
-    /// The body has more than so many bytes.
+    /// The body exceeds this limit, in bytes.
     TooLarge(usize),
-    /// The request is the provider's, and your function could not read it.
+    /// The signature is valid, but your function failed to parse the body.
     Unreadable(Cause),
-    /// The store does not answer, or the run cannot be read.
+    /// The store is unavailable, or the run cannot be read.
     Unavailable(ClientError),
 }
 
 impl Receipt {
-    /// The HTTP status. Providers repeat a request until it gets a 2xx. So it is 200 whenever a repetition could change nothing, also for a key that no
-    /// run has: a run stores its key before it sends it.
+    /// Returns the HTTP status to respond with.
+    ///
+    /// Providers retry a request until it gets a 2xx status, so this is 200 whenever a retry could change nothing. That
+    /// includes an unknown key, because a run stores its key before it sends it.
     pub fn status(&self) -> u16 {
         match self {
-            // A later attempt helps once the program is mended, and a success would lose the report.
+            // A retry succeeds once the program is fixed, whereas a 2xx would lose the report.
             Receipt::Reported(Reported::Refused { .. }) | Receipt::Unreadable(_) => 500,
             Receipt::Reported(_) | Receipt::Ignored => 200,
             Receipt::Unsigned(_) => 400,
@@ -76,11 +81,11 @@ impl fmt::Display for Receipt {
             Receipt::Reported(Reported::Contradicts { .. }) => "contradicts the journal: a review has it",
             Receipt::Reported(Reported::Inconclusive { .. }) => "does not show which attempt failed: the run has it",
             Receipt::Reported(Reported::UnknownKey) => "no run has this key",
-            Receipt::Reported(Reported::Refused { .. }) => "the report was refused: the receiver's log says why",
-            Receipt::Reported(_) => "taken",
+            Receipt::Reported(Reported::Refused { .. }) => "the report was refused: see the receiver's log",
+            Receipt::Reported(_) => "accepted",
             Receipt::Ignored => "ignored",
             Receipt::Unsigned(error) => return error.fmt(f),
-            Receipt::TooLarge(most) => return write!(f, "the body is too large: expected at most {most} bytes"),
+            Receipt::TooLarge(limit) => return write!(f, "the body is too large: expected at most {limit} bytes"),
             Receipt::Unreadable(_) => "the body cannot be read: the receiver's log says why",
             Receipt::Unavailable(_) => "the report cannot be taken now: send it again later",
         })
@@ -88,10 +93,13 @@ impl fmt::Display for Receipt {
 }
 
 impl Receiver {
-    /// Makes a receiver. `provider` is the name under which its reports stand in journals and audit records. If the engines have a codec, `client` needs
-    /// it too.
+    /// Creates a receiver.
     ///
-    /// `read` gets only bodies with a good signature. It returns `None` for an event that says nothing final about an effect.
+    /// `provider` is the name that journals and audit records show for its reports. If the engines use a codec,
+    /// `client` needs the same one.
+    ///
+    /// `read` parses a body whose signature is valid. It returns `None` for an event that does not report the final
+    /// outcome of an effect.
     pub fn new<E: Into<Box<dyn Error + Send + Sync>>>(
         client: &OperatorClient,
         provider: &str,
@@ -104,23 +112,29 @@ impl Receiver {
         Receiver { operator: client.operator(principal), signatures, read, largest_body: LARGEST_BODY }
     }
 
-    /// Sets the largest body, in bytes. The default is [`LARGEST_BODY`].
+    /// Sets the limit on the size of a request body, in bytes. The default is [`LARGEST_BODY`].
     #[must_use]
     pub fn largest_body(self, bytes: usize) -> Receiver {
         Receiver { largest_body: bytes, ..self }
     }
 
-    /// Takes one request. `header` returns the value of a header, whose name it gets in lower case. `body` must be the bytes as they arrived; have your
-    /// server stop reading at the largest body. A status of 200 means that the report is durable.
+    /// Handles one request. A status of 200 means that the report is durable.
+    ///
+    /// `header` looks up a header by its lower-case name. `body` must be the raw bytes as they arrived. Configure your
+    /// server to stop reading at the size limit.
     pub async fn receive<'a>(&self, header: impl Fn(&str) -> Option<&'a str>, body: &[u8]) -> Receipt {
-        let receipt = match self.report_in(header, body) {
+        let receipt = match self.verify_and_parse(header, body) {
             Ok(report) => self.operator.report(report).await.map_or_else(Receipt::Unavailable, Receipt::Reported),
             Err(receipt) => *receipt,
         };
-        self.logged(receipt)
+        self.log(receipt)
     }
 
-    fn report_in<'a>(&self, header: impl Fn(&str) -> Option<&'a str>, body: &[u8]) -> Result<Report, Box<Receipt>> {
+    fn verify_and_parse<'a>(
+        &self,
+        header: impl Fn(&str) -> Option<&'a str>,
+        body: &[u8],
+    ) -> Result<Report, Box<Receipt>> {
         if body.len() > self.largest_body {
             return Err(Receipt::TooLarge(self.largest_body).into());
         }
@@ -128,14 +142,14 @@ impl Receiver {
         Ok((self.read)(body).map_err(Receipt::Unreadable)?.ok_or(Receipt::Ignored)?)
     }
 
-    /// Requests without a good signature go to the log alone: anybody can send them, and audit records stay for good.
-    pub(crate) fn logged(&self, receipt: Receipt) -> Receipt {
+    /// Logs a receipt. Unsigned requests are not audited, because anyone can send them and audit records are permanent.
+    pub(crate) fn log(&self, receipt: Receipt) -> Receipt {
         let provider = self.provider();
         match &receipt {
             Receipt::Reported(Reported::Refused { why }) => tracing::error!(provider, why, "a report was refused"),
             Receipt::Unreadable(error) => tracing::error!(provider, %error, "the body of a webhook cannot be read"),
-            Receipt::Unavailable(error) => tracing::warn!(provider, %error, "a report cannot be taken now"),
-            Receipt::Unsigned(_) | Receipt::TooLarge(_) => tracing::warn!(provider, %receipt, "a webhook was refused"),
+            Receipt::Unavailable(error) => tracing::warn!(provider, %error, "a report cannot be recorded now"),
+            Receipt::Unsigned(_) | Receipt::TooLarge(_) => tracing::warn!(provider, %receipt, "a webhook was rejected"),
             Receipt::Reported(_) | Receipt::Ignored => tracing::debug!(provider, %receipt, "a webhook was received"),
         }
         receipt

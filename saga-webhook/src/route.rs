@@ -1,4 +1,4 @@
-//! A [`Receiver`] as a route of axum. Decides that no more of a body is read than the receiver takes.
+//! The axum integration of [`Receiver`]. It stops reading a body at the receiver's size limit.
 
 use crate::{Receipt, Receiver};
 use axum::body::Bytes;
@@ -9,17 +9,19 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, post};
 
 impl Receiver {
-    /// Returns the route that takes the provider's `POST` requests: `Router::new().route("/webhooks/stripe", receiver.route())`. Put no login before
-    /// it. It needs the feature `axum`.
+    /// Returns an axum route for the provider's `POST` requests: `Router::new().route("/webhooks/stripe",
+    /// receiver.route())`.
+    ///
+    /// Do not put it behind a login. Requires the `axum` feature.
     pub fn route<S: Clone + Send + Sync + 'static>(self) -> MethodRouter<S> {
         let limit = DefaultBodyLimit::max(self.largest_body);
         post(move |headers: HeaderMap, body: Result<Bytes, BytesRejection>| async move {
             match body {
                 Ok(body) => self.receive(|name| headers.get(name)?.to_str().ok(), &body).await.into_response(),
-                Err(broken) if broken.status() == StatusCode::PAYLOAD_TOO_LARGE => {
-                    self.logged(Receipt::TooLarge(self.largest_body)).into_response()
+                Err(rejection) if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE => {
+                    self.log(Receipt::TooLarge(self.largest_body)).into_response()
                 }
-                Err(broken) => broken.into_response(),
+                Err(rejection) => rejection.into_response(),
             }
         })
         .layer(limit)

@@ -1,7 +1,7 @@
-//! The signatures of providers: Stripe's scheme, and Standard Webhooks. Decides whether a request comes from somebody who has a secret, and is recent.
+//! Verifies the signature and the timestamp of incoming requests, for Stripe's scheme and for Standard Webhooks.
 
 use crate::WebhookError;
-use crate::signature::{self, TOLERANCE, is_among, mac};
+use crate::signature::{self, TOLERANCE, mac, matches_any};
 use hmac::Mac;
 use std::fmt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -18,10 +18,10 @@ enum Scheme {
     Standard,
 }
 
-/// How a provider signs its webhooks, and with which secrets.
+/// A provider's signature scheme and secrets.
 ///
-/// Name several secrets while one replaces another: a request is accepted if one of its signatures matches one of them. Signatures are compared in
-/// constant time.
+/// Pass several secrets during a rotation: a request is accepted if any of its signatures matches any secret.
+/// Signatures are compared in constant time.
 #[derive(Clone)]
 pub struct Signatures {
     scheme: Scheme,
@@ -35,31 +35,32 @@ impl fmt::Debug for Signatures {
     }
 }
 
-/// Why [`Signatures::check`] refuses a request. The words quote nothing of it.
+/// An error from [`Signatures::check`]. Its message quotes nothing from the request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SignatureError {
-    /// A header is missing, or has not the form of the scheme.
+    /// A header is missing or malformed.
     #[error("the header `{name}` is missing or malformed: expected {expected}")]
     Header {
-        /// Its name.
+        /// The name of the header.
         name: &'static str,
-        /// Its form.
+        /// The expected form of its value.
         expected: &'static str,
     },
     /// No signature matches.
-    #[error("no signature matches: check the secret, and that nothing changes the body on its way")]
+    #[error("no signature matches: check the secret, and that the body is not modified in transit")]
     Mismatch,
-    /// The signature is right, and its time is too far from now.
+    /// The signature matches, but its timestamp is outside this tolerance.
     #[error("the request was signed more than {} seconds before or after now: send it again, and check both clocks", .0.as_secs())]
     Time(Duration),
 }
 
 impl Signatures {
-    /// Stripe's scheme: the header `Stripe-Signature`, with `t=` and any number of `v1=`. Each secret is the signing secret of an endpoint, `whsec_..`.
+    /// Uses Stripe's scheme: a `Stripe-Signature` header with `t=` and any number of `v1=` entries. Each secret is an
+    /// endpoint's signing secret, which starts with `whsec_`.
     ///
     /// # Errors
-    /// When there is no secret, or one has another form.
+    /// Returns an error if there is no secret, or one is malformed.
     pub fn stripe(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
         Signatures::new(Scheme::Stripe, secrets, |secret| match secret.strip_prefix("whsec_") {
             // Unlike in Standard Webhooks, the whole text is the key.
@@ -70,12 +71,12 @@ impl Signatures {
         })
     }
 
-    /// The symmetric scheme of [Standard Webhooks](https://www.standardwebhooks.com): the headers `webhook-id`, `webhook-timestamp` and
-    /// `webhook-signature`, or the same with the prefix `svix-`. Each secret is Base64, with or without the prefix
-    /// `whsec_` and padding.
+    /// Uses the symmetric scheme of [Standard Webhooks](https://www.standardwebhooks.com): the headers `webhook-id`,
+    /// `webhook-timestamp` and `webhook-signature`, or their `svix-` equivalents. Each secret is Base64; the prefix
+    /// `whsec_` and the padding are optional.
     ///
     /// # Errors
-    /// When there is no secret, or one has another form.
+    /// Returns an error if there is no secret, or one is malformed.
     pub fn standard(secrets: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Signatures, WebhookError> {
         Signatures::new(Scheme::Standard, secrets, signature::key)
     }
@@ -88,47 +89,49 @@ impl Signatures {
         // A secret from a file ends with a line break.
         let keys = secrets.into_iter().map(|secret| key(secret.as_ref().trim())).collect::<Result<Vec<_>, _>>()?;
         if keys.is_empty() {
-            return Err(WebhookError::Key("is missing: name at least one"));
+            return Err(WebhookError::Key("is missing: at least one is required"));
         }
         Ok(Signatures { scheme, keys, tolerance: TOLERANCE })
     }
 
-    /// Sets how far the time of a signature may be in the past or in the future. The default is [`TOLERANCE`].
+    /// Sets how far a signature's timestamp may be in the past or in the future. The default is [`TOLERANCE`].
     #[must_use]
     pub fn tolerance(self, tolerance: Duration) -> Signatures {
         Signatures { tolerance, ..self }
     }
 
-    /// Checks a request. `header` returns the value of a header, whose name it gets in lower case. `body` must be the bytes as they arrived.
+    /// Verifies a request. `header` looks up a header by its lower-case name. `body` must be the raw bytes as they
+    /// arrived.
     ///
     /// # Errors
-    /// Why the request must not be believed.
+    /// Returns an error if a header is missing or malformed, no signature matches, or the timestamp is outside the
+    /// tolerance.
     pub fn check<'a>(
         &self,
         header: impl Fn(&str) -> Option<&'a str>,
         body: &[u8],
         now: SystemTime,
     ) -> Result<(), SignatureError> {
-        let (before, at, given) = match self.scheme {
+        let (prefix, at, given) = match self.scheme {
             Scheme::Stripe => {
                 let parts = header(STRIPE).unwrap_or_default().split(',').map(str::trim);
                 let malformed = SignatureError::Header { name: STRIPE, expected: "t=<seconds>,v1=<hex>" };
                 let at = parts.clone().find_map(|part| part.strip_prefix("t=")?.parse().ok()).ok_or(malformed)?;
-                // Other versions do not count, so that nobody can choose a weaker one.
+                // Other versions are ignored, to prevent a downgrade attack.
                 let given = parts.filter_map(|part| hex::decode(part.strip_prefix("v1=")?).ok());
                 (format!("{at}."), at, given.collect())
             }
             Scheme::Standard => {
-                let needed = |name, expected| header(name).ok_or(SignatureError::Header { name, expected });
+                let required = |name, expected| header(name).ok_or(SignatureError::Header { name, expected });
                 let [id, timestamp, signatures] =
                     [STANDARD, SVIX].into_iter().find(|[.., name]| header(name).is_some()).unwrap_or(STANDARD);
-                let id = needed(id, "the ID of the message")?;
+                let id = required(id, "the ID of the message")?;
                 let malformed = SignatureError::Header { name: timestamp, expected: "seconds since 1970" };
                 let at: u64 = header(timestamp).and_then(|at| at.parse().ok()).ok_or(malformed)?;
-                (format!("{id}.{at}."), at, signature::listed(needed(signatures, "v1,<Base64>")?))
+                (format!("{id}.{at}."), at, signature::parse_header(required(signatures, "v1,<Base64>")?))
             }
         };
-        if !self.keys.iter().any(|key| is_among(&mac(key, &before, body), &given)) {
+        if !self.keys.iter().any(|key| matches_any(&mac(key, &prefix, body), &given)) {
             return Err(SignatureError::Mismatch);
         }
         if seconds(now).abs_diff(at) > self.tolerance.as_secs() {
@@ -137,8 +140,8 @@ impl Signatures {
         Ok(())
     }
 
-    /// Returns the headers with which the provider would send this body, with a signature for each secret. Use it to play the provider in a test.
-    /// Only Standard Webhooks has the `id` in a header.
+    /// Returns the headers with which the provider would send `body`, with one signature for each secret. Use it to
+    /// simulate the provider in tests. Stripe's scheme ignores `id`.
     pub fn sign(&self, id: &str, body: &[u8], now: SystemTime) -> Vec<(&'static str, String)> {
         let (at, keys) = (seconds(now), self.keys.iter());
         match self.scheme {
@@ -172,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_what_stripe_signs() {
+    fn stripe_signatures_are_verified() {
         let stripe = Signatures::stripe([OTHER, &format!("{SECRET}\n")]).unwrap();
         let checked = |header: &str, now| stripe.check(|name| (name == STRIPE).then_some(header), BODY, at(now));
         let plain = format!("t={AT},v1={SIGNED}");
@@ -189,7 +192,7 @@ mod tests {
             format!("t={AT},v1={}", &SIGNED[..32]),
             format!("t={AT},v1="),
             format!("t={},v1={SIGNED}", AT + 1),
-            // A second time does not make an old signature new.
+            // A second timestamp must not refresh an old signature.
             format!("t={},{plain}", AT + 1),
         ] {
             assert_eq!(checked(&header, AT), Err(SignatureError::Mismatch), "{header}");
@@ -200,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_what_standard_webhooks_signs() {
+    fn standard_webhooks_signatures_are_verified() {
         let body = br#"{"event_type":"ping","data":{"success":true}}"#;
         let header = |name: &str| match name {
             "webhook-id" => Some("msg_loFOjxBNrRLzqYUf"),
@@ -220,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_the_headers_of_svix_and_does_not_mix_them_with_others() {
+    fn svix_headers_are_accepted_but_not_mixed_with_others() {
         let standard = Signatures::standard([SECRET]).unwrap();
         let signed = standard.sign("msg_1", BODY, at(AT));
         let checked = |names: [&str; 3]| {
@@ -233,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_that_is_none_is_refused_and_a_good_one_is_not_shown() {
+    fn invalid_secrets_are_rejected_and_debug_hides_valid_ones() {
         for secrets in [&[][..], &[""], &["whsec_"], &["an API key, by mistake"], &[SECRET, ""]] {
             assert!(Signatures::stripe(secrets).is_err() && Signatures::standard(secrets).is_err(), "{secrets:?}");
         }

@@ -1,4 +1,4 @@
-//! Signs messages and checks signatures, as the Standard Webhooks specification says. Decides which secrets are accepted.
+//! Signing and verification according to the Standard Webhooks specification.
 
 use crate::WebhookError;
 use base64::Engine as _;
@@ -8,17 +8,18 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// How far the time of a message may be in the past or in the future: 5 minutes, as the specification advises.
+/// How far a message's timestamp may be in the past or in the future: 5 minutes, as the specification recommends.
 pub const TOLERANCE: Duration = Duration::from_secs(300);
 
-/// The shortest secret that the specification allows, in bytes. Shorter ones were accepted before, and still are.
-pub(crate) const SHORTEST: usize = 24;
+/// The minimum key length in the specification. Keys of 16 bytes or more are accepted for compatibility.
+pub(crate) const RECOMMENDED_KEY_BYTES: usize = 24;
 
-/// Checks that a message comes from a sender who has the secret. `id`, `timestamp` and `signature` are its headers `webhook-id`,
-/// `webhook-timestamp` and `webhook-signature`; `now` is the current time.
+/// Verifies the signature of a message. `id`, `timestamp` and `signature` are its `webhook-id`, `webhook-timestamp` and
+/// `webhook-signature` headers.
 ///
 /// # Errors
-/// [`WebhookError::Signature`], [`WebhookError::Time`], or [`WebhookError::Secret`] if the secret is not valid.
+/// Returns [`WebhookError::Signature`] if no signature matches, [`WebhookError::Time`] if the timestamp is too far from
+/// `now`, and [`WebhookError::Secret`] if the secret is invalid.
 pub fn verify(
     secret: &str,
     (id, timestamp, signature): (&str, &str, &str),
@@ -26,14 +27,15 @@ pub fn verify(
     now: SystemTime,
 ) -> Result<(), WebhookError> {
     let at = timestamp.parse::<u64>().map_err(|_| WebhookError::Signature)?;
-    if !is_among(&signed(&key(secret)?, id, at, body), &listed(signature)) {
+    if !matches_any(&message_mac(&key(secret)?, id, at, body), &parse_header(signature)) {
         return Err(WebhookError::Signature);
     }
     let now = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     if now.abs_diff(at) > TOLERANCE.as_secs() { Err(WebhookError::Time) } else { Ok(()) }
 }
 
-/// Decodes a secret. Providers show theirs with or without prefix and padding, and one from a file ends with a line break.
+/// Decodes a secret. Providers show theirs with or without prefix and padding, and one that is read from a file ends
+/// with a line break.
 pub(crate) fn key(secret: &str) -> Result<Vec<u8>, WebhookError> {
     const LENIENT: GeneralPurpose = GeneralPurpose::new(
         &base64::alphabet::STANDARD,
@@ -46,17 +48,17 @@ pub(crate) fn key(secret: &str) -> Result<Vec<u8>, WebhookError> {
     key.filter(|key| (16..=64).contains(&key.len())).ok_or(WebhookError::Secret)
 }
 
-/// The symmetric signatures in a header `webhook-signature`: several, while a secret is replaced.
-pub(crate) fn listed(header: &str) -> Vec<Vec<u8>> {
+/// Returns the symmetric signatures in a `webhook-signature` header. There are several during a secret rotation.
+pub(crate) fn parse_header(header: &str) -> Vec<Vec<u8>> {
     header.split(' ').filter_map(|signature| BASE64.decode(signature.strip_prefix("v1,")?).ok()).collect()
 }
 
-/// Compares in constant time. The body is hashed once, however many signatures a request has.
-pub(crate) fn is_among(expected: &Hmac<Sha256>, given: &[Vec<u8>]) -> bool {
+/// Compares signatures in constant time. The body is hashed only once, however many signatures a request has.
+pub(crate) fn matches_any(expected: &Hmac<Sha256>, given: &[Vec<u8>]) -> bool {
     given.iter().any(|given| expected.clone().verify_slice(given).is_ok())
 }
 
-/// The headers of a message that is signed with each of these keys.
+/// Returns the headers of a message, with one signature for each key.
 pub(crate) fn headers<'a>(
     keys: impl IntoIterator<Item = &'a Vec<u8>>,
     id: &str,
@@ -72,17 +74,17 @@ pub(crate) fn headers<'a>(
 }
 
 fn sign(key: &[u8], id: &str, at: u64, body: &[u8]) -> String {
-    format!("v1,{}", BASE64.encode(signed(key, id, at, body).finalize().into_bytes()))
+    format!("v1,{}", BASE64.encode(message_mac(key, id, at, body).finalize().into_bytes()))
 }
 
-fn signed(key: &[u8], id: &str, at: u64, body: &[u8]) -> Hmac<Sha256> {
+fn message_mac(key: &[u8], id: &str, at: u64, body: &[u8]) -> Hmac<Sha256> {
     mac(key, &format!("{id}.{at}."), body)
 }
 
 #[allow(clippy::expect_used, reason = "HMAC takes a key of any length")]
-pub(crate) fn mac(key: &[u8], before: &str, body: &[u8]) -> Hmac<Sha256> {
+pub(crate) fn mac(key: &[u8], prefix: &str, body: &[u8]) -> Hmac<Sha256> {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("a key of any length");
-    mac.update(before.as_bytes());
+    mac.update(prefix.as_bytes());
     mac.update(body);
     mac
 }
@@ -112,7 +114,7 @@ mod tests {
 
     /// The example of the specification.
     #[test]
-    fn it_signs_as_the_specification_says() {
+    fn signatures_match_the_specification() {
         let signature = sign(&key(SECRET).unwrap(), ID, 1_731_705_121, BODY);
         assert_eq!(signature, "v1,rAvfW3dJ/X/qxhsaXPOyyCGmRKsaKWcsNccKXlIktD0=");
         let at = |seconds| UNIX_EPOCH + Duration::from_secs(seconds);

@@ -1,6 +1,6 @@
-//! The engine resolves the alerts of any notifier that asks for it, despite crashes and failures. In virtual time.
+//! Tests that the engine resolves a notifier's alerts despite crashes and failures. They run in virtual time.
 
-use crate::telling::order;
+use crate::notifying::order;
 use saga_core::journal::Decision;
 use saga_core::store::{MemoryStore, Page, Store, StoreFuture, VirtualClock};
 use saga_core::{Client, Engine, Notice, Notifier, NotifyError, Resolution, RunId};
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// Its first resolution fails.
+/// A notifier whose first resolution fails.
 #[derive(Clone, Default)]
 struct Pager {
     hangs: bool,
@@ -35,9 +35,9 @@ impl Notifier for Pager {
     }
 }
 
-struct Plain;
+struct PassThrough;
 
-impl Interceptor for Plain {}
+impl Interceptor for PassThrough {}
 
 /// Cuts a worker off from its store, as a crash does.
 #[derive(Default)]
@@ -55,11 +55,11 @@ async fn decide(store: &Arc<dyn Store>, run: RunId) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_alert_is_resolved_after_a_lost_worker_and_a_failure_and_once_more_for_a_late_trigger() {
+async fn an_alert_is_resolved_despite_crashes_failures_and_late_triggers() {
     for (hangs, has_default_lookup) in [(true, false), (true, true), (false, true)] {
         let mut store: Arc<dyn Store> = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
         if has_default_lookup {
-            store = Arc::new(InterceptedStore::new(store, Arc::new(Plain)));
+            store = Arc::new(InterceptedStore::new(store, Arc::new(PassThrough)));
         }
         let pager = Pager { hangs, ..Pager::default() };
         let worker = async |store: Arc<dyn Store>| {
@@ -80,9 +80,9 @@ async fn an_alert_is_resolved_after_a_lost_worker_and_a_failure_and_once_more_fo
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_alert_of_an_open_review_stays() {
+async fn the_alert_of_an_open_review_is_not_resolved() {
     let store = Arc::new(MemoryStore::with_clock(VirtualClock::start()));
-    let (store, pager) = (Arc::new(InterceptedStore::new(store, Arc::new(Plain))), Pager::default());
+    let (store, pager) = (Arc::new(InterceptedStore::new(store, Arc::new(PassThrough))), Pager::default());
     let engine = Engine::builder(store, ()).saga::<order>().notify(pager.clone()).start().await.unwrap();
     engine.start(order()).await.unwrap();
     tokio::time::sleep(Duration::from_secs(200)).await;

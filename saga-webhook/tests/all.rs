@@ -1,9 +1,10 @@
-//! The tests of the webhooks, in one binary: each further binary would compile and link the shared code again.
+//! All webhook tests in one binary, so that the shared code is compiled and linked only once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 mod alerts;
+mod backoff;
 mod formats;
-mod patience;
+mod notifying;
 mod proxy;
 #[cfg(feature = "axum")]
 mod receiving;
@@ -11,4 +12,3 @@ mod receiving;
 mod resolving;
 #[cfg(feature = "axum")]
 mod stores;
-mod telling;

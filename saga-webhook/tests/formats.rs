@@ -1,4 +1,4 @@
-//! What each receiver gets has the form that its documentation names, and the texts of users are texts there.
+//! Tests that each service gets requests in its documented format, and that user input is not interpreted as markup.
 
 use saga_core::contract::Class;
 use saga_core::journal::{Action, Reason};
@@ -10,7 +10,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
-/// What a user may write anywhere, and would mean something to a chat.
+/// User input that a chat service would interpret as markup.
 const MARKUP: &str = "<!channel> *b* [x](https://x.example) & \"q\"";
 
 pub fn notice(saga: &str) -> Notice {
@@ -36,7 +36,7 @@ pub fn notice(saga: &str) -> Notice {
 }
 
 /// Posts a notice, and returns the request: its first line, its headers and its body.
-async fn posted(format: Format, path: &str, secret: &str, notice: &Notice) -> (String, Value) {
+async fn post(format: Format, path: &str, secret: &str, notice: &Notice) -> (String, Value) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}{path}", listener.local_addr().unwrap());
     let receiver = tokio::task::spawn_blocking(move || {
@@ -54,9 +54,9 @@ async fn posted(format: Format, path: &str, secret: &str, notice: &Notice) -> (S
     receiver.await.unwrap()
 }
 
-/// The part of JSON Schema that the schemas below need. Fields that a schema does not name are faults.
-fn faults(schema: &Value, value: &Value, at: &str, found: &mut Vec<String>) {
-    let is_right = match schema["type"].as_str().unwrap() {
+/// Validates a value against the subset of JSON Schema that these tests need. Unknown fields are violations.
+fn validate(schema: &Value, value: &Value, at: &str, violations: &mut Vec<String>) {
+    let has_type = match schema["type"].as_str().unwrap() {
         "object" => value.is_object(),
         "array" => value.is_array(),
         "string" => value.is_string(),
@@ -65,46 +65,46 @@ fn faults(schema: &Value, value: &Value, at: &str, found: &mut Vec<String>) {
         "null" => value.is_null(),
         other => panic!("{other}"),
     };
-    if !is_right || schema["enum"].as_array().is_some_and(|known| !known.contains(value)) {
-        found.push(format!("{at} is {value}"));
+    if !has_type || schema["enum"].as_array().is_some_and(|known| !known.contains(value)) {
+        violations.push(format!("{at} is {value}"));
     }
-    if let (Some(most), Some(text)) = (schema["maxLength"].as_u64(), value.as_str())
-        && text.chars().count() as u64 > most
+    if let (Some(max_length), Some(text)) = (schema["maxLength"].as_u64(), value.as_str())
+        && text.chars().count() as u64 > max_length
     {
-        found.push(format!("{at} has more than {most} characters"));
+        violations.push(format!("{at} has more than {max_length} characters"));
     }
     for item in value.as_array().into_iter().flatten() {
-        faults(&schema["items"], item, &format!("{at}[]"), found);
+        validate(&schema["items"], item, &format!("{at}[]"), violations);
     }
     for name in schema["required"].as_array().into_iter().flatten() {
         if value.get(name.as_str().unwrap()).is_none() {
-            found.push(format!("{at} has no {name}"));
+            violations.push(format!("{at} has no {name}"));
         }
     }
     for (name, inner) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(name).or(schema.get("additionalProperties")) {
-            Some(known) => faults(known, inner, &format!("{at}.{name}"), found),
-            None => found.push(format!("{at}.{name} is not known")),
+            Some(known) => validate(known, inner, &format!("{at}.{name}"), violations),
+            None => violations.push(format!("{at}.{name} is not known")),
         }
     }
 }
 
-fn conforms(schema: &Value, body: &Value) {
-    let mut found = Vec::new();
-    faults(schema, body, "body", &mut found);
-    assert!(found.is_empty(), "{found:#?} in {body:#}");
+fn assert_conforms(schema: &Value, body: &Value) {
+    let mut violations = Vec::new();
+    validate(schema, body, "body", &mut violations);
+    assert!(violations.is_empty(), "{violations:#?} in {body:#}");
 }
 
-fn text(most: u64) -> Value {
-    json!({ "type": "string", "maxLength": most })
+fn text(max_length: u64) -> Value {
+    json!({ "type": "string", "maxLength": max_length })
 }
 
 #[tokio::test]
 async fn slack_gets_a_text_without_markup() {
-    let (head, body) = posted(Format::Slack, "/services/T/B/X", "", &notice("order")).await;
+    let (head, body) = post(Format::Slack, "/services/T/B/X", "", &notice("order")).await;
     assert!(head.starts_with("POST /services/T/B/X ") && !head.contains("webhook-signature"), "{head}");
     let schema = json!({ "type": "object", "required": ["text"], "properties": { "text": text(40_000), "mrkdwn": { "type": "boolean", "enum": [false] } } });
-    conforms(&schema, &body);
+    assert_conforms(&schema, &body);
     let text = body["text"].as_str().unwrap();
     assert!(text.starts_with("payments: order needs a decision at its step pay: unknown outcome\n"), "{text}");
     assert!(
@@ -115,8 +115,8 @@ async fn slack_gets_a_text_without_markup() {
 }
 
 #[tokio::test]
-async fn teams_gets_a_card_whose_texts_know_no_markdown() {
-    let (_, body) = posted(Format::Teams, "/workflows/a?sig=b", "", &notice("order")).await;
+async fn teams_gets_a_card_without_markdown() {
+    let (_, body) = post(Format::Teams, "/workflows/a?sig=b", "", &notice("order")).await;
     let run = json!({ "type": "object", "required": ["type", "text"], "properties": {
         "type": { "type": "string", "enum": ["TextRun"] }, "text": text(10_000), "weight": { "type": "string", "enum": ["Default", "Bolder"] } } });
     let block = json!({ "type": "object", "required": ["type", "inlines"], "properties": {
@@ -128,14 +128,14 @@ async fn teams_gets_a_card_whose_texts_know_no_markdown() {
         "contentType": { "type": "string", "enum": ["application/vnd.microsoft.card.adaptive"] }, "contentUrl": { "type": "null" }, "content": card } });
     let schema = json!({ "type": "object", "required": ["type", "attachments"], "properties": {
         "type": { "type": "string", "enum": ["message"] }, "attachments": { "type": "array", "items": attachment } } });
-    conforms(&schema, &body);
+    assert_conforms(&schema, &body);
     assert!(body.to_string().contains(&Value::from(MARKUP).to_string().trim_matches('"').to_owned()), "{body}");
 }
 
 #[tokio::test]
 async fn pagerduty_gets_one_alert_for_each_review() {
     let notice = notice(&"order".repeat(300));
-    let (head, body) = posted(Format::PagerDuty, "/v2/enqueue", "r0ut1ng", &notice).await;
+    let (head, body) = post(Format::PagerDuty, "/v2/enqueue", "r0ut1ng", &notice).await;
     assert!(!head.contains("r0ut1ng"), "{head}");
     let payload = json!({ "type": "object", "required": ["summary", "source", "severity"], "properties": {
         "summary": text(1_024), "source": text(9_999), "severity": { "type": "string", "enum": ["critical", "error", "warning", "info"] },
@@ -144,20 +144,19 @@ async fn pagerduty_gets_one_alert_for_each_review() {
     let schema = json!({ "type": "object", "required": ["routing_key", "event_action", "payload"], "properties": {
         "routing_key": { "type": "string", "enum": ["r0ut1ng"] }, "event_action": { "type": "string", "enum": ["trigger"] }, "dedup_key": text(255),
         "client": text(99), "payload": payload } });
-    conforms(&schema, &body);
-    let (_, again) = posted(Format::PagerDuty, "/v2/enqueue", "r0ut1ng", &notice).await;
-    assert_eq!(body["dedup_key"], again["dedup_key"], "a notice that is repeated is one alert");
+    assert_conforms(&schema, &body);
+    let (_, again) = post(Format::PagerDuty, "/v2/enqueue", "r0ut1ng", &notice).await;
+    assert_eq!(body["dedup_key"], again["dedup_key"], "a retry must not open a second alert");
 }
 
 #[tokio::test]
 async fn jira_gets_an_alert_with_the_key_of_its_integration() {
-    let (head, body) =
-        posted(Format::Jira, "/jsm/ops/integration/v2/alerts", "k3y", &notice(&"order".repeat(40))).await;
+    let (head, body) = post(Format::Jira, "/jsm/ops/integration/v2/alerts", "k3y", &notice(&"order".repeat(40))).await;
     assert!(head.to_lowercase().contains("authorization: geniekey k3y"), "{head}");
     let schema = json!({ "type": "object", "required": ["message"], "properties": {
         "message": text(130), "alias": text(512), "description": text(15_000), "entity": text(512), "source": text(100),
         "tags": { "type": "array", "items": text(50) }, "details": { "type": "object", "additionalProperties": text(8_000) } } });
-    conforms(&schema, &body);
+    assert_conforms(&schema, &body);
     assert_eq!(body["details"]["reference"], MARKUP);
 }
 
@@ -167,18 +166,18 @@ async fn ntfy_gets_a_message_for_its_topic() {
         "topic": { "type": "string", "enum": ["on-call"] }, "title": text(999), "message": text(4_096),
         "priority": { "type": "integer", "enum": [1, 2, 3, 4, 5] }, "tags": { "type": "array", "items": text(50) } } });
     for (secret, expected) in [("tk_1", true), ("", false)] {
-        let (head, body) = posted(Format::Ntfy, "/push/on-call", secret, &notice("order")).await;
+        let (head, body) = post(Format::Ntfy, "/push/on-call", secret, &notice("order")).await;
         assert!(head.starts_with("POST /push/ "), "{head}");
         assert_eq!(head.to_lowercase().contains("authorization: bearer tk_1"), expected, "{head}");
-        conforms(&schema, &body);
+        assert_conforms(&schema, &body);
         assert!(body["message"].as_str().unwrap().contains(MARKUP), "{body}");
     }
 }
 
 #[tokio::test]
-async fn the_standard_format_stays_as_it_is() {
+async fn the_standard_format_is_stable() {
     let notice = notice("order");
-    let (head, body) = posted(Format::Standard, "/", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &notice).await;
+    let (head, body) = post(Format::Standard, "/", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &notice).await;
     assert!(head.to_lowercase().contains("webhook-signature: v1,"), "{head}");
     let data = json!({
         "run": notice.run.to_string(), "saga": "order", "review": 1, "step": "pay", "reason": "unknown_outcome", "owner": "payments",
@@ -188,37 +187,37 @@ async fn the_standard_format_stays_as_it_is() {
 }
 
 #[tokio::test]
-async fn a_reminder_has_an_id_of_its_own_and_only_a_signed_id_has_no_dots() {
+async fn reminders_have_distinct_ids_and_signed_ids_have_no_dots() {
     let mut notice = notice("order");
     let first = format!("{}.1.1773285073000000.e17ac5686623db26", notice.run);
     for (reminder, id) in [(0, first.clone()), (1, format!("{first}.1")), (2, format!("{first}.2"))] {
         notice.reminder = reminder;
-        let (head, body) = posted(Format::Standard, "/", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &notice).await;
+        let (head, body) = post(Format::Standard, "/", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &notice).await;
         let signed = format!("webhook-id: {}", id.replace('.', "_"));
         assert!(head.lines().any(|line| line == signed), "{signed} in {head}");
         assert_eq!(body["data"]["reminder"].as_u64().unwrap_or(0), u64::from(reminder));
-        assert_eq!(posted(Format::PagerDuty, "/", "key", &notice).await.1["dedup_key"], id);
+        assert_eq!(post(Format::PagerDuty, "/", "key", &notice).await.1["dedup_key"], id);
     }
 }
 
 #[tokio::test]
-async fn an_answer_a_reminder_and_a_discrepancy_have_their_own_words() {
-    let said =
-        async |notice: &Notice| posted(Format::Slack, "/", "", notice).await.1["text"].as_str().unwrap().to_owned();
+async fn answers_reminders_and_discrepancies_have_their_own_messages() {
+    let slack_text =
+        async |notice: &Notice| post(Format::Slack, "/", "", notice).await.1["text"].as_str().unwrap().to_owned();
     let mut asking = notice("approval");
     (asking.reason, asking.step) = (Reason::AnswerWanted, Some("Decision".to_owned()));
-    let text = said(&asking).await;
+    let text = slack_text(&asking).await;
     assert!(text.starts_with("payments: approval waits for your answer: Decision\n"), "{text}");
     assert!(text.ends_with(&format!("saga run answer {}", asking.run)) && !text.contains("mark applied"), "{text}");
-    assert_eq!(posted(Format::PagerDuty, "/", "key", &asking).await.1["payload"]["severity"], "info");
-    assert_eq!(posted(Format::Jira, "/", "key", &asking).await.1["priority"], "P5");
+    assert_eq!(post(Format::PagerDuty, "/", "key", &asking).await.1["payload"]["severity"], "info");
+    assert_eq!(post(Format::Jira, "/", "key", &asking).await.1["priority"], "P5");
     asking.reminder = 2;
-    assert!(said(&asking).await.starts_with("Reminder 2 for payments: approval waits for your answer"));
+    assert!(slack_text(&asking).await.starts_with("Reminder 2 for payments: approval waits for your answer"));
 
     let mut differing = notice("order");
     (differing.reason, differing.code) = (Reason::Discrepancy, Some("only_there".to_owned()));
     differing.actions = vec![Action::MarkUndone, Action::Escalate];
-    let text = said(&differing).await;
+    let text = slack_text(&differing).await;
     assert!(text.starts_with("payments: order differs from the other side's books at its step pay\n"), "{text}");
     assert!(
         text.contains("has an effect that is undone here") && text.contains("mark as put right, escalate"),
@@ -226,11 +225,11 @@ async fn an_answer_a_reminder_and_a_discrepancy_have_their_own_words() {
     );
 }
 
-/// What was written to the log of the program.
+/// Captured log output.
 #[derive(Clone, Default)]
-struct Lines(Arc<Mutex<Vec<u8>>>);
+struct LogBuffer(Arc<Mutex<Vec<u8>>>);
 
-impl Write for Lines {
+impl Write for LogBuffer {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         self.0.lock().unwrap().extend(bytes);
         Ok(bytes.len())
@@ -241,8 +240,8 @@ impl Write for Lines {
 }
 
 #[test]
-fn a_secret_that_is_shorter_than_the_specification_asks_for_works_with_a_warning() {
-    let lines = Lines::default();
+fn a_short_secret_is_accepted_with_a_warning() {
+    let lines = LogBuffer::default();
     let written = lines.clone();
     let subscriber = tracing_subscriber::fmt().with_writer(move || lines.clone()).finish();
     tracing::subscriber::with_default(subscriber, || {

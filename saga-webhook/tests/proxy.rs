@@ -1,4 +1,4 @@
-//! A proxy from the environment gets no request that is meant for this machine.
+//! Tests that requests to localhost bypass the proxy from the environment.
 
 use crate::formats::notice;
 use saga_core::Notifier;
@@ -17,7 +17,7 @@ async fn only_requests_for_other_machines_go_through_the_proxy() {
         // The proxy refuses the tunnel, so the name is never resolved.
         let remote = Webhook::with_format(Format::Slack, "https://chat.invalid/", "").unwrap();
         remote.notify(&notice("order")).await.unwrap_err();
-        // This listener closes the connection too: it only matters who gets it.
+        // This listener closes the connection too. The test only checks where the request goes.
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
         std::thread::spawn(move || listener.incoming().for_each(drop));

@@ -1,4 +1,4 @@
-//! A provider's webhooks reach runs: over HTTP, with an engine, on SQLite, on PostgreSQL and on shards.
+//! Tests that a provider's webhooks reach their runs over HTTP, on SQLite, on PostgreSQL and on shards.
 
 use crate::stores::{self, Backend, TENANT, TestStore};
 use axum::Router;
@@ -21,7 +21,7 @@ use tokio::net::TcpListener;
 use tokio::sync::RwLock;
 
 const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-const FORMER: &str = "whsec_AAAA9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+const PREVIOUS: &str = "whsec_AAAA9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 const FOREIGN: &str = "whsec_BBBB9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
@@ -29,7 +29,7 @@ const FOREIGN: &str = "whsec_BBBB9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 #[failure(unknown)]
 pub struct Lost;
 
-/// While a test holds it, requests to the provider stay under way.
+/// While a test holds the write lock, requests to the provider stay in flight.
 type Gate = Arc<RwLock<()>>;
 
 #[step(compensable(undo = refund), not_idempotent, unknown = review, approval = "two")]
@@ -83,12 +83,12 @@ async fn shop() -> Shop {
     settings.poll = Duration::from_millis(20);
     let gate = Gate::default();
     let engine =
-        Engine::builder(store.of_tenant(), gate.clone()).saga::<order>().settings(settings).start().await.unwrap();
-    let client = OperatorClient::new(store.whole());
+        Engine::builder(store.tenant_shard(), gate.clone()).saga::<order>().settings(settings).start().await.unwrap();
+    let client = OperatorClient::new(store.all_shards());
     let route = |signatures| Receiver::new(&client, "provider", signatures, read).largest_body(1_000).route();
     let app = Router::new()
-        .route("/stripe", route(Signatures::stripe([SECRET, FORMER]).unwrap()))
-        .route("/standard", route(Signatures::standard([SECRET, FORMER]).unwrap()));
+        .route("/stripe", route(Signatures::stripe([SECRET, PREVIOUS]).unwrap()))
+        .route("/standard", route(Signatures::standard([SECRET, PREVIOUS]).unwrap()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async move { axum::serve(listener, app).await });
@@ -105,14 +105,14 @@ fn event(kind: &str, run: &Handle<order>) -> Value {
 }
 
 impl Shop {
-    /// The status and the text of the answer.
+    /// Posts a request, and returns the status and the body of the response.
     async fn post(&self, scheme: &str, headers: Vec<(&'static str, String)>, body: &str) -> String {
         let (url, body) = (format!("{}/{scheme}", self.url), body.to_owned());
         let posting = tokio::task::spawn_blocking(move || {
             let request = ureq::post(url).config().proxy(None).http_status_as_error(false).build();
             let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-            let mut answer = request.send(body).unwrap();
-            format!("{} {}", answer.status().as_u16(), answer.body_mut().read_to_string().unwrap())
+            let mut response = request.send(body).unwrap();
+            format!("{} {}", response.status().as_u16(), response.body_mut().read_to_string().unwrap())
         });
         posting.await.unwrap()
     }
@@ -140,7 +140,7 @@ impl Shop {
         self.approver("anna").questions(ReviewFilter::default(), Page::first(10)).await.unwrap()
     }
 
-    /// Two people decide the only open review.
+    /// Resolves the only open review, with the approval of a second person.
     async fn decide(&self, decision: Decision) {
         let ReviewView { run, review, .. } = self.reviews().await.remove(0);
         assert!(self.approver("anna").decide(run, review, decision, "I looked", None).await.unwrap().is_accepted());
@@ -158,94 +158,95 @@ impl Shop {
         journal.iter().any(|entry| entry.kind == kind)
     }
 
-    /// The first attempt of a step begins with its intent, so the only attempt with an entry of its own is the undo.
-    async fn undo_began(&self, run: &Handle<order>) -> Option<Timestamp> {
+    /// Returns when the undo started. A step's first attempt is journaled as its intent, so only the undo has an
+    /// `attempt_started` entry.
+    async fn undo_started_at(&self, run: &Handle<order>) -> Option<Timestamp> {
         let journal = self.client.store().journal(run.run(), 0, 100).await.unwrap();
         journal.iter().find(|entry| entry.kind == "attempt_started").map(|entry| entry.at)
     }
 
-    /// All that a report could write.
-    async fn written(&self, run: &Handle<order>) -> (usize, Vec<String>, usize) {
+    /// Returns a snapshot of everything that a report could change.
+    async fn snapshot(&self, run: &Handle<order>) -> (usize, Vec<String>, usize) {
         let journal = self.client.store().journal(run.run(), 0, 1_000).await.unwrap();
         (journal.len(), self.audit().await, self.reviews().await.len())
     }
 }
 
-async fn ended(run: &Handle<order>) -> RunOutcome<String, StepError<Lost>> {
+async fn wait_for_outcome(run: &Handle<order>) -> RunOutcome<String, StepError<Lost>> {
     wait_until!(run.status().await.unwrap().state.is_terminal());
     run.outcome().await.unwrap()
 }
 
 #[tokio::test]
-async fn an_unknown_outcome_ends_without_a_person_and_a_repeated_delivery_changes_nothing() {
+async fn a_report_resolves_an_unknown_outcome_and_is_idempotent() {
     for scheme in ["stripe", "standard"] {
         let shop = shop().await;
         let run = shop.in_doubt().await;
         let body = event("succeeded", &run).to_string();
-        let headers = signed(scheme, &[FOREIGN, FORMER], &body, SystemTime::now());
+        let headers = signed(scheme, &[FOREIGN, PREVIOUS], &body, SystemTime::now());
         assert_eq!(shop.post(scheme, headers.clone(), &body).await, "200 settles an open step");
-        assert!(matches!(ended(&run).await, RunOutcome::Completed(id) if id == "ch_1"));
-        let written = shop.written(&run).await;
-        let (_, audit, 0) = &written else { panic!("a review is open") };
-        assert!(matches!(&audit[..], [one] if one.contains("provider") && one.contains("evt_1")), "{audit:?}");
+        assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Completed(id) if id == "ch_1"));
+        let snapshot = shop.snapshot(&run).await;
+        let (_, audit, 0) = &snapshot else { panic!("a review is open") };
+        assert!(matches!(&audit[..], [record] if record.contains("provider") && record.contains("evt_1")), "{audit:?}");
         assert_eq!(shop.post(scheme, headers, &body).await, "200 agrees with the journal");
-        assert_eq!(shop.written(&run).await, written);
+        assert_eq!(shop.snapshot(&run).await, snapshot);
     }
 }
 
 #[tokio::test]
-async fn a_delivery_that_is_repeated_while_no_worker_runs_is_taken_once() {
+async fn duplicate_deliveries_without_a_worker_are_recorded_once() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     shop.engine.stop(Duration::from_secs(30)).await;
     let event = event("succeeded", &run);
     let (first, second) = tokio::join!(shop.deliver(&event), shop.deliver(&event));
     assert_eq!([first, second, shop.deliver(&event).await], ["200 settles an open step"; 3]);
-    let _worker = Engine::builder(shop.store.of_tenant(), Gate::default()).saga::<order>().start().await.unwrap();
-    assert!(matches!(ended(&run).await, RunOutcome::Completed(_)));
+    let _worker = Engine::builder(shop.store.tenant_shard(), Gate::default()).saga::<order>().start().await.unwrap();
+    assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Completed(_)));
     let journal = shop.client.store().journal(run.run(), 0, 100).await.unwrap();
     assert_eq!(journal.iter().filter(|entry| entry.kind == "effect_reported").count(), 1);
 }
 
 #[tokio::test]
-async fn a_failure_that_is_reported_refuses_the_run() {
+async fn a_reported_failure_refuses_the_run() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     assert_eq!(shop.deliver(&event("failed", &run)).await, "200 settles an open step");
-    assert!(matches!(ended(&run).await, RunOutcome::Refused(_)));
+    assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Refused(_)));
     assert_eq!(shop.deliver(&event("failed", &run)).await, "200 agrees with the journal");
 }
 
 #[tokio::test]
-async fn money_after_its_undo_opens_one_review() {
+async fn a_charge_reported_after_its_undo_opens_one_review() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     shop.decide(Decision::Compensate).await;
-    assert!(matches!(ended(&run).await, RunOutcome::Refused(_)));
+    assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Refused(_)));
     let (event, contradicts) = (event("succeeded", &run), "200 contradicts the journal: a review has it");
     assert_eq!(shop.deliver(&event).await, contradicts);
     let reviews = shop.reviews().await;
     let [ReviewView { reason: Reason::Discrepancy, owner, last, .. }] = &reviews[..] else { panic!("{reviews:?}") };
     assert_eq!((owner.as_str(), last.code.as_deref()), ("payments", Some("only_there")));
-    let written = shop.written(&run).await;
+    let snapshot = shop.snapshot(&run).await;
     assert_eq!(shop.deliver(&event).await, contradicts);
-    assert_eq!(shop.written(&run).await, written);
+    assert_eq!(shop.snapshot(&run).await, snapshot);
 
     shop.decide(Decision::MarkUndone).await;
     assert_eq!(shop.deliver(&event).await, contradicts);
-    assert!(shop.reviews().await.is_empty(), "what was put right is not asked again");
+    assert!(shop.reviews().await.is_empty(), "a corrected discrepancy must not be reopened");
 }
 
 #[tokio::test]
-async fn money_that_is_reported_while_its_undo_is_under_way_opens_a_review() {
+async fn a_charge_reported_during_its_undo_opens_a_review() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     let held = shop.gate.write().await;
     shop.decide(Decision::Compensate).await;
-    wait_for!(shop.undo_began(&run).await);
+    wait_for!(shop.undo_started_at(&run).await);
     assert!(shop.deliver(&event("succeeded", &run)).await.starts_with("200"));
     drop(held);
-    drop(ended(&run).await);
+    drop(wait_for_outcome(&run).await);
     wait_until!(shop.reviews().await.iter().any(|review| review.reason == Reason::Discrepancy));
 }
 
@@ -263,15 +264,15 @@ async fn a_report_that_overtakes_the_reply_is_not_lost() {
     }
 }
 
-/// Providers count in whole seconds, and an undo often follows within the same one.
+/// Providers report whole seconds, and an undo often follows within the same second.
 #[tokio::test]
-async fn a_time_in_whole_seconds_hides_no_late_money_and_invents_none() {
+async fn whole_second_timestamps_neither_hide_nor_invent_late_charges() {
     let shop = shop().await;
     let undo_second = async |run: &Handle<order>| {
-        drop(ended(run).await);
-        shop.undo_began(run).await.unwrap().0 / 1_000_000
+        drop(wait_for_outcome(run).await);
+        shop.undo_started_at(run).await.unwrap().0 / 1_000_000
     };
-    let made = async |run: &Handle<order>, second: i64| {
+    let contradicts_at = async |run: &Handle<order>, second: i64| {
         let mut event = event("succeeded", run);
         event["second"] = second.into();
         shop.deliver(&event).await.contains("contradicts")
@@ -279,16 +280,19 @@ async fn a_time_in_whole_seconds_hides_no_late_money_and_invents_none() {
     let never_confirmed = shop.in_doubt().await;
     shop.decide(Decision::Compensate).await;
     let second = undo_second(&never_confirmed).await;
-    assert_eq!([made(&never_confirmed, second - 1).await, made(&never_confirmed, second).await], [false, true]);
+    assert_eq!(
+        [contradicts_at(&never_confirmed, second - 1).await, contradicts_at(&never_confirmed, second).await],
+        [false, true]
+    );
 
     let confirmed = shop.started(true, false, State::Waiting).await;
     assert_eq!(confirmed.cancel("anna", "not wanted").await.unwrap(), CancelAnswer::Accepted);
     let second = undo_second(&confirmed).await;
-    assert_eq!([made(&confirmed, second).await, made(&confirmed, second + 1).await], [false, true]);
+    assert_eq!([contradicts_at(&confirmed, second).await, contradicts_at(&confirmed, second + 1).await], [false, true]);
 }
 
 #[tokio::test]
-async fn a_failure_of_a_confirmed_effect_pauses_the_run_and_opens_a_review() {
+async fn a_denied_effect_pauses_the_run_and_opens_a_review() {
     let shop = shop().await;
     let run = shop.started(true, false, State::Waiting).await;
     assert!(shop.deliver(&event("failed", &run)).await.starts_with("200 contradicts"));
@@ -300,7 +304,7 @@ async fn a_failure_of_a_confirmed_effect_pauses_the_run_and_opens_a_review() {
 async fn bad_old_and_missing_signatures_write_nothing() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
-    let (body, written) = (event("succeeded", &run).to_string(), shop.written(&run).await);
+    let (body, snapshot) = (event("succeeded", &run).to_string(), shop.snapshot(&run).await);
     let (now, hour) = (SystemTime::now(), Duration::from_secs(3_600));
     for (scheme, other) in [("stripe", "standard"), ("standard", "stripe")] {
         for (headers, expected) in [
@@ -312,15 +316,15 @@ async fn bad_old_and_missing_signatures_write_nothing() {
             (signed(scheme, &[SECRET], &body, now + hour), "400 the request was signed more than 300 seconds"),
             (signed(scheme, &[SECRET], &body, UNIX_EPOCH), "400 the request was signed more than 300 seconds"),
         ] {
-            let answer = shop.post(scheme, headers.clone(), &body).await;
-            assert!(answer.starts_with(expected), "{scheme} {headers:?}: {answer}");
+            let response = shop.post(scheme, headers.clone(), &body).await;
+            assert!(response.starts_with(expected), "{scheme} {headers:?}: {response}");
         }
     }
-    assert_eq!(shop.written(&run).await, written);
+    assert_eq!(shop.snapshot(&run).await, snapshot);
 }
 
 #[tokio::test]
-async fn the_provider_is_asked_to_repeat_only_what_a_repetition_can_help() {
+async fn the_status_requests_a_retry_only_if_it_can_help() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     assert_eq!(shop.deliver(&event("pending", &run)).await, "200 ignored");
@@ -333,7 +337,7 @@ async fn the_provider_is_asked_to_repeat_only_what_a_repetition_can_help() {
     let large = shop.deliver(&json!("x".repeat(999))).await;
     assert_eq!(large, "413 the body is too large: expected at most 1000 bytes");
 
-    // A store that cannot take the report, and then can.
+    // The store fails to record the report, and then recovers.
     shop.store.fail_audit_records(true).await;
     let event = event("succeeded", &run);
     assert_eq!(shop.deliver(&event).await, "503 the report cannot be taken now: send it again later");
@@ -342,7 +346,7 @@ async fn the_provider_is_asked_to_repeat_only_what_a_repetition_can_help() {
 }
 
 #[tokio::test]
-async fn a_viewer_and_a_person_cannot_report_and_the_try_is_in_the_audit_records() {
+async fn reports_by_viewers_and_people_are_refused_and_audited() {
     let shop = shop().await;
     let run = shop.in_doubt().await;
     let mut viewer = person("vera", Role::Viewer);
@@ -357,19 +361,19 @@ async fn a_viewer_and_a_person_cannot_report_and_the_try_is_in_the_audit_records
     assert_eq!(run.status().await.unwrap().state, State::Review);
 }
 
-/// The tests above, which run on SQLite by themselves.
+/// The tests above. They run on SQLite when they are called as tests.
 const CASES: &[fn()] = &[
-    an_unknown_outcome_ends_without_a_person_and_a_repeated_delivery_changes_nothing,
-    a_delivery_that_is_repeated_while_no_worker_runs_is_taken_once,
-    a_failure_that_is_reported_refuses_the_run,
-    money_after_its_undo_opens_one_review,
-    money_that_is_reported_while_its_undo_is_under_way_opens_a_review,
+    a_report_resolves_an_unknown_outcome_and_is_idempotent,
+    duplicate_deliveries_without_a_worker_are_recorded_once,
+    a_reported_failure_refuses_the_run,
+    a_charge_reported_after_its_undo_opens_one_review,
+    a_charge_reported_during_its_undo_opens_a_review,
     a_report_that_overtakes_the_reply_is_not_lost,
-    a_time_in_whole_seconds_hides_no_late_money_and_invents_none,
-    a_failure_of_a_confirmed_effect_pauses_the_run_and_opens_a_review,
+    whole_second_timestamps_neither_hide_nor_invent_late_charges,
+    a_denied_effect_pauses_the_run_and_opens_a_review,
     bad_old_and_missing_signatures_write_nothing,
-    the_provider_is_asked_to_repeat_only_what_a_repetition_can_help,
-    a_viewer_and_a_person_cannot_report_and_the_try_is_in_the_audit_records,
+    the_status_requests_a_retry_only_if_it_can_help,
+    reports_by_viewers_and_people_are_refused_and_audited,
 ];
 
 #[test]

@@ -1,4 +1,4 @@
-//! The alerts of a pager are resolved when their reviews end, and only then.
+//! Tests that a pager's alerts are resolved when their reviews end, and only then.
 
 use crate::stores::{self, Backend, TENANT, TestStore};
 use axum::Router;
@@ -44,13 +44,13 @@ pub async fn article(cx: &mut Saga) -> Result<(), Lost> {
     Ok(())
 }
 
-/// Stands for PagerDuty and Jira. Like them, it accepts the end of an alert that is not open, and ignores it.
+/// A mock of PagerDuty and Jira. Like them, it accepts and ignores a request to resolve an alert that is not open.
 #[derive(Default)]
 struct Pager {
     open: Mutex<BTreeSet<String>>,
     /// `trigger` or `resolve`, in the order in which they took effect.
     events: Mutex<Vec<&'static str>>,
-    /// While a test holds it, triggers are under way.
+    /// While a test holds the write lock, triggers stay in flight.
     gate: RwLock<()>,
     arrived: tokio::sync::Notify,
 }
@@ -105,16 +105,16 @@ const NOTIFY_WITHIN: Duration = Duration::from_millis(200);
 async fn worker(store: &TestStore, webhook: Option<Webhook>) -> Engine<()> {
     let mut settings = Settings::default();
     (settings.poll, settings.notify_within) = (Duration::from_millis(20), NOTIFY_WITHIN);
-    let engine = Engine::builder(store.of_tenant(), ()).saga::<order>().saga::<article>().settings(settings);
+    let engine = Engine::builder(store.tenant_shard(), ()).saga::<order>().saga::<article>().settings(settings);
     webhook.into_iter().fold(engine, |engine, webhook| engine.notify(webhook)).start().await.unwrap()
 }
 
 fn admin(store: &TestStore) -> Operator {
-    OperatorClient::new(store.whole()).operator(person("anna", Role::Admin))
+    OperatorClient::new(store.all_shards()).operator(person("anna", Role::Admin))
 }
 
 async fn open_review(store: &TestStore, run: RunId) -> Option<ReviewRow> {
-    store.whole().reviews(true, Page::first(100)).await.unwrap().into_iter().find(|review| review.run == run)
+    store.all_shards().reviews(true, Page::first(100)).await.unwrap().into_iter().find(|review| review.run == run)
 }
 
 async fn decide(store: &TestStore, run: RunId, decision: Decision) {
@@ -127,7 +127,7 @@ async fn report_applied(store: &TestStore, run: RunId) {
     let mut provider = person("provider", Role::Operator);
     provider.actor.kind = ActorKind::Key;
     let report = Report::applied::<pay>(format!("{run}:0:pay"), &());
-    OperatorClient::new(store.whole()).operator(provider).report(report).await.unwrap();
+    OperatorClient::new(store.all_shards()).operator(provider).report(report).await.unwrap();
 }
 
 #[tokio::test]
@@ -152,7 +152,7 @@ async fn an_incident_is_resolved_however_its_review_ends() {
     wait_until!(ending.iter().all(|run| pager.open_alerts(*run) == 0));
 
     // A discrepancy of an ended run is opened and settled without a worker.
-    wait_until!(store.whole().run(decided).await.unwrap().unwrap().state.is_terminal());
+    wait_until!(store.all_shards().run(decided).await.unwrap().unwrap().state.is_terminal());
     report_applied(&store, decided).await;
     assert_eq!(wait_for!(open_review(&store, decided).await).reason, Reason::Discrepancy);
     wait_until!(pager.open_alerts(decided) == 1);

@@ -38,7 +38,7 @@ thread_local! {
     static BACKEND: RefCell<Backend> = RefCell::default();
 }
 
-/// Runs tests one after the other, so that they share one server.
+/// Runs tests sequentially on a backend, so that they share one server.
 pub fn run_on(backend: Backend, tests: &[fn()]) {
     BACKEND.set(backend);
     tests.iter().for_each(|test| test());
@@ -69,8 +69,8 @@ impl Location {
 }
 
 pub struct TestStore {
-    whole: Arc<dyn OperatorStore>,
-    of_tenant: Arc<dyn OperatorStore>,
+    all_shards: Arc<dyn OperatorStore>,
+    tenant_shard: Arc<dyn OperatorStore>,
     location: Location,
     _folder: tempfile::TempDir,
 }
@@ -79,29 +79,30 @@ impl TestStore {
     pub async fn open() -> TestStore {
         let (backend, folder) = (BACKEND.with_borrow(Backend::clone), tempfile::tempdir().unwrap());
         let location = Location::new(&backend, &folder);
-        let of_tenant = location.open().await;
-        let mut whole = of_tenant.clone();
+        let tenant_shard = location.open().await;
+        let mut all_shards = tenant_shard.clone();
         if backend.is_sharded {
             let first = Location::new(&backend, &folder).open().await;
             let table = json!({ "shards": [
                 { "name": "first", "address": "first" },
                 { "name": "second", "address": "second", "tenants": [TENANT] },
             ] });
-            let open = async |address: &str| Ok::<_, ()>(if address == "first" { &first } else { &of_tenant }.clone());
+            let open =
+                async |address: &str| Ok::<_, ()>(if address == "first" { &first } else { &tenant_shard }.clone());
             let shards = ShardTable::from_json(&table.to_string()).unwrap().open(open).await.unwrap();
-            whole = Arc::new(ShardedStore::new(shards));
+            all_shards = Arc::new(ShardedStore::new(shards));
         }
-        TestStore { whole, of_tenant, location, _folder: folder }
+        TestStore { all_shards, tenant_shard, location, _folder: folder }
     }
 
-    /// The store for operators and receivers: all shards as one.
-    pub fn whole(&self) -> Arc<dyn OperatorStore> {
-        self.whole.clone()
+    /// Returns the store for operators and receivers, which spans all shards.
+    pub fn all_shards(&self) -> Arc<dyn OperatorStore> {
+        self.all_shards.clone()
     }
 
-    /// The store for an engine: the shard of [`TENANT`].
-    pub fn of_tenant(&self) -> Arc<dyn OperatorStore> {
-        self.of_tenant.clone()
+    /// Returns the store for an engine: the shard of [`TENANT`].
+    pub fn tenant_shard(&self) -> Arc<dyn OperatorStore> {
+        self.tenant_shard.clone()
     }
 
     /// Makes the tenant's store fail to write audit records, as on a full disk, or repairs it.

@@ -1,4 +1,4 @@
-//! What a receiver asks for beside its answer is done: nothing is sent to one that is gone, or before the time that it names.
+//! Tests that no request is sent after `410 Gone`, or before the time in `Retry-After`.
 
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, Saga, Settings, StepCx, StepError, saga, step};
@@ -27,12 +27,12 @@ pub async fn order(cx: &mut Saga) -> Result<(), StepError<Lost>> {
     Ok(())
 }
 
-/// Starts a receiver that always gives this answer. Returns its address, and when requests came.
-fn receiver(answer: &'static str) -> (String, Arc<Mutex<Vec<Instant>>>) {
+/// Starts an endpoint that always sends this response. Returns its URL and the arrival times of its requests.
+fn start_endpoint(response: &'static str) -> (String, Arc<Mutex<Vec<Instant>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/page", listener.local_addr().unwrap());
-    let came = Arc::new(Mutex::new(Vec::new()));
-    let heard = came.clone();
+    let arrivals = Arc::new(Mutex::new(Vec::new()));
+    let recorded = arrivals.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.unwrap();
@@ -44,36 +44,37 @@ fn receiver(answer: &'static str) -> (String, Arc<Mutex<Vec<Instant>>>) {
                 }
             }
             reader.read_exact(&mut vec![0; length]).unwrap();
-            heard.lock().unwrap().push(Instant::now());
-            write!(stream, "HTTP/1.1 {answer}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").unwrap();
+            recorded.lock().unwrap().push(Instant::now());
+            write!(stream, "HTTP/1.1 {response}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").unwrap();
         }
     });
-    (url, came)
+    (url, arrivals)
 }
 
-/// Opens a review, whose owner is told again after a tenth of a second, doubled each time, and waits for so long.
-async fn told(url: &str, span: Duration) {
+/// Opens a review and runs the engine for `duration`. The notification is retried after 100 ms, with exponential
+/// backoff.
+async fn notify_for(url: &str, duration: Duration) {
     let mut settings = Settings::default();
     settings.notify_within = Duration::from_millis(100);
     let engine = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<order>().settings(settings);
     let engine = engine.notify(Webhook::new(url, SECRET).unwrap()).start().await.unwrap();
     engine.start(order()).await.unwrap();
-    tokio::time::sleep(span).await;
+    tokio::time::sleep(duration).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_receiver_that_is_gone_gets_nothing_more() {
-    let (url, came) = receiver("410 Gone");
-    told(&url, Duration::from_secs(3)).await;
-    assert_eq!(came.lock().unwrap().len(), 1, "requests to a receiver that is gone");
+async fn nothing_is_sent_after_410_gone() {
+    let (url, arrivals) = start_endpoint("410 Gone");
+    notify_for(&url, Duration::from_secs(3)).await;
+    assert_eq!(arrivals.lock().unwrap().len(), 1, "requests to a receiver that is gone");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_receiver_that_asks_for_time_gets_it() {
-    let (url, came) = receiver("429 Too Many Requests\r\nRetry-After: 2");
-    told(&url, Duration::from_secs(5)).await;
-    let came = came.lock().unwrap();
-    let pauses: Vec<Duration> = came.windows(2).map(|two| two[1] - two[0]).collect();
-    assert!(!pauses.is_empty(), "it was never told again");
-    assert!(pauses.iter().all(|pause| *pause >= Duration::from_secs(2)), "it asked for 2 s, and got {pauses:?}");
+async fn retry_after_is_honoured() {
+    let (url, arrivals) = start_endpoint("429 Too Many Requests\r\nRetry-After: 2");
+    notify_for(&url, Duration::from_secs(5)).await;
+    let arrivals = arrivals.lock().unwrap();
+    let pauses: Vec<Duration> = arrivals.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    assert!(!pauses.is_empty(), "the notification was never retried");
+    assert!(pauses.iter().all(|pause| *pause >= Duration::from_secs(2)), "expected pauses of 2 s, got {pauses:?}");
 }

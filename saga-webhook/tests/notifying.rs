@@ -1,4 +1,4 @@
-//! A question is told by a webhook, again and again until the other side has it.
+//! Tests that a review notification is retried until the endpoint accepts it.
 
 use saga_core::store::MemoryStore;
 use saga_core::{Engine, Failure, Saga, Settings, StepCx, StepError, saga, step};
@@ -27,15 +27,15 @@ pub async fn order(cx: &mut Saga) -> Result<(), StepError<Lost>> {
     Ok(())
 }
 
-/// Answers with 503, then with a redirect to a login, then with 204; the headers and the body of all.
-fn answering(listener: &TcpListener) -> Vec<(Vec<String>, Vec<u8>)> {
+/// Responds with 503, then with a redirect, then with 204. Returns the headers and the body of each request.
+fn serve_three_requests(listener: &TcpListener) -> Vec<(Vec<String>, Vec<u8>)> {
     let mut requests = Vec::new();
     for status in ["503 Service Unavailable", "302 Found", "204 No Content"] {
         let (mut stream, _) = listener.accept().unwrap();
         let mut reader = BufReader::new(stream.try_clone().unwrap());
         let lines = reader.by_ref().lines().map(Result::unwrap);
         let headers: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-        let length = value(&headers, "content-length").parse().unwrap();
+        let length = header_value(&headers, "content-length").parse().unwrap();
         let mut body = vec![0; length];
         reader.read_exact(&mut body).unwrap();
         write!(stream, "HTTP/1.1 {status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").unwrap();
@@ -44,13 +44,13 @@ fn answering(listener: &TcpListener) -> Vec<(Vec<String>, Vec<u8>)> {
     requests
 }
 
-fn value(headers: &[String], name: &str) -> String {
+fn header_value(headers: &[String], name: &str) -> String {
     let named = |line: &&String| line.to_lowercase().starts_with(&format!("{name}:"));
     headers.iter().find(named).unwrap().split_once(':').unwrap().1.trim().to_owned()
 }
 
 // ANCHOR: formats
-/// For example PAGER_FORMAT=slack, with the address of an incoming webhook in PAGER_URL.
+/// For example, set PAGER_FORMAT=slack and put the URL of an incoming webhook in PAGER_URL.
 fn pager(setting: impl Fn(&str) -> String) -> Result<Webhook, WebhookError> {
     let format: Format = setting("PAGER_FORMAT").parse()?;
     Webhook::with_format(format, &setting("PAGER_URL"), &setting("PAGER_SECRET"))
@@ -71,10 +71,10 @@ fn a_program_can_read_the_format_from_its_settings() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_is_sent_until_it_is_taken_with_one_identity_and_a_good_signature() {
+async fn retries_have_the_same_id_and_a_valid_signature() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/page", listener.local_addr().unwrap());
-    let received = tokio::task::spawn_blocking(move || answering(&listener));
+    let received = tokio::task::spawn_blocking(move || serve_three_requests(&listener));
     let mut settings = Settings::default();
     settings.notify_within = Duration::from_millis(200);
     let engine = Engine::builder(Arc::new(MemoryStore::new()), ()).saga::<order>().settings(settings);
@@ -83,10 +83,10 @@ async fn it_is_sent_until_it_is_taken_with_one_identity_and_a_good_signature() {
     // ANCHOR_END: webhook
     let run = engine.start(order()).await.unwrap().run();
     let requests = tokio::time::timeout(Duration::from_secs(30), received).await.unwrap().unwrap();
-    let id = value(&requests[0].0, "webhook-id");
+    let id = header_value(&requests[0].0, "webhook-id");
     for (headers, body) in &requests {
-        assert_eq!(value(headers, "webhook-id"), id);
-        let (at, signature) = (value(headers, "webhook-timestamp"), value(headers, "webhook-signature"));
+        assert_eq!(header_value(headers, "webhook-id"), id);
+        let (at, signature) = (header_value(headers, "webhook-timestamp"), header_value(headers, "webhook-signature"));
         verify(SECRET, (&id, &at, &signature), body, SystemTime::now()).unwrap();
         let text = String::from_utf8(body.clone()).unwrap();
         assert!(text.contains(&run.to_string()) && text.contains(r#""owner":"payments""#), "{text}");

@@ -1,0 +1,75 @@
+//! Honours an endpoint's `Retry-After` header and its `410 Gone` status.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant, SystemTime};
+
+/// The cap on `Retry-After`. Review owners are not notified in the meantime.
+const MAX_DELAY: Duration = Duration::from_secs(24 * 3_600);
+
+/// The endpoint's latest request to back off, shared by all clones of a webhook.
+#[derive(Debug, Default)]
+pub(crate) struct Backoff(Mutex<State>);
+
+#[derive(Debug, Default, Clone, Copy)]
+enum State {
+    #[default]
+    Ready,
+    /// No request may be sent before this instant.
+    Until(Instant),
+    /// The endpoint no longer exists.
+    Gone,
+}
+
+impl Backoff {
+    /// Returns the reason that no request may be sent now, if there is one.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        match *self.0.lock().unwrap_or_else(PoisonError::into_inner) {
+            State::Ready => None,
+            State::Until(at) => {
+                let left = at.saturating_duration_since(Instant::now());
+                (!left.is_zero()).then(|| format!("the webhook's Retry-After has {} seconds left", left.as_secs() + 1))
+            }
+            State::Gone => Some(
+                "the webhook responded with 410 Gone and is disabled: restart the engine with another address to \
+                 notify the owners"
+                    .to_owned(),
+            ),
+        }
+    }
+
+    /// Updates the state from an error response, given its status and its `Retry-After` header.
+    pub(crate) fn record_failure(&self, status: u16, retry_after: Option<&str>) {
+        let state = match (status, retry_after.and_then(|text| parse_retry_after(text, SystemTime::now()))) {
+            (410, _) => State::Gone,
+            (_, Some(delay)) => State::Until(Instant::now() + delay.min(MAX_DELAY)),
+            _ => return,
+        };
+        if let State::Gone = state {
+            tracing::error!("a webhook responded with 410 Gone: it sends no more review notifications");
+        }
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    }
+}
+
+/// Parses a `Retry-After` header, which is a number of seconds or an HTTP date.
+fn parse_retry_after(text: &str, now: SystemTime) -> Option<Duration> {
+    let text = text.trim();
+    if let Ok(seconds) = text.parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+    httpdate::parse_http_date(text).ok().map(|at| at.duration_since(now).unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retry_after_is_seconds_or_a_date() {
+        let now = SystemTime::UNIX_EPOCH + Duration::from_secs(1_445_412_420);
+        assert_eq!(parse_retry_after(" 120 ", now), Some(Duration::from_secs(120)));
+        assert_eq!(parse_retry_after("Wed, 21 Oct 2015 07:28:00 GMT", now), Some(Duration::from_secs(60)));
+        assert_eq!(parse_retry_after("Wed, 21 Oct 2015 07:26:00 GMT", now), Some(Duration::ZERO));
+        assert_eq!(parse_retry_after("soon", now), None);
+    }
+}
