@@ -1,5 +1,5 @@
-//! What an outbox hands to a real NATS server: each message is in the stream once and in the order of its key, also when the server is
-//! killed in between.
+//! Tests against a real NATS server: each outbox message reaches the stream exactly once and in order per key, even if
+//! the server is killed.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 use base64::Engine as _;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use uuid::Uuid;
 
-/// A NATS server of one's own, with JetStream.
+/// A private NATS server with JetStream.
 struct Server {
     folder: TempDir,
     port: Port,
@@ -38,7 +38,7 @@ impl Server {
     }
 
     fn run(folder: &TempDir, port: u16) -> Child {
-        // Debian has it where only root looks.
+        // Debian installs it in a folder that is only on root's path.
         let path = format!("{}:/usr/sbin", std::env::var("PATH").unwrap());
         let mut command = Command::new("nats-server");
         command.env("PATH", path).args([
@@ -53,7 +53,7 @@ impl Server {
         command.spawn().expect("no NATS server is installed: install it (Debian: `apt-get install nats-server`)")
     }
 
-    /// With SIGKILL, and starts it again on the same port.
+    /// Kills the server with SIGKILL, and restarts it on the same port.
     fn crash(&mut self) {
         self.process.kill().unwrap();
         self.process.wait().unwrap();
@@ -90,23 +90,24 @@ async fn to_nats(
 }
 // ANCHOR_END: relay
 
-/// Asks JetStream, and again while its server is away.
-async fn ask(client: &Client, what: &str, of: &Value) -> Value {
-    let answer = wait_for!(client.request(format!("$JS.API.{what}"), of.to_string().into()).await.ok(), seconds = 60);
-    serde_json::from_slice(&answer.payload).unwrap()
+/// Calls the JetStream API, retrying while the server is down.
+async fn call_api(client: &Client, endpoint: &str, request: &Value) -> Value {
+    let reply =
+        wait_for!(client.request(format!("$JS.API.{endpoint}"), request.to_string().into()).await.ok(), seconds = 60);
+    serde_json::from_slice(&reply.payload).unwrap()
 }
 
-/// How many messages a stream has.
+/// Returns the number of messages in a stream.
 async fn count(client: &Client, stream: &str) -> u64 {
-    let info = ask(client, &format!("STREAM.INFO.{stream}"), &json!(null)).await;
+    let info = call_api(client, &format!("STREAM.INFO.{stream}"), &json!(null)).await;
     info["state"]["last_seq"].as_u64().unwrap()
 }
 
-/// What a stream has, in its order.
+/// Returns the bodies in a stream, in order.
 async fn stored(client: &Client, stream: &str) -> Vec<String> {
     let mut stored = Vec::new();
     for number in 1..=count(client, stream).await {
-        let found = ask(client, &format!("STREAM.MSG.GET.{stream}"), &json!({ "seq": number })).await;
+        let found = call_api(client, &format!("STREAM.MSG.GET.{stream}"), &json!({ "seq": number })).await;
         let body = STANDARD.decode(found["message"]["data"].as_str().unwrap()).unwrap();
         stored.push(String::from_utf8(body).unwrap());
     }
@@ -119,16 +120,16 @@ fn message(body: &str) -> Message {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_no_stream_has_stored_has_not_arrived() {
+async fn publishing_fails_unless_a_stream_stores_the_message() {
     let server = Server::start();
     let client = server.client().await;
     let nats = Nats::new(client.clone());
     let soup = message("soup");
-    let nobody = nats.publish(&soup).await.unwrap_err();
-    assert!(nobody.to_string().contains("no responders"), "{nobody}");
+    let error = nats.publish(&soup).await.unwrap_err();
+    assert!(error.to_string().contains("no responders"), "{error}");
 
-    let one = json!({ "name": "KITCHEN", "subjects": ["kitchen"], "max_msgs": 1, "discard": "new" });
-    assert_eq!(ask(&client, "STREAM.CREATE.KITCHEN", &one).await["error"], Value::Null);
+    let stream = json!({ "name": "KITCHEN", "subjects": ["kitchen"], "max_msgs": 1, "discard": "new" });
+    assert_eq!(call_api(&client, "STREAM.CREATE.KITCHEN", &stream).await["error"], Value::Null);
     nats.publish(&soup).await.unwrap();
     nats.publish(&soup).await.unwrap();
     let full = nats.publish(&message("fish")).await.unwrap_err();
@@ -160,11 +161,11 @@ const TABLES: u64 = 4;
 const COURSES: u64 = 40;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_crashes_has_each_message_once_and_in_the_order_of_its_key() {
+async fn messages_arrive_once_and_in_order_despite_server_crashes() {
     let mut server = Server::start();
     let client = server.client().await;
     let stream = json!({ "name": "KITCHEN", "subjects": ["kitchen"] });
-    assert_eq!(ask(&client, "STREAM.CREATE.KITCHEN", &stream).await["error"], Value::Null);
+    assert_eq!(call_api(&client, "STREAM.CREATE.KITCHEN", &stream).await["error"], Value::Null);
     let folder = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(folder.path().join("restaurant.db")).unwrap();
     let engine = Engine::builder(Arc::new(store.clone()), store.clone()).saga::<order>().start().await.unwrap();
@@ -191,17 +192,17 @@ async fn a_server_that_crashes_has_each_message_once_and_in_the_order_of_its_key
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_server_never_takes_is_refused_when_a_step_writes_it() {
+async fn an_undeliverable_message_is_rejected_when_it_is_written() {
     let server = Server::start();
     let client = server.client().await;
     let stream = json!({ "name": "KITCHEN", "subjects": ["kitchen", "kitchen.>"] });
-    assert_eq!(ask(&client, "STREAM.CREATE.KITCHEN", &stream).await["error"], Value::Null);
+    assert_eq!(call_api(&client, "STREAM.CREATE.KITCHEN", &stream).await["error"], Value::Null);
     let folder = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(folder.path().join("restaurant.db")).unwrap();
     let relay = to_nats(store.clone(), &server.address(), RelaySettings::default()).await.unwrap();
     let mut tx: SqliteTransaction = store.begin(Duration::from_secs(60)).await.unwrap();
     // The limit is 1 MiB, with the headers.
-    let most = (1 << 20) - 63;
+    let max_size = (1 << 20) - 63;
     let long = format!("kitchen.{}", "x".repeat(4_096));
     let mut accepted = Vec::new();
     for (topic, size, expected) in [
@@ -211,15 +212,15 @@ async fn what_a_server_never_takes_is_refused_when_a_step_writes_it() {
         ("kitchen..orders", 1, "not a NATS subject"),
         ("kitchen\r\n", 1, "not a NATS subject"),
         (&long, 1, "at most 4000 bytes"),
-        ("kitchen", most + 1, "raise `max_payload`"),
+        ("kitchen", max_size + 1, "raise `max_payload`"),
     ] {
         match tx.publish(topic, "table 1", vec![b'x'; size]) {
             Ok(_) => accepted.push(format!("{:?} with {size} bytes", &topic[..topic.len().min(20)])),
             Err(error) => assert!(error.to_string().contains(expected), "{error}"),
         }
     }
-    assert!(accepted.is_empty(), "accepted, and never delivered: {accepted:#?}");
-    for (topic, size) in [("kitchen", most), ("kitchen.\u{e9}", 0), (&long[..4_000], 1)] {
+    assert!(accepted.is_empty(), "accepted, but undeliverable: {accepted:#?}");
+    for (topic, size) in [("kitchen", max_size), ("kitchen.\u{e9}", 0), (&long[..4_000], 1)] {
         tx.publish(topic, "table 1", vec![b'x'; size]).unwrap();
     }
     tx.execute_batch("COMMIT").unwrap();
@@ -227,13 +228,13 @@ async fn what_a_server_never_takes_is_refused_when_a_step_writes_it() {
     relay.stop().await;
 }
 
-/// The stream may take it later: nothing is lost, and the order stays.
+/// The stream may accept the message later, so it must not be lost or overtaken.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_its_stream_refuses_for_good_waits_for_an_operator_and_then_goes_first() {
+async fn a_dead_letter_blocks_its_key_until_it_is_retried() {
     let server = Server::start();
     let client = server.client().await;
-    let stream = |most: i32| json!({ "name": "KITCHEN", "subjects": ["kitchen"], "max_msg_size": most });
-    assert_eq!(ask(&client, "STREAM.CREATE.KITCHEN", &stream(100)).await["error"], Value::Null);
+    let stream = |max_size: i32| json!({ "name": "KITCHEN", "subjects": ["kitchen"], "max_msg_size": max_size });
+    assert_eq!(call_api(&client, "STREAM.CREATE.KITCHEN", &stream(100)).await["error"], Value::Null);
     let folder = tempfile::tempdir().unwrap();
     let store = SqliteStore::open(folder.path().join("restaurant.db")).unwrap();
     let relay = to_nats(store.clone(), &server.address(), RelaySettings::default()).await.unwrap();
@@ -248,10 +249,10 @@ async fn what_its_stream_refuses_for_good_waits_for_an_operator_and_then_goes_fi
     assert!(dead.dead_since.is_some() && dead.error.contains("raise `max_msg_size`"), "{dead:?}");
     wait_until!(count(&client, "KITCHEN").await >= 1);
     assert_eq!(stored(&client, "KITCHEN").await, ["fish"]);
-    assert_eq!(ask(&client, "STREAM.UPDATE.KITCHEN", &stream(1_000)).await["error"], Value::Null);
-    let who = Principal { payloads: false, ..person("anna", Role::Operator) };
-    let anna = OperatorClient::new(Arc::new(store)).operator(who);
-    assert!(anna.retry_message(dead.message, "the stream takes more now").await.unwrap().is_accepted());
+    assert_eq!(call_api(&client, "STREAM.UPDATE.KITCHEN", &stream(1_000)).await["error"], Value::Null);
+    let principal = Principal { payloads: false, ..person("anna", Role::Operator) };
+    let anna = OperatorClient::new(Arc::new(store)).operator(principal);
+    assert!(anna.retry_message(dead.message, "the stream limit was raised").await.unwrap().is_accepted());
     wait_until!(count(&client, "KITCHEN").await >= 3);
     assert_eq!(stored(&client, "KITCHEN").await, ["fish".to_owned(), "x".repeat(200), "soup".to_owned()]);
     relay.stop().await;
