@@ -1,10 +1,10 @@
-//! The approval example: a submission takes a slot, a person approves it, and it is published.
+//! The approval example: a submission reserves a slot, an editor approves it, and it is published.
 //!
-//! [`workflow`] is the saga; [`desk`] is what people and programs do with it; [`show`] runs it all and counts.
-//! Holds the words of the example ([`model`]) and the outside world that it acts on ([`gateway`]). The outside world
-//! knows nothing of sagas: it is a service like any other, with keys, refusals and faults of its own.
+//! Start with [`workflow`], which is the saga. [`model`] has the domain types, [`app`] is the application around the
+//! saga, and [`show`] is a demo that runs everything and checks the result. [`gateway`] is the remote service that the
+//! steps call. It is an ordinary HTTP service and does not depend on sagas.
 
-pub mod desk;
+pub mod app;
 pub mod gateway;
 pub mod model;
 pub mod show;

@@ -1,6 +1,6 @@
-//! The approval example as a program. Without a command it shows everything: see `show`.
+//! The command line of the approval example. Without a subcommand, it runs the demo.
 
-use approval::desk::{Desk, DeskResult, work};
+use approval::app::{App, AppResult, work};
 use approval::model::Submission;
 use approval::workflow::Decision;
 use approval::{gateway, show};
@@ -11,11 +11,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 use typed_sagas::{RunId, SagaType, journal};
 
-/// Submissions that take a slot, wait for an editor, and are published: a saga, and the programs around it.
+/// A publishing workflow: submissions reserve a slot, wait for an editor, and are published.
 #[derive(Debug, Parser)]
 #[command(version, name = "approval")]
 struct Arguments {
-    /// The store of the runs, an SQLite file
+    /// The SQLite file that stores the runs
     #[arg(long, global = true, value_name = "FILE", default_value = "approval.db")]
     store: PathBuf,
     #[command(subcommand)]
@@ -24,86 +24,86 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show it all: gateway and worker as processes, kills, lost replies, and a comparison of both sides (the default)
+    /// Run the demo: start a gateway and a worker, inject faults, and compare the runs with the ledger (the default)
     Show(show::Arguments),
-    /// Work on runs until stopped (SIGTERM or Ctrl-C)
+    /// Run a worker until SIGTERM or Ctrl-C
     Work {
-        /// The gateway's address, as it printed it
+        /// The address that the gateway printed
         #[arg(long, value_name = "URL")]
         gateway: String,
-        /// How long a claim holds without renewal
+        /// How long the worker's lease on a run lasts without renewal
         #[arg(long, value_parser = typed_sagas::time::parse, default_value = "5s")]
         lease: Duration,
-        /// The worker's name, for people
+        /// The worker's display name
         #[arg(long, default_value = "worker")]
         name: String,
     },
     /// Submit a text
     Submit {
-        /// Its identity
+        /// The ID of the submission
         id: String,
-        /// Its title
+        /// The title to publish
         #[arg(long)]
         title: String,
-        /// Its text
+        /// The text to publish
         #[arg(long, default_value = "")]
         body: String,
-        /// Its revision
+        /// The revision number
         #[arg(long, default_value_t = 1)]
         revision: u32,
-        /// How long an editor may take
+        /// How long to wait for an editor's decision
         #[arg(long, value_parser = typed_sagas::time::parse, default_value = "3d")]
         patience: Duration,
     },
     /// Approve a submission
     Approve {
-        /// Its key, ID#REVISION
+        /// The key of the submission, ID#REVISION
         key: String,
     },
     /// Reject a submission
     Reject {
-        /// Its key, ID#REVISION
+        /// The key of the submission, ID#REVISION
         key: String,
-        /// Why
+        /// The reason, which the author will read
         #[arg(long)]
         reason: String,
     },
-    /// Where a submission is, and why it is not moving
+    /// Show the state of a submission and what it is waiting for
     Status {
-        /// Its key, ID#REVISION
+        /// The key of the submission, ID#REVISION
         key: String,
     },
     /// Cancel a submission
     Cancel {
-        /// Its key, ID#REVISION
+        /// The key of the submission, ID#REVISION
         key: String,
-        /// Why
+        /// The reason for cancelling
         #[arg(long, default_value = "no longer needed")]
         reason: String,
-        /// Who asks
+        /// The name of the person who cancels
         #[arg(long, default_value = "author")]
         by: String,
     },
-    /// The reviews that wait for a person
+    /// List the open reviews
     Reviews,
-    /// Settle a review
+    /// Resolve a review
     Settle {
-        /// The run
+        /// The ID of the run
         run: RunId,
         /// The review's number
         review: u32,
-        /// What to do
+        /// The decision
         action: SettleAction,
-        /// Who decides
+        /// The name of the person who decides
         #[arg(long)]
         by: String,
-        /// Why, or on what evidence
+        /// The reason or the evidence for the decision
         #[arg(long, default_value = "")]
         note: String,
     },
-    /// The saga's machine, as Mermaid
+    /// Print the saga's graph as a Mermaid diagram
     Machine,
-    /// The gateway (also a program of its own)
+    /// Run the gateway (also available as a separate binary)
     Gateway(gateway::command::Arguments),
 }
 
@@ -137,55 +137,55 @@ async fn main() -> ExitCode {
     match run(Arguments::parse()).await {
         Ok(code) => code,
         Err(error) => {
-            // There is nowhere left to complain to if this fails.
+            // A failure to write to stderr cannot be reported anywhere.
             let _ = writeln!(std::io::stderr(), "approval: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
-async fn run(arguments: Arguments) -> DeskResult<ExitCode> {
+async fn run(arguments: Arguments) -> AppResult<ExitCode> {
     let store = arguments.store;
     let command = arguments.command.unwrap_or_else(|| Command::Show(show::Arguments::default()));
     match command {
         Command::Show(arguments) => return show::show(arguments).await,
         Command::Work { gateway, lease, name } => work(store, &gateway, lease, name).await?,
         Command::Gateway(arguments) => gateway::command::run(arguments).await?,
-        Command::Machine => say(&approval::workflow::approval::DEFINITION.to_string()),
-        command => say(&at_the_desk(&Desk::open(&store)?, command).await?),
+        Command::Machine => print(&approval::workflow::approval::DEFINITION.to_string()),
+        command => print(&run_on_store(&App::open(&store)?, command).await?),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn at_the_desk(desk: &Desk, command: Command) -> DeskResult<String> {
+async fn run_on_store(app: &App, command: Command) -> AppResult<String> {
     Ok(match command {
         Command::Submit { id, title, body, revision, patience } => {
-            let run = desk.submit(Submission { id, revision, title, body }, patience).await?;
+            let run = app.submit(Submission { id, revision, title, body }, patience).await?;
             format!("{} is run {}", run.key(), run.run())
         }
         Command::Approve { key } => {
-            desk.decide(&key, Decision::Approve).await?;
+            app.decide(&key, Decision::Approve).await?;
             format!("{key}: approval sent")
         }
         Command::Reject { key, reason } => {
-            desk.decide(&key, Decision::Reject { reason }).await?;
+            app.decide(&key, Decision::Reject { reason }).await?;
             format!("{key}: rejection sent")
         }
-        Command::Status { key } => desk.status(&key).await?,
-        Command::Cancel { key, reason, by } => desk.cancel(&key, &by, &reason).await?,
-        Command::Reviews => match desk.reviews().await? {
-            open if open.is_empty() => "nothing waits for a person".to_owned(),
+        Command::Status { key } => app.status(&key).await?,
+        Command::Cancel { key, reason, by } => app.cancel(&key, &by, &reason).await?,
+        Command::Reviews => match app.reviews().await? {
+            open if open.is_empty() => "no open reviews".to_owned(),
             open => open.join("\n"),
         },
         Command::Settle { run, review, action, by, note } => {
-            desk.settle(run, review, action.into(), &by, &note).await?;
-            "decision sent: a worker carries it out".to_owned()
+            app.settle(run, review, action.into(), &by, &note).await?;
+            "decision sent: a worker will apply it".to_owned()
         }
         Command::Show(_) | Command::Work { .. } | Command::Gateway(_) | Command::Machine => String::new(),
     })
 }
 
-fn say(text: &str) {
-    // A closed pipe is the reader's wish.
+fn print(text: &str) {
+    // Unlike `println!`, this does not panic if the reader has closed the pipe.
     let _ = writeln!(std::io::stdout(), "{}", text.trim_end());
 }

@@ -1,33 +1,31 @@
-//! The words of the example: what is submitted, what is reserved for it, and what is published.
-//!
-//! Decides their form and which submissions make sense. Knows no HTTP and no database.
+//! The domain types: submissions, slots and publications.
 
 use serde::{Deserialize, Serialize};
 
-/// The longest identity of a submission, in bytes.
-const LONGEST_ID: usize = 200;
+/// The maximum length of a submission's ID.
+const MAX_ID_BYTES: usize = 200;
 
-/// A text that somebody wants published.
+/// A text that an author wants to publish.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Submission {
-    /// Its identity, the same for all revisions.
+    /// The ID, which all revisions share.
     pub id: String,
-    /// Which revision of it: approval of one says nothing about the next.
+    /// The revision number. Each revision needs its own approval.
     pub revision: u32,
-    /// The title.
+    /// The title. It must not be blank.
     pub title: String,
-    /// The text.
+    /// The text to publish. It may be empty.
     pub body: String,
 }
 
-/// A place at the publishing desk, held for one revision of a submission until it is published or released.
+/// A publishing slot, held for one revision of a submission until it is published or released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Slot {
-    /// The number of the place: 1 for the first.
+    /// The slot number, starting at 1.
     pub number: u32,
-    /// The reservation that holds it.
+    /// The ID of the reservation that holds the slot.
     pub reservation: String,
 }
 
@@ -35,28 +33,28 @@ pub struct Slot {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Publication {
-    /// Its identity at the gateway.
+    /// The gateway's ID for the publication.
     pub id: String,
-    /// Where it can be read: a path on the gateway, so that it outlives a change of port.
+    /// The publication's path on the gateway. It omits the host, so that it stays valid if the port changes.
     pub url: String,
-    /// The submission.
+    /// The ID of the submission.
     pub submission: String,
     /// The revision that was published.
     pub revision: u32,
 }
 
 impl Submission {
-    /// Whether the gateway can take it.
+    /// Validates the submission.
     ///
     /// # Errors
-    /// In words for the person who sent it: what is wrong, and what was expected.
+    /// Returns a message that states the problem and what was expected.
     pub fn check(&self) -> Result<(), String> {
         if self.id.trim().is_empty() {
             return Err("`submission.id` is empty: expected a text that identifies the submission".to_owned());
         }
-        if self.id.len() > LONGEST_ID {
+        if self.id.len() > MAX_ID_BYTES {
             return Err(format!(
-                "`submission.id` has {} bytes: expected at most {LONGEST_ID}; put the text itself into `submission.body`",
+                "`submission.id` has {} bytes: expected at most {MAX_ID_BYTES}; put the text itself into `submission.body`",
                 self.id.len()
             ));
         }

@@ -1,4 +1,4 @@
-//! The workflow: three steps, one saga. This is all that its author writes; the rest of the example is programs around it.
+//! The saga and its steps. The rest of the example is the gateway, a command line and a demo.
 
 use crate::gateway::wire::Lookup;
 use crate::gateway::{Gateway, GatewayError};
@@ -7,34 +7,34 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
-/// Shall this submission be published?
+/// Should this submission be published?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
 #[signal(ask = "editors", remind = "1d")]
 pub enum Decision {
     /// Publish it as it is.
     Approve,
-    /// Do not publish it, and give its slot back.
+    /// Do not publish it, and release its slot.
     Reject {
-        /// Why not. The author reads this.
+        /// The reason for the rejection. The author reads this.
         reason: String,
     },
 }
 
-/// Why a submission was not published.
+/// The reason that a submission was not published.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
-    /// An editor said no.
+    /// An editor rejected it.
     #[error("rejected: {0}")]
     Rejected(String),
-    /// No editor said anything.
+    /// No editor decided before the timeout.
     #[error("nobody decided in time")]
     Expired,
-    /// The gateway said no, or could not be had.
+    /// The gateway refused a request or was unavailable.
     #[error(transparent)]
     Gateway(#[from] StepError<GatewayError>),
 }
 
-/// Takes a slot for the submission.
+/// Reserves a slot for the submission.
 #[step(
     compensable(undo = release_slot, retry(times = 4, base = "100ms", cap = "1s")),
     idempotent(key),
@@ -45,11 +45,11 @@ pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Resu
     cx.env().reserve(cx.key(), submission).await
 }
 
-/// Gives the slot back. Safe when there is nothing to give back: `made` is `None` where the reply was lost, and the gateway
-/// then bars the reservation, should it still land.
+/// Releases the slot. This is safe even if the reserve never arrived, which is possible when its outcome is unknown:
+/// the gateway then refuses the reserve if it arrives later.
 ///
 /// # Errors
-/// Those of the gateway.
+/// Returns the gateway's error.
 pub async fn release_slot(
     cx: &UndoCx<Gateway>,
     submission: &Submission,
@@ -58,7 +58,7 @@ pub async fn release_slot(
     cx.env().release(cx.undo_key(), cx.effect_key(), submission).await
 }
 
-/// Publishes: the pivot. It consumes the slot, so from here on there is nothing to give back.
+/// Publishes the submission. This is the pivot: it consumes the slot, so nothing can be undone after it.
 #[step(
     irreversible,
     verifiable(check = find_publication, settle = "1s", retry(times = 10, base = "200ms", cap = "2s")),
@@ -74,10 +74,10 @@ pub async fn publish(
     cx.env().publish(cx.key(), &slot, submission).await
 }
 
-/// Asks the gateway whether it is published.
+/// Checks whether the submission was published. The engine calls this if the outcome of `publish` is unknown.
 ///
 /// # Errors
-/// Those of the gateway.
+/// Returns the gateway's error.
 pub async fn find_publication(
     cx: &StepCx<Gateway>,
     _slot: Done<reserve_slot>,
@@ -90,7 +90,8 @@ pub async fn find_publication(
     })
 }
 
-/// Reserve, wait for an editor, publish; on a no, an expiry, a cancel or a failure the slot is given back.
+/// Reserves a slot, waits up to `patience` for an editor, and publishes. The engine releases the slot after a
+/// rejection, a timeout, a cancellation or a failed step.
 #[saga(version = 1, owner = "editors", deadline = "7d")]
 pub async fn approval(cx: &mut Saga, submission: Submission, patience: Duration) -> Result<Publication, Refusal> {
     let slot = reserve_slot(cx, &submission).await?;

@@ -1,7 +1,8 @@
-//! Editors answer with the `saga` command and with the example's own, also for runs that began when the signal asked nobody.
+//! Tests that editors can answer with the `saga` command and with the example's own, including for runs that started
+//! before the signal had `ask`.
 
 use crate::gateway_process::submission;
-use crate::office::{Office, PATIENCE, ended};
+use crate::office::{DECISION_TIMEOUT, Office, wait_for_outcome};
 use approval::workflow::Refusal;
 use saga_faults::wait_until;
 use std::ffi::OsString;
@@ -20,33 +21,35 @@ async fn saga(office: &Office, line: &str) -> ExitCode {
 async fn an_editor_answers_with_the_saga_command_and_a_viewer_cannot() {
     let office = Office::open();
     let _worker = office.worker();
-    let run = office.asking("ferns").await;
+    let run = office.submit_and_wait("ferns").await;
     let approve = "run answer ferns#1 --value Approve --reason fine";
     assert_eq!(saga(&office, &format!("--as vera --role viewer {approve}")).await, ExitCode::from(3));
-    assert!(office.has_recorded(&["vera", "refused"]).await);
+    assert!(office.has_audit_record(&["vera", "refused"]).await);
     let reject = "--as edda run answer ferns#1 --value Reject --reason unproven";
     assert_ne!(saga(&office, reject).await, ExitCode::SUCCESS, "a rejection needs its reason");
     assert_eq!(saga(&office, &format!("{reject} --field Reject.reason=sources")).await, ExitCode::SUCCESS);
-    assert!(matches!(ended(&run).await, RunOutcome::Refused(Refusal::Rejected(reason)) if reason == "sources"));
-    assert!(office.has_recorded(&["edda", "unproven"]).await);
+    assert!(
+        matches!(wait_for_outcome(&run).await, RunOutcome::Refused(Refusal::Rejected(reason)) if reason == "sources")
+    );
+    assert!(office.has_audit_record(&["edda", "unproven"]).await);
     assert_eq!(saga(&office, &format!("--as emil {approve}")).await, ExitCode::from(3), "edda was first");
 }
 
 #[tokio::test]
-async fn the_examples_own_command_still_decides_and_closes_the_review() {
+async fn the_approve_command_decides_and_closes_the_review() {
     let office = Office::open();
     let _worker = office.worker();
-    let run = office.asking("tides").await;
+    let run = office.submit_and_wait("tides").await;
     let listed = String::from_utf8(office.program(&["reviews"]).output().await.unwrap().stdout).unwrap();
-    assert!(listed.contains("editors are asked: Shall this submission be published?"), "{listed}");
+    assert!(listed.contains("waiting for editors: Should this submission be published?"), "{listed}");
     assert!(office.program(&["approve", "tides#1"]).output().await.unwrap().status.success());
-    assert!(matches!(ended(&run).await, RunOutcome::Completed(_)));
-    assert!(office.desk.reviews().await.unwrap().is_empty());
+    assert!(matches!(wait_for_outcome(&run).await, RunOutcome::Completed(_)));
+    assert!(office.app.reviews().await.unwrap().is_empty());
 }
 
-/// The same saga, with a signal that asks nobody.
+/// The same saga, with a signal that has no `ask`.
 #[allow(missing_docs, unreachable_pub, reason = "a copy for a test")]
-mod unasked {
+mod without_ask {
     use ::approval::model::{Publication, Submission};
     use ::approval::workflow::{Refusal, publish, reserve_slot};
     use serde::{Deserialize, Serialize};
@@ -72,21 +75,29 @@ mod unasked {
 }
 
 #[tokio::test]
-async fn runs_that_waited_before_the_signal_asked_anybody_go_on() {
+async fn runs_that_started_before_ask_was_added_continue() {
     let office = Office::open();
-    let former = Engine::builder(office.client.store().clone(), office.gateway.gateway()).saga::<unasked::approval>();
-    let former = former.start().await.unwrap();
+    let old_worker =
+        Engine::builder(office.client.store().clone(), office.gateway.gateway()).saga::<without_ask::approval>();
+    let old_worker = old_worker.start().await.unwrap();
     for id in ["tides", "ferns"] {
-        let run = former.start(unasked::approval(submission(id), PATIENCE)).key(format!("{id}#1")).await.unwrap();
+        let run = old_worker
+            .start(without_ask::approval(submission(id), DECISION_TIMEOUT))
+            .key(format!("{id}#1"))
+            .await
+            .unwrap();
         wait_until!(run.status().await.unwrap().state == State::Waiting);
     }
-    former.stop(PATIENCE).await;
+    old_worker.stop(DECISION_TIMEOUT).await;
 
     let _worker = office.worker();
-    office.asking("moths").await;
+    office.submit_and_wait("moths").await;
     assert!(office.program(&["approve", "tides#1"]).output().await.unwrap().status.success());
     assert_eq!(saga(&office, "--as edda run send ferns#1 --value Approve --reason fine").await, ExitCode::SUCCESS);
     for key in ["tides#1", "ferns#1"] {
-        assert!(matches!(ended(&office.desk.find(key).await.unwrap()).await, RunOutcome::Completed(_)), "{key}");
+        assert!(
+            matches!(wait_for_outcome(&office.app.find(key).await.unwrap()).await, RunOutcome::Completed(_)),
+            "{key}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! What the gateway promises when nothing goes wrong: keys, slots, releases and their barrier, on a real process.
+//! Tests idempotency keys, slots and releases against a real gateway process, without faults.
 
 use crate::gateway_process::{GatewayProcess, submission};
 use approval::gateway::GatewayError;
@@ -14,7 +14,7 @@ fn refusal(error: GatewayError) -> (String, Option<String>) {
 }
 
 #[tokio::test]
-async fn the_same_key_is_answered_the_same_and_applied_once() {
+async fn a_repeated_request_is_applied_once_with_the_same_reply() {
     let process = GatewayProcess::start(&[]);
     let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("r", &text).await.unwrap();
@@ -51,7 +51,7 @@ async fn keys_with_any_visible_character_are_kept_apart_and_found() {
 }
 
 #[tokio::test]
-async fn the_same_key_with_another_request_is_told_apart() {
+async fn reusing_a_key_for_another_request_is_an_error() {
     let process = GatewayProcess::start(&[]);
     let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("k", &text).await.unwrap();
@@ -66,7 +66,7 @@ async fn the_same_key_with_another_request_is_told_apart() {
 }
 
 #[tokio::test]
-async fn a_body_that_is_only_written_in_another_order_is_the_same_request() {
+async fn json_formatting_does_not_make_a_request_different() {
     let process = GatewayProcess::start(&[]);
     let key = "idempotency-key: k\r\n";
     let one = r#"{"submission": {"id": "b", "revision": 1, "title": "t", "body": ""}}"#;
@@ -103,12 +103,12 @@ async fn a_publish_needs_a_held_slot_of_its_own_submission() {
     gateway.publish("p4", &slot, &text).await.unwrap();
     assert_eq!(refusal(gateway.publish("p5", &slot, &text).await.unwrap_err()).0, "no_reservation");
     let again = gateway.publish("p0", &none, &text).await.unwrap_err();
-    assert_eq!(refusal(again).1.as_deref(), Some("effect-1"), "a refusal is final for its key, and is given again");
+    assert_eq!(refusal(again).1.as_deref(), Some("effect-1"), "a refusal is final for its key, and is replayed");
     assert_eq!(gateway.ledger().await.unwrap().publications.len(), 1);
 }
 
 #[tokio::test]
-async fn slots_are_limited_and_come_back() {
+async fn slots_are_limited_and_reused() {
     let process = GatewayProcess::start(&["--slots", "2"]);
     let gateway = process.gateway();
     let first = gateway.reserve("r1", &submission("a")).await.unwrap();
@@ -117,14 +117,14 @@ async fn slots_are_limited_and_come_back() {
     assert_eq!(refusal(gateway.reserve("r3", &submission("c")).await.unwrap_err()).0, "no_slot");
     gateway.release("u1", "r1", &submission("a")).await.unwrap();
     let late = gateway.reserve("r3", &submission("c")).await.unwrap_err();
-    assert_eq!(refusal(late).0, "no_slot", "who was told no must not be given a slot later");
+    assert_eq!(refusal(late).0, "no_slot", "a refused key must not get a slot later");
     assert_eq!(gateway.reserve("r4", &submission("c")).await.unwrap().number, 1);
     gateway.publish("p2", &second, &submission("b")).await.unwrap();
     assert_eq!(gateway.reserve("r5", &submission("d")).await.unwrap().number, 2);
 }
 
 #[tokio::test]
-async fn a_release_gives_back_once_and_then_finds_nothing() {
+async fn a_release_frees_its_slot_only_once() {
     let process = GatewayProcess::start(&[]);
     let (gateway, text) = (process.gateway(), submission("a"));
     let slot = gateway.reserve("r", &text).await.unwrap();
@@ -136,7 +136,7 @@ async fn a_release_gives_back_once_and_then_finds_nothing() {
     assert_eq!(process.outcomes("u2").await, [Outcome::Absent]);
     assert_eq!(refusal(gateway.publish("p", &slot, &text).await.unwrap_err()).0, "no_reservation");
     let (code, reference) = refusal(gateway.reserve("r", &text).await.unwrap_err());
-    assert_eq!(code, "released", "a late copy of the reserve must not be told that it holds a slot");
+    assert_eq!(code, "released", "a late copy of the reserve must be refused");
     assert!(reference.is_some());
     let other = gateway.reserve("r", &submission("b")).await.unwrap_err();
     assert!(matches!(other, GatewayError::KeyReused { .. }), "{other:?}");
@@ -169,7 +169,7 @@ async fn a_release_does_not_revoke_a_publication() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_at_once_share_neither_a_key_nor_a_slot() {
+async fn concurrent_requests_never_duplicate_an_effect_or_a_slot() {
     let process = GatewayProcess::start(&["--slots", "5"]);
     let copies: Vec<_> = (0..20)
         .map(|_| {

@@ -1,4 +1,4 @@
-//! The gateway as a process: it survives a kill, says where it listens, and says what was wrong with its input.
+//! Tests the gateway process: crash recovery, startup, and the errors for invalid input.
 
 use crate::gateway_process::{GatewayProcess, command, submission, times};
 use approval::gateway::GatewayError;
@@ -14,7 +14,7 @@ async fn a_killed_gateway_keeps_its_ledger_and_its_replies() {
     process.gateway().release("u", "never-arrived", &text).await.unwrap();
     let before = process.gateway().ledger().await.unwrap();
     process.kill();
-    process.start_again(&[]);
+    process.restart(&[]);
     assert_eq!(process.gateway().ledger().await.unwrap(), before);
     assert_eq!(process.gateway().reserve("r", &text).await.unwrap(), slot);
     let barred = process.gateway().reserve("never-arrived", &text).await.unwrap_err();
@@ -23,19 +23,19 @@ async fn a_killed_gateway_keeps_its_ledger_and_its_replies() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killed_between_commit_and_reply_it_gives_the_reply_afterwards() {
+async fn a_reply_survives_a_kill_right_after_the_commit() {
     let mut process = GatewayProcess::start(&[]);
     let text = submission("a");
     let slot = process.gateway().reserve("r", &text).await.unwrap();
-    process.tell(&[times(1, Operation::Publish, FaultKind::DelayAfterCommit { milliseconds: 60_000 })]).await;
+    process.set_faults(&[times(1, Operation::Publish, FaultKind::DelayAfterCommit { milliseconds: 60_000 })]).await;
     let (gateway, sent) = (process.gateway().with_timeout(Duration::from_secs(60)), (slot.clone(), text.clone()));
     let waiting = tokio::spawn(async move { gateway.publish("p", &sent.0, &sent.1).await });
-    process.landed("p").await;
+    process.wait_for_effect("p").await;
     process.kill();
     let error = waiting.await.unwrap().unwrap_err();
     assert!(matches!(error, GatewayError::ReplyLost { .. }), "{error:?}");
 
-    process.start_again(&[]);
+    process.restart(&[]);
     let Lookup::Applied { publication } = process.gateway().find_publication("p").await.unwrap() else {
         panic!("lost")
     };
@@ -44,7 +44,7 @@ async fn killed_between_commit_and_reply_it_gives_the_reply_afterwards() {
 }
 
 #[tokio::test]
-async fn it_says_where_it_listens_and_takes_faults_from_a_file() {
+async fn it_reports_its_address_and_loads_faults_from_a_file() {
     let directory = tempfile::tempdir().unwrap();
     let faults = r#"{"faults": [{"operation": "reserve", "fault": {"refuse": {"code": "full"}}, "times": 1}]}"#;
     std::fs::write(directory.path().join("faults.json"), faults).unwrap();
@@ -59,7 +59,7 @@ async fn it_says_where_it_listens_and_takes_faults_from_a_file() {
 }
 
 #[test]
-fn a_start_that_cannot_succeed_ends_with_a_reason() {
+fn a_failed_start_exits_with_the_reason() {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("typo.json"), r#"{"faults": [{"operation": "publsh", "fault": "down"}]}"#)
         .unwrap();
@@ -80,15 +80,15 @@ fn a_start_that_cannot_succeed_ends_with_a_reason() {
         (vec!["--slots", "many"], 2, "many"),
     ] {
         let output = command(&directory, &arguments).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(code), "{arguments:?}: {said}");
-        assert!(said.contains(reason), "{arguments:?}: {said}");
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(code), "{arguments:?}: {stderr}");
+        assert!(stderr.contains(reason), "{arguments:?}: {stderr}");
         assert!(output.stdout.is_empty());
     }
 }
 
 #[tokio::test]
-async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
+async fn invalid_input_gets_a_helpful_error_and_changes_nothing() {
     let process = GatewayProcess::start(&[]);
     let key = "idempotency-key: k\r\n";
     let text = r#"{"id": "a", "revision": 1, "title": "t", "body": ""}"#;
@@ -99,7 +99,7 @@ async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
     let long_id = reserve.replace(r#""a""#, &format!("{:?}", "a".repeat(201)));
     let negative = reserve.replace(": 1", ": -1");
     let extra = reserve.replace(r#""id""#, r#""ID": 1, "id""#);
-    // One byte over the limit, so that the gateway has read it all before it answers.
+    // One byte over the limit, so that the gateway has read the whole body before it responds.
     let huge = format!("\"{}", "x".repeat(2 << 20));
     let own_key = format!(r#"{{"reserve_key": "k", "submission": {text}}}"#);
     let cases: &[(&str, &str, &str, &str)] = &[
@@ -133,17 +133,17 @@ async fn bad_input_is_told_what_was_expected_and_changes_nothing() {
         ("/faults", "", r#"[]"#, "expected JSON like"),
     ];
     for (path, headers, body, expected) in cases {
-        let (status, said) = process.raw("POST", path, headers, body);
-        assert_eq!(status, 400, "{path} {headers}{body:.200}: {said}");
-        let problem: serde_json::Value = serde_json::from_str(&said).unwrap();
+        let (status, reply) = process.raw("POST", path, headers, body);
+        assert_eq!(status, 400, "{path} {headers}{body:.200}: {reply}");
+        let problem: serde_json::Value = serde_json::from_str(&reply).unwrap();
         assert_eq!(problem["code"], "bad_request");
         let message = problem["message"].as_str().unwrap();
         assert!(message.contains(expected), "{path} {headers}{body:.200}: {message}");
     }
     for (method, path) in [("GET", "/"), ("GET", "/reserve"), ("DELETE", "/ledger"), ("GET", "/publications/by-key/")] {
-        let (status, said) = process.raw(method, path, "", "");
+        let (status, reply) = process.raw(method, path, "", "");
         assert_eq!(status, 404, "{method} {path}");
-        assert!(said.contains("expected one of POST /reserve"), "{said}");
+        assert!(reply.contains("expected one of POST /reserve"), "{reply}");
     }
     let ledger = process.gateway().ledger().await.unwrap();
     assert!(ledger.reservations.is_empty() && ledger.effects.is_empty());

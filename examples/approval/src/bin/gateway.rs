@@ -1,6 +1,6 @@
-//! The gateway as a program: `gateway --ledger gateway.db --port 0`.
+//! The standalone gateway binary: `gateway --ledger gateway.db --port 0`.
 //!
-//! Ends only when it is stopped; it can be killed at any time, its ledger is durable.
+//! It runs until it is stopped. Its ledger is durable, so it can be killed at any time.
 
 use approval::gateway::command::{Arguments, run};
 use clap::Parser;
@@ -12,7 +12,7 @@ async fn main() -> ExitCode {
     match run(Arguments::parse()).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(message) => {
-            // There is nowhere left to complain to if this fails.
+            // A failure to write to stderr cannot be reported anywhere.
             let _ = writeln!(std::io::stderr(), "gateway: {message}");
             ExitCode::FAILURE
         }

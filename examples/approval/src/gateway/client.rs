@@ -1,11 +1,10 @@
-//! The client of the gateway: one typed call for each operation, and an honest account of what a failure proves.
+//! The gateway's HTTP client. Its errors distinguish a request that was never sent from one whose outcome is unknown.
 //!
-//! Decides which failures happened before anything was sent. Every call has its own connection: one from a pool may
-//! have been closed by the other side, and whether a request went out on it is then a guess. Never repeats a call by
-//! itself.
+//! Each call opens its own connection. A pooled one may already have been closed by the server, and then it is unclear
+//! whether the request was sent. The client never retries; that is the engine's job.
 
 use super::error::GatewayError;
-use super::faults::{Fault, FaultCount, InForce, Told};
+use super::faults::{Fault, FaultCount, FaultCounts, FaultList};
 use super::wire::{DOWN, KEY_HEADER, Ledger, Lookup, Problem, Publish, Release, Released, Reserve};
 use crate::model::{Publication, Slot, Submission};
 use http_body_util::{BodyExt, Full, Limited};
@@ -20,29 +19,29 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
-/// The longest reply that is read, in bytes.
-const LONGEST_REPLY: usize = 64 << 20;
+/// The maximum size of a reply.
+const MAX_REPLY_BYTES: usize = 64 << 20;
 
-/// How long a call may take unless told otherwise.
+/// The default timeout of a call.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A gateway, as its callers see it.
+/// A client for the gateway.
 #[derive(Debug, Clone)]
 pub struct Gateway {
     authority: String,
     timeout: Duration,
 }
 
-/// Why a text is not the address of a gateway.
+/// The error for an invalid gateway address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not the address of a gateway: expected one like `http://127.0.0.1:4000`")]
+#[error("`{0}` is not a gateway address: expected a URL such as `http://127.0.0.1:4000`")]
 pub struct AddressError(String);
 
 impl Gateway {
-    /// A gateway at an address like `http://127.0.0.1:4000`. Does not connect.
+    /// Creates a client for an address such as `http://127.0.0.1:4000`. Does not connect.
     ///
     /// # Errors
-    /// When the address is not of that form: no other scheme, no path, and the port is not left out.
+    /// Returns an error unless the address has the scheme `http`, a port and no path.
     pub fn at(address: &str) -> Result<Gateway, AddressError> {
         let uri: Uri = address.trim().parse().map_err(|_| AddressError(address.to_owned()))?;
         let is_plain = uri.scheme_str() == Some("http") && uri.path() == "/" && uri.query().is_none();
@@ -54,16 +53,16 @@ impl Gateway {
         }
     }
 
-    /// The same gateway, with another limit for the time a call may take; 10 seconds if not told.
+    /// Sets the timeout of each call. The default is 10 seconds.
     #[must_use]
     pub fn with_timeout(self, timeout: Duration) -> Gateway {
         Gateway { timeout, ..self }
     }
 
-    /// Holds a slot for a submission.
+    /// Reserves a slot for a submission.
     ///
     /// # Errors
-    /// See [`GatewayError`]. Refused with `no_slot` when all are held, with `released` after a release.
+    /// See [`GatewayError`]. Refused with `no_slot` if all slots are held, and with `released` after a release.
     pub async fn reserve(&self, key: &str, submission: &Submission) -> Result<Slot, GatewayError> {
         self.change("/reserve", key, &Reserve { submission: submission.clone() }).await
     }
@@ -71,14 +70,15 @@ impl Gateway {
     /// Publishes a submission, which consumes its slot.
     ///
     /// # Errors
-    /// See [`GatewayError`]. Refused with `no_reservation` when the slot is not held, with `other_submission` when it
-    /// is held for another one.
+    /// See [`GatewayError`]. Refused with `no_reservation` if the slot is not held, and with `other_submission` if it
+    /// is held for another submission.
     pub async fn publish(&self, key: &str, slot: &Slot, submission: &Submission) -> Result<Publication, GatewayError> {
         self.change("/publish", key, &Publish { slot: slot.clone(), submission: submission.clone() }).await
     }
 
-    /// Gives back what the reserve with `reserve_key` holds. Safe when there is nothing to give back: then a reserve
-    /// with that key that arrives later is refused. Does not revoke a publication.
+    /// Releases the slot that was reserved with `reserve_key`. Does not revoke a publication.
+    ///
+    /// This is safe to call if nothing was reserved: a reserve with that key is then refused if it arrives later.
     ///
     /// # Errors
     /// See [`GatewayError`].
@@ -88,7 +88,7 @@ impl Gateway {
         Ok(())
     }
 
-    /// Looks up what was published under a key.
+    /// Looks up the publication with this idempotency key.
     ///
     /// # Errors
     /// See [`GatewayError`].
@@ -96,7 +96,7 @@ impl Gateway {
         self.get(&format!("/publications/by-key/{}", percent_encoded(key))).await
     }
 
-    /// Everything the gateway knows.
+    /// Returns the gateway's whole ledger.
     ///
     /// # Errors
     /// See [`GatewayError`].
@@ -104,22 +104,22 @@ impl Gateway {
         self.get("/ledger").await
     }
 
-    /// The faults in force, and what is left of them.
+    /// Returns the configured faults and their counters.
     ///
     /// # Errors
     /// See [`GatewayError`].
     pub async fn faults(&self) -> Result<Vec<FaultCount>, GatewayError> {
-        let InForce { faults } = self.get("/faults").await?;
+        let FaultCounts { faults } = self.get("/faults").await?;
         Ok(faults)
     }
 
-    /// Replaces all faults; an empty slice ends them.
+    /// Replaces all faults. An empty slice clears them.
     ///
     /// # Errors
-    /// See [`GatewayError`]. Refused with `bad_request` when a fault makes no sense.
+    /// See [`GatewayError`]. Refused with `bad_request` if a fault is invalid.
     pub async fn set_faults(&self, faults: &[Fault]) -> Result<Vec<FaultCount>, GatewayError> {
-        let told = Told { faults: faults.to_vec() };
-        let InForce { faults } = self.send(self.request(Method::POST, "/faults"), &told).await?;
+        let list = FaultList { faults: faults.to_vec() };
+        let FaultCounts { faults } = self.send(self.request(Method::POST, "/faults"), &list).await?;
         Ok(faults)
     }
 
@@ -147,43 +147,43 @@ impl Gateway {
     }
 
     async fn exchange<T: DeserializeOwned>(&self, request: Request<Full<Bytes>>) -> Result<T, GatewayError> {
-        let until = Instant::now() + self.timeout;
-        let late = || GatewayError::ReplyLost { message: format!("none within {:?}", self.timeout) };
-        let stream = timeout_at(until, TcpStream::connect(&self.authority))
+        let deadline = Instant::now() + self.timeout;
+        let timed_out = || GatewayError::ReplyLost { message: format!("timed out after {:?}", self.timeout) };
+        let stream = timeout_at(deadline, TcpStream::connect(&self.authority))
             .await
             .map_err(|_| unreachable(format!("no connection within {:?}", self.timeout)))?
             .map_err(|error| unreachable(error.to_string()))?;
         let (mut sender, connection) =
             http1::handshake(TokioIo::new(stream)).await.map_err(|error| unreachable(error.to_string()))?;
-        // It ends with `sender`; what went wrong on it is told to whoever waits for the reply.
+        // The task ends when `sender` is dropped. Its errors also surface through the pending request.
         tokio::spawn(connection);
-        let response = match timeout_at(until, sender.try_send_request(request)).await.map_err(|_| late())? {
+        let response = match timeout_at(deadline, sender.try_send_request(request)).await.map_err(|_| timed_out())? {
             Ok(response) => response,
             Err(mut failed) => {
-                // hyper hands the request back only if not one byte of it was written.
+                // hyper returns the request only if none of it was written.
                 let was_sent = failed.take_message().is_none();
                 let message = with_causes(&failed.into_error());
                 return Err(if was_sent { GatewayError::ReplyLost { message } } else { unreachable(message) });
             }
         };
         let status = response.status();
-        let body = timeout_at(until, Limited::new(response.into_body(), LONGEST_REPLY).collect())
+        let body = timeout_at(deadline, Limited::new(response.into_body(), MAX_REPLY_BYTES).collect())
             .await
-            .map_err(|_| late())?
+            .map_err(|_| timed_out())?
             .map_err(|error| GatewayError::ReplyLost { message: error.to_string() })?;
-        understand(status, &body.to_bytes())
+        classify_reply(status, &body.to_bytes())
     }
 }
 
-/// What a reply proves. Only the gateway's own words count: a bare 503 may come from something that passed the request
-/// on.
-fn understand<T: DeserializeOwned>(status: StatusCode, body: &[u8]) -> Result<T, GatewayError> {
+/// Classifies a reply. Only the gateway's own error bodies prove that nothing was applied: a bare 503 may come from a
+/// proxy that has forwarded the request.
+fn classify_reply<T: DeserializeOwned>(status: StatusCode, body: &[u8]) -> Result<T, GatewayError> {
     let unexpected = |message: String| GatewayError::Unexpected { status: status.as_u16(), message };
     if status == StatusCode::OK {
         return serde_json::from_slice(body).map_err(|error| unexpected(error.to_string()));
     }
-    let Problem { code, message, reference } = serde_json::from_slice(body)
-        .map_err(|error| unexpected(format!("the body does not say what is wrong: {error}")))?;
+    let Problem { code, message, reference } =
+        serde_json::from_slice(body).map_err(|error| unexpected(format!("invalid error body: {error}")))?;
     Err(match status {
         StatusCode::SERVICE_UNAVAILABLE if code == DOWN => GatewayError::Down { message },
         StatusCode::BAD_REQUEST | StatusCode::CONFLICT => GatewayError::Refused { code, message, reference },
@@ -196,7 +196,7 @@ fn unreachable(message: String) -> GatewayError {
     GatewayError::Unreachable { message }
 }
 
-/// A request that has no form on the wire will not have one the next time either.
+/// A request that cannot be encoded will fail the same way on a retry, so it counts as refused.
 fn not_sent(error: impl std::fmt::Display) -> GatewayError {
     GatewayError::Refused {
         code: "not_sent".to_owned(),
@@ -225,7 +225,7 @@ fn percent_encoded(text: &str) -> String {
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "a test ends where it fails")]
+#[allow(clippy::unwrap_used, reason = "test code")]
 mod tests {
     use super::*;
 
@@ -241,9 +241,9 @@ mod tests {
     }
 
     #[test]
-    fn only_the_gateways_own_words_prove_that_nothing_was_applied() {
+    fn only_gateway_error_bodies_prove_that_nothing_was_applied() {
         let class = |status: u16, body: &str| {
-            understand::<Released>(StatusCode::from_u16(status).unwrap(), body.as_bytes()).unwrap_err()
+            classify_reply::<Released>(StatusCode::from_u16(status).unwrap(), body.as_bytes()).unwrap_err()
         };
         let problem = |code: &str| format!(r#"{{"code": "{code}", "message": "m"}}"#);
         assert!(matches!(class(503, &problem(DOWN)), GatewayError::Down { .. }));
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn every_character_of_a_key_survives_a_path() {
+    fn keys_are_percent_encoded_in_paths() {
         assert_eq!(percent_encoded("a:1/b c%?#~"), "a%3A1%2Fb%20c%25%3F%23~");
     }
 }

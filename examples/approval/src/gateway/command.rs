@@ -1,8 +1,9 @@
-//! The gateway as a program: its command line, and where it tells its address.
+//! The gateway's command line.
 //!
-//! A program of its own (`bin/gateway.rs`), and a command of the example, which starts it without knowing where it was built.
+//! Both the `gateway` binary and the `approval gateway` subcommand use it. The subcommand lets the demo start a gateway
+//! without locating the other binary.
 
-use super::faults::{Faults, Told};
+use super::faults::{FaultList, Faults};
 use super::ledger::LedgerFile;
 use super::serve::serve;
 use super::service::Service;
@@ -12,23 +13,24 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use tokio::net::TcpListener;
 
-/// A publishing gateway to try sagas on: it has a durable ledger and idempotency keys, and fails as it is told.
+/// A publishing gateway for testing sagas, with a durable ledger, idempotency keys and configurable faults.
 #[derive(Debug, Parser)]
 #[command(version)]
 pub struct Arguments {
-    /// The port on 127.0.0.1; 0 takes a free one. The address is printed as `listening on http://127.0.0.1:PORT`
+    /// The port on 127.0.0.1; 0 picks a free one. The address is printed as `listening on http://127.0.0.1:PORT`
     #[arg(long, default_value_t = 0)]
     port: u16,
-    /// The ledger, an SQLite file; made if it is not there
+    /// The SQLite file of the ledger; created if it does not exist
     #[arg(long, value_name = "FILE", default_value = "gateway.db")]
     ledger: PathBuf,
-    /// How many slots can be held at once
+    /// The number of slots that can be held at once
     #[arg(long, value_name = "NUMBER", default_value_t = 100)]
     slots: u32,
-    /// Initial faults, JSON as for `POST /faults`: {"faults": [{"operation": "publish", "fault": "lose_reply", "times": 1}]}
+    /// A file with the initial faults, as JSON for `POST /faults`: {"faults": [{"operation": "publish", "fault":
+    /// "lose_reply", "times": 1}]}
     #[arg(long, value_name = "FILE")]
     faults: Option<PathBuf>,
-    /// Write the address into this file once it is served
+    /// Write the address to this file once the gateway is listening
     #[arg(long, value_name = "FILE")]
     address_file: Option<PathBuf>,
 }
@@ -36,42 +38,42 @@ pub struct Arguments {
 /// Serves until the process ends.
 ///
 /// # Errors
-/// In words: what is wrong with the command line, the ledger or the port.
+/// Returns a message for the user if the faults file, the ledger or the port cannot be used.
 pub async fn run(arguments: Arguments) -> Result<(), String> {
     let faults = Faults::default();
     if let Some(path) = &arguments.faults {
-        faults.replace(told(path)?.faults).map_err(|problem| format!("{}: {problem}", path.display()))?;
+        faults.replace(read_faults(path)?.faults).map_err(|problem| format!("{}: {problem}", path.display()))?;
     }
     let ledger = LedgerFile::open(&arguments.ledger, arguments.slots)
         .map_err(|error| format!("{}: {error}", arguments.ledger.display()))?;
-    // Loopback only: whoever reaches it can tell it to fail.
+    // Listen on loopback only, because anyone who can connect can inject faults.
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, arguments.port))
         .await
-        .map_err(|error| format!("port {}: {error}; `--port 0` takes a free one", arguments.port))?;
+        .map_err(|error| format!("port {}: {error}; `--port 0` picks a free one", arguments.port))?;
     let address = listener.local_addr().map_err(|error| error.to_string())?;
     let url = format!("http://{address}");
     if let Some(path) = &arguments.address_file {
-        write_whole(path, &format!("{url}\n")).map_err(|error| format!("{}: {error}", path.display()))?;
+        write_atomically(path, &format!("{url}\n")).map_err(|error| format!("{}: {error}", path.display()))?;
     }
-    // Whoever started it may have closed its end; the gateway serves all the same.
+    // The parent process may have closed the pipe. Keep serving anyway.
     let mut stdout = std::io::stdout();
     let _ = writeln!(stdout, "listening on {url}").and_then(|()| stdout.flush());
     serve(listener, Service::new(ledger, faults).router()).await;
     Ok(())
 }
 
-fn told(path: &Path) -> Result<Told, String> {
+fn read_faults(path: &Path) -> Result<FaultList, String> {
     let text = std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     serde_json::from_str(&text).map_err(|error| {
-        let form = r#"{"faults": [{"operation": "publish", "fault": "lose_reply", "times": 1}]}"#;
-        format!("{} does not fit: {error}; expected JSON like {form}", path.display())
+        let example = r#"{"faults": [{"operation": "publish", "fault": "lose_reply", "times": 1}]}"#;
+        format!("{} is invalid: {error}; expected JSON like {example}", path.display())
     })
 }
 
-/// Whoever waits for the file must not read half an address.
-fn write_whole(path: &Path, text: &str) -> std::io::Result<()> {
-    let mut half = path.as_os_str().to_owned();
-    half.push(".part");
-    std::fs::write(&half, text)?;
-    std::fs::rename(&half, path)
+/// Writes a file through a rename, so that a process that polls it never reads a partial address.
+fn write_atomically(path: &Path, text: &str) -> std::io::Result<()> {
+    let mut temporary = path.as_os_str().to_owned();
+    temporary.push(".part");
+    std::fs::write(&temporary, text)?;
+    std::fs::rename(&temporary, path)
 }

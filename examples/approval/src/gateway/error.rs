@@ -1,63 +1,62 @@
-//! What a failed call of the gateway proves: nothing was sent, it said no, or nobody can tell.
+//! The errors of gateway calls, classified by what they prove about the effect.
 //!
-//! Decides the classes from evidence alone: what is not known for sure not to have been applied counts as unknown.
+//! A failure is `unknown` unless it is certain that the request was not applied.
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::Failure;
 
-/// Why a call failed. Its class is what is known of the effect.
+/// A failed gateway call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize, Failure)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum GatewayError {
-    /// There was no connection, so nothing was sent.
+    /// No connection could be made, so nothing was sent.
     #[failure(transient)]
     #[error("the gateway cannot be reached: {message}")]
     Unreachable {
-        /// The cause.
+        /// The connection error.
         message: String,
     },
-    /// The gateway itself says that it takes no requests at the moment; nothing was applied.
+    /// The gateway reports that it is temporarily unavailable. Nothing was applied.
     #[failure(transient)]
     #[error("the gateway is down: {message}")]
     Down {
-        /// Its words.
+        /// The gateway's error message.
         message: String,
     },
-    /// The gateway said no; nothing was applied. For a reserve or a publish nothing ever will be under this key.
+    /// The gateway refused the request. Nothing was applied. For a reserve or a publish, that is final for this key.
     #[failure(refused, code = "refused", reference = reference)]
     #[error("the gateway refused ({code}): {message}")]
     Refused {
-        /// Its code.
+        /// The gateway's error code, such as `no_slot`.
         code: String,
-        /// Its words.
+        /// The gateway's error message.
         message: String,
-        /// The row of its ledger, for the person who asks there.
+        /// The ledger row that records the refusal, for an operator to look up.
         reference: Option<String>,
     },
-    /// The key was used before, for another request: whose effect stands under it, a person has to see.
+    /// The key was already used for a different request. A person has to check which effect it belongs to.
     #[failure(unknown, code = "key_reused", reference = reference)]
-    #[error("the gateway knows this key from another request: {message}")]
+    #[error("the key was already used for another request: {message}")]
     KeyReused {
-        /// Its words.
+        /// The gateway's error message.
         message: String,
-        /// The row of its ledger.
+        /// The ledger row that records the conflict.
         reference: Option<String>,
     },
-    /// It was sent, and no reply came: the connection broke, or the time was up.
+    /// The request was sent, but the connection broke or timed out before the reply arrived.
     #[failure(unknown)]
     #[error("no reply from the gateway: {message}")]
     ReplyLost {
-        /// The cause.
+        /// The connection error or the timeout.
         message: String,
     },
-    /// A reply came that the gateway does not give: something between here and there answered, or another version of
-    /// it.
+    /// The reply is not one that the gateway sends. It may come from a proxy, or from another version of the gateway.
     #[failure(unknown)]
     #[error("an unexpected reply ({status}) from the gateway: {message}")]
     Unexpected {
         /// The HTTP status.
         status: u16,
-        /// What was wrong with it.
+        /// The problem with the reply.
         message: String,
     },
 }

@@ -1,113 +1,113 @@
-//! What the gateway was told to do wrong: which calls, in which way, how many times.
+//! Fault injection: which calls fail, in which way, and how many times.
 //!
-//! Decides whether a fault strikes, by counting only: no clock, no chance, so the same calls in the same order meet
-//! the same faults. Knows no HTTP and no ledger. Faults are forgotten when the gateway ends; what is durable is its
-//! ledger.
+//! Faults are triggered by counting calls, without clocks or randomness, so the same sequence of calls always gets the
+//! same faults. Unlike the ledger, they are kept in memory only.
 
 use super::wire::Operation;
 use serde::{Deserialize, Serialize};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// The longest delay: one hour.
-const LONGEST_DELAY: u64 = 3_600_000;
+/// The maximum delay: one hour.
+const MAX_DELAY_MILLIS: u64 = 3_600_000;
 
-/// One fault, as it is told.
+/// The configuration of one fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Fault {
-    /// Which calls.
+    /// The operation whose calls fail.
     pub operation: Operation,
-    /// Only those for this submission; all if none.
+    /// Restricts the fault to one submission. `None` matches all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub submission: Option<String>,
-    /// In which way.
+    /// The kind of failure.
     pub fault: FaultKind,
-    /// For how many calls; until the faults are changed if none.
+    /// The number of calls that fail. With `None`, the fault lasts until it is replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub times: Option<u32>,
 }
 
-/// In which way a call goes wrong.
+/// A way in which a call can fail.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum FaultKind {
-    /// 503 at once; nothing is applied.
+    /// Respond with 503 immediately. Nothing is applied.
     Down,
-    /// Wait before committing. The call lands even if the caller has gone away meanwhile.
+    /// Wait before committing. The request is applied even if the caller disconnects in the meantime.
     DelayBeforeCommit {
-        /// How long.
+        /// The length of the delay.
         milliseconds: u64,
     },
-    /// Close the connection before committing; nothing is applied.
+    /// Close the connection before committing. Nothing is applied.
     LoseRequest,
-    /// Refuse with 409 and this code. A call whose key is known is not struck: it has its answer.
+    /// Refuse the request with 409. A known key is unaffected, because its reply is already stored.
     Refuse {
-        /// The code.
+        /// The error code in the reply.
         code: String,
     },
     /// Wait after committing.
     DelayAfterCommit {
-        /// How long.
+        /// The length of the delay.
         milliseconds: u64,
     },
-    /// Close the connection after committing: applied, and nobody was told.
+    /// Close the connection after committing. The request is applied, but the caller gets no reply.
     LoseReply,
-    /// Lookups only: say "not found" although it is published, as an index does that lags behind.
+    /// For lookups only: report "not found" for an existing publication, as a stale index does.
     Lag,
 }
 
-/// A fault with its count.
+/// A fault with its counters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FaultCount {
-    /// What was told.
+    /// The fault as it was configured.
     pub told: Fault,
-    /// How many calls it has struck.
+    /// The number of calls that it has affected.
     pub struck: u32,
-    /// How many calls it will still strike; none: until the faults are changed.
+    /// The number of calls that it will still affect, or `None` if it is unlimited.
     pub left: Option<u32>,
 }
 
-/// The body of `POST /faults`, and of the file of initial faults.
+/// The body of `POST /faults`, and the content of the `--faults` file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Told {
-    /// All faults; they replace those in force.
+pub struct FaultList {
+    /// The faults that replace the current ones.
     pub faults: Vec<Fault>,
 }
 
 /// The body of `GET /faults`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InForce {
-    /// All faults with their counts.
+pub struct FaultCounts {
+    /// The current faults, with their counters.
     pub faults: Vec<FaultCount>,
 }
 
-/// The faults in force.
+/// The gateway's current faults.
 #[derive(Debug, Default)]
 pub struct Faults(Mutex<Vec<FaultCount>>);
 
 impl Faults {
-    /// Replaces all faults; none ends them all.
+    /// Replaces all faults. An empty list clears them.
     ///
     /// # Errors
-    /// In words for the person who told them; then nothing has changed.
-    pub fn replace(&self, told: Vec<Fault>) -> Result<(), String> {
-        for (index, fault) in told.iter().enumerate() {
+    /// Returns a message if any fault is invalid. Nothing changes in that case.
+    pub fn replace(&self, faults: Vec<Fault>) -> Result<(), String> {
+        for (index, fault) in faults.iter().enumerate() {
             fault.check().map_err(|problem| format!("`faults[{index}]`: {problem}"))?;
         }
-        let counted = told.into_iter().map(|told| FaultCount { struck: 0, left: told.times, told }).collect();
+        let counted =
+            faults.into_iter().map(|fault| FaultCount { struck: 0, left: fault.times, told: fault }).collect();
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = counted;
         Ok(())
     }
 
-    /// What is in force, and what is left of it.
+    /// Returns the current faults and their counters.
     pub fn counts(&self) -> Vec<FaultCount> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The answer of the first fault that strikes this call in a way that `pick` is asking for, which counts it.
-    fn strike<T>(
+    /// Triggers the first fault that applies to this call and for which `pick` returns a value. Returns that value.
+    fn trigger_first<T>(
         &self,
         operation: Operation,
         submission: Option<&str>,
@@ -115,45 +115,45 @@ impl Faults {
     ) -> Option<T> {
         let mut faults = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for fault in faults.iter_mut() {
-            let told = &fault.told;
-            let meant = told.operation == operation
-                && (told.submission.is_none() || told.submission.as_deref() == submission)
+            let config = &fault.told;
+            let applies = config.operation == operation
+                && (config.submission.is_none() || config.submission.as_deref() == submission)
                 && fault.left != Some(0);
-            if let (true, Some(answer)) = (meant, pick(&told.fault)) {
+            if let (true, Some(value)) = (applies, pick(&config.fault)) {
                 fault.struck = fault.struck.saturating_add(1);
                 fault.left = fault.left.map(|left| left.saturating_sub(1));
-                return Some(answer);
+                return Some(value);
             }
         }
         None
     }
 
-    /// Whether this call meets a fault without details.
-    pub(crate) fn meets(&self, kind: FaultKind, operation: Operation, submission: Option<&str>) -> bool {
-        self.strike(operation, submission, |told| (*told == kind).then_some(())).is_some()
+    /// Triggers a fault of this kind if one applies to the call, and returns whether it did.
+    pub(crate) fn trigger(&self, kind: FaultKind, operation: Operation, submission: Option<&str>) -> bool {
+        self.trigger_first(operation, submission, |fault| (*fault == kind).then_some(())).is_some()
     }
 
-    /// How long this call waits before it commits.
+    /// Returns the delay before this call commits.
     pub(crate) fn delay_before(&self, operation: Operation, submission: Option<&str>) -> Duration {
-        self.strike(operation, submission, |told| match told {
+        self.trigger_first(operation, submission, |fault| match fault {
             FaultKind::DelayBeforeCommit { milliseconds } => Some(Duration::from_millis(*milliseconds)),
             _ => None,
         })
         .unwrap_or_default()
     }
 
-    /// How long this call waits after it committed.
+    /// Returns the delay after this call commits.
     pub(crate) fn delay_after(&self, operation: Operation, submission: Option<&str>) -> Duration {
-        self.strike(operation, submission, |told| match told {
+        self.trigger_first(operation, submission, |fault| match fault {
             FaultKind::DelayAfterCommit { milliseconds } => Some(Duration::from_millis(*milliseconds)),
             _ => None,
         })
         .unwrap_or_default()
     }
 
-    /// The code with which this call is refused.
+    /// Returns the code to refuse this call with, if a refusal applies.
     pub(crate) fn refusal(&self, operation: Operation, submission: Option<&str>) -> Option<String> {
-        self.strike(operation, submission, |told| match told {
+        self.trigger_first(operation, submission, |fault| match fault {
             FaultKind::Refuse { code } => Some(code.clone()),
             _ => None,
         })
@@ -174,9 +174,9 @@ impl Fault {
                 Err("`code` is empty: expected the code to refuse with, like `banned`".to_owned())
             }
             FaultKind::DelayBeforeCommit { milliseconds } | FaultKind::DelayAfterCommit { milliseconds }
-                if !(1..=LONGEST_DELAY).contains(milliseconds) =>
+                if !(1..=MAX_DELAY_MILLIS).contains(milliseconds) =>
             {
-                Err(format!("`milliseconds` is {milliseconds}: expected 1 to {LONGEST_DELAY}"))
+                Err(format!("`milliseconds` is {milliseconds}: expected 1 to {MAX_DELAY_MILLIS}"))
             }
             _ if self.times == Some(0) => {
                 Err("`times` is 0: expected at least 1; leave it out to mean \"until the faults are changed\""
@@ -188,7 +188,7 @@ impl Fault {
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "a test ends where it fails")]
+#[allow(clippy::unwrap_used, reason = "test code")]
 mod tests {
     use super::*;
 
@@ -197,13 +197,13 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_strikes_as_often_as_told_and_only_what_it_names() {
+    fn a_fault_affects_only_matching_calls_up_to_its_count() {
         let faults = Faults::default();
         faults.replace(vec![fault(Operation::Publish, Some("a"), FaultKind::LoseReply, Some(2))]).unwrap();
-        let lost = |operation, submission| faults.meets(FaultKind::LoseReply, operation, Some(submission));
+        let lost = |operation, submission| faults.trigger(FaultKind::LoseReply, operation, Some(submission));
         assert!(!lost(Operation::Publish, "b"));
         assert!(!lost(Operation::Reserve, "a"));
-        assert!(!faults.meets(FaultKind::LoseRequest, Operation::Publish, Some("a")));
+        assert!(!faults.trigger(FaultKind::LoseRequest, Operation::Publish, Some("a")));
         assert_eq!((faults.counts()[0].struck, faults.counts()[0].left), (0, Some(2)));
         assert!(lost(Operation::Publish, "a") && lost(Operation::Publish, "a"));
         assert!(!lost(Operation::Publish, "a"));
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_one_kind_follow_each_other_and_one_without_times_stays() {
+    fn faults_apply_in_order_and_unlimited_ones_persist() {
         let faults = Faults::default();
         let refuse =
             |code: &str, times| fault(Operation::Reserve, None, FaultKind::Refuse { code: code.to_owned() }, times);
@@ -223,18 +223,18 @@ mod tests {
     }
 
     #[test]
-    fn faults_that_make_no_sense_are_refused_and_change_nothing() {
+    fn invalid_faults_are_rejected_and_change_nothing() {
         let faults = Faults::default();
-        let sound = fault(Operation::Release, None, FaultKind::Down, None);
-        faults.replace(vec![sound.clone()]).unwrap();
-        for (wrong, expected) in [
+        let valid = fault(Operation::Release, None, FaultKind::Down, None);
+        faults.replace(vec![valid.clone()]).unwrap();
+        for (invalid, expected) in [
             (fault(Operation::Find, Some("a"), FaultKind::Down, None), "leave `submission` out"),
             (fault(Operation::Publish, None, FaultKind::Lag, None), "`\"operation\": \"find\"`"),
             (fault(Operation::Publish, None, FaultKind::Down, Some(0)), "at least 1"),
             (fault(Operation::Publish, None, FaultKind::Refuse { code: " ".into() }, None), "expected the code"),
             (fault(Operation::Publish, None, FaultKind::DelayAfterCommit { milliseconds: 0 }, None), "1 to 3600000"),
         ] {
-            let problem = faults.replace(vec![sound.clone(), wrong]).unwrap_err();
+            let problem = faults.replace(vec![valid.clone(), invalid]).unwrap_err();
             assert!(problem.starts_with("`faults[1]`: ") && problem.contains(expected), "{problem}");
         }
         assert_eq!(faults.counts().len(), 1);

@@ -1,14 +1,14 @@
-//! The publishing gateway: a service with a durable ledger, idempotency keys, and faults that can be told to it.
+//! The publishing gateway: an HTTP service with a durable ledger, idempotency keys and fault injection.
 //!
-//! - `wire`: what travels between it and its callers.
-//! - `faults`: what it was told to do wrong, counted.
-//! - `ledger`: what happened, in one SQLite file.
-//! - `service`: its routes, and where in a request a fault strikes.
-//! - `serve`: connections, and how a reply is lost.
-//! - `client` and `error`: how a program calls it, and what a failed call proves.
-//! - `command`: the service as a program.
+//! - `wire`: the request and reply types.
+//! - `faults`: fault injection.
+//! - `ledger`: the SQLite database and the business rules.
+//! - `service`: the routes, and the points at which faults are injected.
+//! - `serve`: the accept loop, which can drop replies.
+//! - `client` and `error`: the client, and the classification of its failures.
+//! - `command`: the command line.
 //!
-//! Each uses only those above it, and the client only `wire`, `faults` (to set them) and `error`.
+//! Each module uses only those listed above it. The client uses only `wire`, `faults` and `error`.
 
 pub mod client;
 pub mod command;

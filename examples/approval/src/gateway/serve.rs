@@ -1,6 +1,6 @@
-//! Connections of the gateway, and how a reply is lost: the connection is closed where the reply would have stood.
+//! The gateway's accept loop, which simulates a lost reply by closing the connection.
 //!
-//! Decides nothing about requests. It stands in for `axum::serve`, which always sends what a route returns.
+//! It replaces `axum::serve`, which always sends the response of a route.
 
 use super::service::Lost;
 use axum::Router;
@@ -14,12 +14,12 @@ use hyper_util::service::TowerToHyperService;
 use std::time::Duration;
 use tokio::net::TcpListener;
 
-/// How long to wait when no connection can be taken (no file descriptors left), so as not to spin.
-const BREATH: Duration = Duration::from_millis(50);
+/// The pause after a failed `accept` (for example, when no file descriptors are left), to avoid a busy loop.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(50);
 
-/// Ends a connection without a reply.
+/// The error that makes hyper close a connection without a reply.
 #[derive(Debug, thiserror::Error)]
-#[error("the reply was lost as told")]
+#[error("the reply was dropped by an injected fault")]
 struct ReplyWithheld;
 
 /// Serves until the process ends.
@@ -27,11 +27,11 @@ pub async fn serve(listener: TcpListener, router: Router) {
     let service = TowerToHyperService::new(router);
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(BREATH).await;
+            tokio::time::sleep(ACCEPT_BACKOFF).await;
             continue;
         };
         let service = service.clone();
-        let answer = service_fn(move |request: Request<Incoming>| {
+        let handler = service_fn(move |request: Request<Incoming>| {
             let service = service.clone();
             async move {
                 let Ok(response) = service.call(request).await;
@@ -42,7 +42,7 @@ pub async fn serve(listener: TcpListener, router: Router) {
                 }
             }
         });
-        // A broken connection is the caller's affair: it learns of it by itself.
-        tokio::spawn(http1::Builder::new().timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), answer));
+        // Connection errors are ignored, because the client sees them too.
+        tokio::spawn(http1::Builder::new().timer(TokioTimer::new()).serve_connection(TokioIo::new(stream), handler));
     }
 }

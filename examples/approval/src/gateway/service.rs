@@ -1,9 +1,8 @@
-//! The routes of the gateway, and where in a request a fault strikes.
+//! The gateway's routes, request validation, and the points at which faults are injected.
 //!
-//! Decides what is a well-formed request and in which order down, delay, commit and loss come. What a request does is
-//! decided in `ledger`; how a reply is lost, in `serve`.
+//! `ledger` applies the requests, and `serve` drops the replies that are marked as lost.
 
-use super::faults::{FaultKind, Faults, InForce, Told};
+use super::faults::{FaultCounts, FaultKind, FaultList, Faults};
 use super::ledger::{LedgerError, LedgerFile, Reply};
 use super::wire::{Change, DOWN, KEY_HEADER, Lookup, Operation, Problem, Publish, Release, Reserve};
 use axum::Router;
@@ -18,8 +17,8 @@ use serde::de::DeserializeOwned;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The longest idempotency key, in bytes.
-const LONGEST_KEY: usize = 255;
+/// The maximum length of an idempotency key.
+const MAX_KEY_BYTES: usize = 255;
 
 const SUBMISSION: &str = r#"{"id": "s-1", "revision": 1, "title": "..", "body": ".."}"#;
 
@@ -27,21 +26,21 @@ const SUBMISSION: &str = r#"{"id": "s-1", "revision": 1, "title": "..", "body": 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lost;
 
-/// The gateway, shared by its connections.
+/// The gateway's state, shared by all connections.
 #[derive(Debug, Clone)]
 pub struct Service {
     ledger: Arc<Mutex<LedgerFile>>,
     faults: Arc<Faults>,
-    under_way: Arc<Mutex<HashMap<String, usize>>>,
+    in_flight: Arc<Mutex<HashMap<String, usize>>>,
 }
 
 impl Service {
-    /// A gateway on this ledger.
+    /// Creates a gateway with this ledger and these initial faults.
     pub fn new(ledger: LedgerFile, faults: Faults) -> Service {
-        Service { ledger: Arc::new(Mutex::new(ledger)), faults: Arc::new(faults), under_way: Arc::default() }
+        Service { ledger: Arc::new(Mutex::new(ledger)), faults: Arc::new(faults), in_flight: Arc::default() }
     }
 
-    /// Its routes.
+    /// Returns the gateway's routes.
     pub fn router(self) -> Router {
         Router::new()
             .route("/reserve", post(reserve))
@@ -50,19 +49,19 @@ impl Service {
             .route("/publications/by-key/{key}", get(find))
             .route("/publications/{id}", get(published))
             .route("/ledger", get(ledger))
-            .route("/faults", get(faults).post(tell_faults))
-            .fallback(unknown)
-            .method_not_allowed_fallback(unknown)
+            .route("/faults", get(faults).post(set_faults))
+            .fallback(unknown_route)
+            .method_not_allowed_fallback(unknown_route)
             .with_state(self)
     }
 
-    /// Runs `act` on the ledger, off the threads that serve connections: a commit waits for the disk.
+    /// Runs `operation` on the ledger in a blocking task, because a commit waits for the disk.
     async fn with_ledger<T: Send + 'static>(
         &self,
-        act: impl FnOnce(&mut LedgerFile) -> Result<T, LedgerError> + Send + 'static,
+        operation: impl FnOnce(&mut LedgerFile) -> Result<T, LedgerError> + Send + 'static,
     ) -> Result<T, Response> {
         let ledger = self.ledger.clone();
-        let run = move || act(&mut ledger.lock().unwrap_or_else(PoisonError::into_inner));
+        let run = move || operation(&mut ledger.lock().unwrap_or_else(PoisonError::into_inner));
         match tokio::task::spawn_blocking(run).await {
             Ok(Ok(value)) => Ok(value),
             Ok(Err(error)) => Err(problem(StatusCode::INTERNAL_SERVER_ERROR, "ledger", error.to_string())),
@@ -70,7 +69,7 @@ impl Service {
         }
     }
 
-    /// Carries a change out whether or not its caller still waits: what has arrived lands.
+    /// Applies a change in its own task, so that it completes even if the caller disconnects.
     async fn change(self, key: String, change: Change) -> Response {
         let work = async move { self.perform(key, change).await.unwrap_or_else(|response| response) };
         tokio::spawn(work)
@@ -82,12 +81,12 @@ impl Service {
         let operation = change.operation();
         let submission = change.submission().id.clone();
         let submission = Some(submission.as_str());
-        if self.faults.meets(FaultKind::Down, operation, submission) {
+        if self.faults.trigger(FaultKind::Down, operation, submission) {
             return Err(down());
         }
-        let _under_way = UnderWay::enter(&self.under_way, &key);
+        let _in_flight = InFlight::enter(&self.in_flight, &key);
         tokio::time::sleep(self.faults.delay_before(operation, submission)).await;
-        if self.faults.meets(FaultKind::LoseRequest, operation, submission) {
+        if self.faults.trigger(FaultKind::LoseRequest, operation, submission) {
             return Err(lost());
         }
         let faults = self.faults.clone();
@@ -96,7 +95,7 @@ impl Service {
         };
         let Reply { status, body } = self.with_ledger(apply).await?;
         tokio::time::sleep(self.faults.delay_after(operation, submission)).await;
-        if self.faults.meets(FaultKind::LoseReply, operation, submission) {
+        if self.faults.trigger(FaultKind::LoseReply, operation, submission) {
             return Err(lost());
         }
         Ok(json(StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), body))
@@ -104,45 +103,46 @@ impl Service {
 
     async fn find(&self, key: String) -> Result<Response, Response> {
         let find = Operation::Find;
-        if self.faults.meets(FaultKind::Down, find, None) {
+        if self.faults.trigger(FaultKind::Down, find, None) {
             return Err(down());
         }
         tokio::time::sleep(self.faults.delay_before(find, None)).await;
         if let Some(code) = self.faults.refusal(find, None) {
-            return Err(problem(StatusCode::CONFLICT, &code, "the gateway was told to refuse this".to_owned()));
+            return Err(problem(StatusCode::CONFLICT, &code, "refused by an injected fault".to_owned()));
         }
-        // Asked before the ledger: a request that commits between the two is then seen as applied, never as not found.
-        let is_under_way = self.under_way.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&key);
+        // Check this before the ledger. A request that commits in between then appears as applied, never as not found.
+        let is_in_flight = self.in_flight.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&key);
         let found = self.with_ledger(move |ledger| ledger.find(&key)).await?;
         let lookup = match found {
-            Some(_) if self.faults.meets(FaultKind::Lag, find, None) => Lookup::NotFound,
+            Some(_) if self.faults.trigger(FaultKind::Lag, find, None) => Lookup::NotFound,
             Some(publication) => Lookup::Applied { publication },
-            None if is_under_way => Lookup::Pending,
+            None if is_in_flight => Lookup::Pending,
             None => Lookup::NotFound,
         };
         tokio::time::sleep(self.faults.delay_after(find, None)).await;
-        if self.faults.meets(FaultKind::LoseRequest, find, None) || self.faults.meets(FaultKind::LoseReply, find, None)
+        if self.faults.trigger(FaultKind::LoseRequest, find, None)
+            || self.faults.trigger(FaultKind::LoseReply, find, None)
         {
             return Err(lost());
         }
-        Ok(written(&lookup))
+        Ok(json_ok(&lookup))
     }
 }
 
-/// Counts a key as under way until it is dropped.
-struct UnderWay<'a> {
+/// A guard that marks a key as in flight until it is dropped.
+struct InFlight<'a> {
     keys: &'a Mutex<HashMap<String, usize>>,
     key: String,
 }
 
-impl<'a> UnderWay<'a> {
+impl<'a> InFlight<'a> {
     fn enter(keys: &'a Mutex<HashMap<String, usize>>, key: &str) -> Self {
         *keys.lock().unwrap_or_else(PoisonError::into_inner).entry(key.to_owned()).or_default() += 1;
-        UnderWay { keys, key: key.to_owned() }
+        InFlight { keys, key: key.to_owned() }
     }
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlight<'_> {
     fn drop(&mut self) {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(count) = keys.get_mut(&self.key) {
@@ -154,28 +154,28 @@ impl Drop for UnderWay<'_> {
     }
 }
 
-type Received = Result<Bytes, BytesRejection>;
+type RawBody = Result<Bytes, BytesRejection>;
 
-async fn reserve(State(service): State<Service>, headers: HeaderMap, body: Received) -> Result<Response, Response> {
+async fn reserve(State(service): State<Service>, headers: HeaderMap, body: RawBody) -> Result<Response, Response> {
     let key = idempotency_key(&headers)?;
     let request: Reserve = read(body, "POST /reserve", &format!(r#"{{"submission": {SUBMISSION}}}"#))?;
     request.submission.check().map_err(BadRequest)?;
     Ok(service.change(key, Change::Reserve(request)).await)
 }
 
-async fn publish(State(service): State<Service>, headers: HeaderMap, body: Received) -> Result<Response, Response> {
+async fn publish(State(service): State<Service>, headers: HeaderMap, body: RawBody) -> Result<Response, Response> {
     let key = idempotency_key(&headers)?;
     let slot = r#"{"number": 1, "reservation": "reservation-1"}"#;
-    let form = format!(r#"{{"slot": {slot}, "submission": {SUBMISSION}}}"#);
-    let request: Publish = read(body, "POST /publish", &form)?;
+    let example = format!(r#"{{"slot": {slot}, "submission": {SUBMISSION}}}"#);
+    let request: Publish = read(body, "POST /publish", &example)?;
     request.submission.check().map_err(BadRequest)?;
     Ok(service.change(key, Change::Publish(request)).await)
 }
 
-async fn release(State(service): State<Service>, headers: HeaderMap, body: Received) -> Result<Response, Response> {
+async fn release(State(service): State<Service>, headers: HeaderMap, body: RawBody) -> Result<Response, Response> {
     let key = idempotency_key(&headers)?;
-    let form = format!(r#"{{"reserve_key": "key of the reserve", "submission": {SUBMISSION}}}"#);
-    let request: Release = read(body, "POST /release", &form)?;
+    let example = format!(r#"{{"reserve_key": "key of the reserve", "submission": {SUBMISSION}}}"#);
+    let request: Release = read(body, "POST /release", &example)?;
     request.submission.check().map_err(BadRequest)?;
     check_key("`reserve_key`", &request.reserve_key).map_err(BadRequest)?;
     if request.reserve_key == key {
@@ -192,27 +192,27 @@ async fn find(State(service): State<Service>, Path(key): Path<String>) -> Respon
 async fn published(State(service): State<Service>, Path(id): Path<String>) -> Result<Response, Response> {
     let wanted = id.clone();
     match service.with_ledger(move |ledger| ledger.published(&wanted)).await? {
-        Some(row) => Ok(written(&row)),
+        Some(row) => Ok(json_ok(&row)),
         None => Err(problem(StatusCode::NOT_FOUND, "not_found", format!("there is no publication `{id}`"))),
     }
 }
 
 async fn ledger(State(service): State<Service>) -> Result<Response, Response> {
-    Ok(written(&service.with_ledger(LedgerFile::read).await?))
+    Ok(json_ok(&service.with_ledger(LedgerFile::read).await?))
 }
 
 async fn faults(State(service): State<Service>) -> Response {
-    written(&InForce { faults: service.faults.counts() })
+    json_ok(&FaultCounts { faults: service.faults.counts() })
 }
 
-async fn tell_faults(State(service): State<Service>, body: Received) -> Result<Response, Response> {
-    let form = r#"{"faults": [{"operation": "publish", "fault": "lose_reply", "times": 1}]}"#;
-    let told: Told = read(body, "POST /faults", form)?;
-    service.faults.replace(told.faults).map_err(BadRequest)?;
-    Ok(written(&InForce { faults: service.faults.counts() }))
+async fn set_faults(State(service): State<Service>, body: RawBody) -> Result<Response, Response> {
+    let example = r#"{"faults": [{"operation": "publish", "fault": "lose_reply", "times": 1}]}"#;
+    let list: FaultList = read(body, "POST /faults", example)?;
+    service.faults.replace(list.faults).map_err(BadRequest)?;
+    Ok(json_ok(&FaultCounts { faults: service.faults.counts() }))
 }
 
-async fn unknown() -> Response {
+async fn unknown_route() -> Response {
     let routes = "POST /reserve, POST /publish, POST /release, GET /publications/by-key/{key}, GET /publications/{id}, \
                   GET /ledger, GET /faults, POST /faults";
     problem(StatusCode::NOT_FOUND, "no_such_route", format!("there is no such route: expected one of {routes}"))
@@ -221,7 +221,7 @@ async fn unknown() -> Response {
 fn idempotency_key(headers: &HeaderMap) -> Result<String, BadRequest> {
     let Some(value) = headers.get(KEY_HEADER) else {
         let message =
-            "the header `Idempotency-Key` is missing: expected a text that is the same for every copy of this request";
+            "the header `Idempotency-Key` is missing: expected a value that is the same for every retry of a request";
         return Err(BadRequest(message.to_owned()));
     };
     let key = String::from_utf8_lossy(value.as_bytes()).into_owned();
@@ -229,23 +229,23 @@ fn idempotency_key(headers: &HeaderMap) -> Result<String, BadRequest> {
     Ok(key)
 }
 
-fn check_key(what: &str, key: &str) -> Result<(), String> {
-    if key.is_empty() || key.len() > LONGEST_KEY || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+fn check_key(name: &str, key: &str) -> Result<(), String> {
+    if key.is_empty() || key.len() > MAX_KEY_BYTES || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(format!(
-            "{what} is not a key: expected 1 to {LONGEST_KEY} visible ASCII characters without spaces"
+            "{name} is not a key: expected 1 to {MAX_KEY_BYTES} visible ASCII characters without spaces"
         ));
     }
     Ok(())
 }
 
-fn read<T: DeserializeOwned>(body: Received, route: &str, form: &str) -> Result<T, BadRequest> {
+fn read<T: DeserializeOwned>(body: RawBody, route: &str, example: &str) -> Result<T, BadRequest> {
     let body =
         body.map_err(|error| BadRequest(format!("the body of {route} cannot be read: {}", error.body_text())))?;
     serde_json::from_slice(&body)
-        .map_err(|error| BadRequest(format!("the body of {route} does not fit: {error}; expected JSON like {form}")))
+        .map_err(|error| BadRequest(format!("the body of {route} is invalid: {error}; expected JSON like {example}")))
 }
 
-/// A request that is not well formed: what is wrong with it, and what was expected.
+/// A malformed request. The message states the problem and what was expected.
 struct BadRequest(String);
 
 impl From<BadRequest> for Response {
@@ -255,7 +255,7 @@ impl From<BadRequest> for Response {
 }
 
 fn down() -> Response {
-    problem(StatusCode::SERVICE_UNAVAILABLE, DOWN, "the gateway was told to be down".to_owned())
+    problem(StatusCode::SERVICE_UNAVAILABLE, DOWN, "unavailable because of an injected fault".to_owned())
 }
 
 fn lost() -> Response {
@@ -271,7 +271,7 @@ fn problem(status: StatusCode, code: &str, message: String) -> Response {
     }
 }
 
-fn written<T: Serialize>(value: &T) -> Response {
+fn json_ok<T: Serialize>(value: &T) -> Response {
     match serde_json::to_string(value) {
         Ok(body) => json(StatusCode::OK, body),
         Err(error) => problem(StatusCode::INTERNAL_SERVER_ERROR, "json", error.to_string()),

@@ -1,17 +1,15 @@
-//! What travels between the gateway and its callers, as JSON.
-//!
-//! Decides the form of requests, replies and the ledger's public view. Decides nothing about what happens to them.
+//! The JSON types of the gateway's requests, replies and ledger.
 
 use crate::model::{Publication, Slot, Submission};
 use serde::{Deserialize, Serialize};
 
-/// The header that carries the key of a request that changes something.
+/// The header with the idempotency key of a mutating request.
 pub const KEY_HEADER: &str = "idempotency-key";
 
-/// The code of a 503 that the gateway itself answers: nothing was applied. A 503 without it proves nothing.
+/// The error code of the gateway's own 503, which means that nothing was applied. Any other 503 proves nothing.
 pub const DOWN: &str = "down";
 
-/// What can be asked of the gateway.
+/// An operation of the gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
@@ -19,14 +17,14 @@ pub enum Operation {
     Reserve,
     /// Publish, which consumes the held slot.
     Publish,
-    /// Give a held slot back, or see to it that it is never held.
+    /// Free a held slot, or prevent its reservation if that has not arrived yet.
     Release,
-    /// Look a publication up by its key.
+    /// Look up a publication by its idempotency key.
     Find,
 }
 
 impl Operation {
-    /// Its name in the ledger and on the wire.
+    /// Returns the name that the ledger and the JSON use.
     pub fn name(self) -> &'static str {
         match self {
             Operation::Reserve => "reserve",
@@ -37,7 +35,7 @@ impl Operation {
     }
 }
 
-/// A request that changes something.
+/// A mutating request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
     /// `POST /reserve`.
@@ -52,7 +50,7 @@ pub enum Change {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reserve {
-    /// For which submission.
+    /// The submission to reserve a slot for.
     pub submission: Submission,
 }
 
@@ -62,7 +60,7 @@ pub struct Reserve {
 pub struct Publish {
     /// The held slot that is consumed.
     pub slot: Slot,
-    /// What to publish.
+    /// The submission to publish.
     pub submission: Submission,
 }
 
@@ -70,27 +68,27 @@ pub struct Publish {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Release {
-    /// The key of the reserve to undo, also when it is only possible that it ever arrived.
+    /// The idempotency key of the reserve to undo. That request may never have arrived.
     pub reserve_key: String,
-    /// The submission it was for.
+    /// The submission that the reserve was for.
     pub submission: Submission,
 }
 
-/// The reply to a release: it always holds that the slot is not held any more.
+/// The reply to a release. After it, the slot is certainly not held.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Released {
-    /// Whether this request gave a slot back; `false` when there was nothing to give back.
+    /// Whether this request freed a slot. `false` if none was held.
     pub released: bool,
 }
 
-/// The reply to a request that was not carried out.
+/// The body of an error reply.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
-    /// A short code for programs.
+    /// A machine-readable error code.
     pub code: String,
-    /// What is wrong, and what was expected.
+    /// A description of the problem and of what was expected.
     pub message: String,
-    /// The row of the ledger that records it, if one does.
+    /// The ledger row that records the error, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
 }
@@ -99,117 +97,117 @@ pub struct Problem {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "state", rename_all = "snake_case")]
 pub enum Lookup {
-    /// It is published.
+    /// The submission was published.
     Applied {
-        /// The publication.
+        /// The result of the original request.
         publication: Publication,
     },
-    /// A request with this key has arrived and is not decided yet.
+    /// A request with this key is being processed.
     Pending,
-    /// Nothing is published under this key, and no request with it is under way *here*; one may still be on its way.
+    /// Nothing is published under this key, and the gateway is not processing it. A request may still be in transit.
     NotFound,
 }
 
-/// Everything the gateway knows.
+/// A snapshot of the gateway's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ledger {
-    /// How many slots can be held at once.
+    /// The number of slots that can be held at once.
     pub slots: u32,
-    /// Every reservation there ever was, and every one that is barred.
+    /// All reservations, including past and barred ones.
     pub reservations: Vec<Reservation>,
-    /// Every publication.
+    /// All publications, oldest first.
     pub publications: Vec<Published>,
-    /// Every request that was applied, answered again, refused, or found nothing to do, in order.
+    /// All requests that reached the ledger, in order.
     pub effects: Vec<Effect>,
 }
 
 /// A row of `reservations`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reservation {
-    /// Its identity.
+    /// The reservation's ID, such as `reservation-1`.
     pub id: String,
-    /// The key of the reserve.
+    /// The idempotency key of the reserve.
     pub key: String,
-    /// The submission.
+    /// The ID of the submission.
     pub submission: String,
-    /// Its revision.
+    /// The revision of the submission.
     pub revision: u32,
-    /// The slot; none where it is barred.
+    /// The slot number, or `None` if the reservation is barred.
     pub slot: Option<u32>,
-    /// What became of it.
+    /// The current state.
     pub state: ReservationState,
-    /// When it last changed, in UTC.
+    /// The time of the last change, in UTC.
     pub at: String,
 }
 
-/// What became of a reservation.
+/// The state of a reservation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReservationState {
     /// The slot is held.
     Held,
-    /// A publication consumed it.
+    /// A publication has consumed the slot.
     Consumed,
-    /// It was given back.
+    /// The slot was released.
     Released,
-    /// The release came first: a reserve with this key is refused for ever.
+    /// The release arrived first, so a reserve with this key is always refused.
     Barred,
 }
 
 /// A row of `publications`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Published {
-    /// The key of the publish.
+    /// The idempotency key of the publish.
     pub key: String,
-    /// The reservation it consumed.
+    /// The ID of the reservation that it consumed.
     pub reservation: String,
-    /// The receipt.
+    /// The reply that the caller received.
     pub publication: Publication,
-    /// The title.
+    /// The published title.
     pub title: String,
-    /// The text.
+    /// The published text.
     pub body: String,
-    /// When, in UTC.
+    /// The time of publication, in UTC.
     pub at: String,
 }
 
 /// A row of `effects`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effect {
-    /// Its number, in order.
+    /// The sequence number in the ledger.
     pub number: i64,
-    /// The key of the request.
+    /// The idempotency key of the request.
     pub key: String,
-    /// What was asked.
+    /// The requested operation.
     pub kind: Operation,
-    /// For which submission.
+    /// The ID of the submission.
     pub submission: String,
-    /// For which revision.
+    /// The revision of the submission.
     pub revision: u32,
-    /// What came of it.
+    /// The result of the request.
     pub outcome: Outcome,
-    /// The code of a refusal.
+    /// The error code, if the request was refused.
     pub code: Option<String>,
-    /// When, in UTC.
+    /// The time of the request, in UTC.
     pub at: String,
 }
 
-/// What came of a request.
+/// The result of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// It changed something.
+    /// The request took effect.
     Applied,
-    /// The key was known: the stored reply was given again, nothing changed.
+    /// The key was known, so the stored reply was returned and nothing changed.
     Duplicate,
-    /// Nothing changed.
+    /// The request was refused, and nothing changed.
     Refused,
     /// A release that found nothing to release.
     Absent,
 }
 
 impl Outcome {
-    /// Its name in the ledger.
+    /// Returns the name that the ledger uses.
     pub fn name(self) -> &'static str {
         match self {
             Outcome::Applied => "applied",
@@ -221,7 +219,7 @@ impl Outcome {
 }
 
 impl Change {
-    /// What is asked.
+    /// Returns the requested operation.
     pub fn operation(&self) -> Operation {
         match self {
             Change::Reserve(_) => Operation::Reserve,
@@ -230,7 +228,7 @@ impl Change {
         }
     }
 
-    /// For which submission.
+    /// Returns the submission that the request is about.
     pub fn submission(&self) -> &Submission {
         match self {
             Change::Reserve(reserve) => &reserve.submission,
@@ -239,10 +237,10 @@ impl Change {
         }
     }
 
-    /// The body as canonical JSON: two requests are the same if these texts are, however they were written.
+    /// Returns the body as canonical JSON, so that requests can be compared regardless of their formatting.
     ///
     /// # Errors
-    /// Never in practice: every field has a JSON form.
+    /// Does not fail in practice, because every field can be serialized.
     pub fn body(&self) -> Result<String, serde_json::Error> {
         match self {
             Change::Reserve(reserve) => serde_json::to_string(reserve),

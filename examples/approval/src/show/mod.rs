@@ -1,12 +1,13 @@
-//! Shows the whole example: a gateway and a worker as processes, kills, lost replies, an operator, and the reckoning.
+//! The demo. It starts a gateway and a worker as processes, kills the worker, loses replies, acts as the operator, and
+//! finally compares the runs with the gateway's ledger.
 //!
-//! Decides the order of events. What is submitted, and what goes wrong with it, stands in a file.
+//! The submissions and their faults come from `submissions.json`.
 
+mod comparison;
 mod processes;
-mod reckoning;
 mod scenario;
 
-use crate::desk::{Desk, DeskResult};
+use crate::app::{App, AppResult};
 use crate::gateway::Gateway;
 use crate::gateway::wire::{Operation, Outcome};
 use crate::workflow::{Decision, approval};
@@ -18,16 +19,16 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 use typed_sagas::{Handle, decide::State, journal};
 
-/// How long anything may take before the show gives up.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout of each wait in the demo.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What to show, and where.
+/// The options of the demo.
 #[derive(Debug, Default, clap::Args)]
 pub struct Arguments {
-    /// The submissions and their fates, JSON as in `submissions.json`; those of the example if not given
+    /// A JSON file of scenarios, in the format of `submissions.json`; defaults to the built-in ones
     #[arg(long, value_name = "FILE")]
     submissions: Option<PathBuf>,
-    /// The folder for store and ledger, kept afterwards; a temporary one if not given
+    /// A folder in which to keep the store and the ledger; defaults to a temporary one
     #[arg(long, value_name = "FOLDER")]
     folder: Option<PathBuf>,
 }
@@ -36,28 +37,28 @@ struct Show {
     folder: PathBuf,
     url: String,
     gateway: Gateway,
-    desk: Desk,
+    app: App,
     worker: Child,
     kills: u32,
 }
 
-/// Shows it all. The exit status is 1 if runs and ledger do not agree.
+/// Runs the demo. The exit status is 1 if the runs and the ledger disagree.
 ///
 /// # Errors
-/// When a file does not fit, a process does not start, or something takes longer than a minute.
-pub async fn show(arguments: Arguments) -> DeskResult<ExitCode> {
+/// Fails if the scenario file is invalid, a process cannot be started, or a wait takes longer than a minute.
+pub async fn show(arguments: Arguments) -> AppResult<ExitCode> {
     let scenarios = scenario::read(arguments.submissions.as_deref())?;
     let temporary = tempfile::tempdir()?;
     let folder = arguments.folder.unwrap_or_else(|| temporary.path().to_owned());
     std::fs::create_dir_all(&folder)?;
     let (_gateway_process, url) = start_gateway(&folder).await?;
-    say(&format!("the gateway runs at {url}"));
+    print(&format!("the gateway runs at {url}"));
     let gateway = Gateway::at(&url)?;
-    let faults: Vec<_> = scenarios.iter().flat_map(Scenario::told).collect();
+    let faults: Vec<_> = scenarios.iter().flat_map(Scenario::gateway_faults).collect();
     gateway.set_faults(&faults).await?;
-    let desk = Desk::open(&folder.join("approval.db"))?;
+    let app = App::open(&folder.join("approval.db"))?;
     let worker = start_worker(&folder, &url)?;
-    let mut show = Show { folder, url, gateway, desk, worker, kills: 0 };
+    let mut show = Show { folder, url, gateway, app, worker, kills: 0 };
 
     let mut runs = Vec::new();
     let (killed, rest): (Vec<&Scenario>, Vec<&Scenario>) =
@@ -70,141 +71,140 @@ pub async fn show(arguments: Arguments) -> DeskResult<ExitCode> {
     }
     for scenario in killed {
         let run = show.submit(scenario).await?;
-        show.through_a_kill(scenario, &run).await?;
+        show.run_with_kill(scenario, &run).await?;
         runs.push((scenario, run));
     }
     for (scenario, run) in &runs {
-        show.to_its_end(scenario, run).await?;
+        show.finish(scenario, run).await?;
     }
-    say(&format!("the worker was killed {} times\n", show.kills));
+    print(&format!("the worker was killed {} times\n", show.kills));
     show.worker.terminate().await?;
     let ledger = show.gateway.ledger().await?;
-    let reckoning = reckoning::reckon(&runs, &ledger).await?;
-    say(&reckoning.table);
-    say(&reckoning.verdict);
-    Ok(if reckoning.agrees { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    let comparison = comparison::compare(&runs, &ledger).await?;
+    print(&comparison.table);
+    print(&comparison.verdict);
+    Ok(if comparison.agrees { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 impl Show {
-    async fn submit(&self, scenario: &Scenario) -> DeskResult<Handle<approval>> {
-        let patience =
+    async fn submit(&self, scenario: &Scenario) -> AppResult<Handle<approval>> {
+        let timeout =
             if scenario.then == Then::Expire { Duration::from_millis(500) } else { Duration::from_secs(3_600) };
-        self.desk.submit(scenario.submission(), patience).await
+        self.app.submit(scenario.submission(), timeout).await
     }
 
-    /// Signals are durable on arrival, so an editor need not wait for the run to wait.
-    async fn decide(&self, scenario: &Scenario, run: &Handle<approval>) -> DeskResult<()> {
+    /// Sends the scenario's decision. Signals are stored on arrival, so the run does not have to be waiting yet.
+    async fn decide(&self, scenario: &Scenario, run: &Handle<approval>) -> AppResult<()> {
         match &scenario.then {
             Then::Approve => self.send(run, Decision::Approve).await,
             Then::Reject(reason) => self.send(run, Decision::Reject { reason: reason.clone() }).await,
             Then::Expire => Ok(()),
             Then::Cancel => {
-                self.until(run, |state| state == State::Waiting).await?;
-                let answer = self.desk.cancel(run.key(), "author", "withdrawn").await?;
-                say(&format!("{}: cancel {answer}", run.key()));
+                self.wait_for_state(run, |state| state == State::Waiting).await?;
+                let answer = self.app.cancel(run.key(), "author", "withdrawn").await?;
+                print(&format!("{}: cancel {answer}", run.key()));
                 Ok(())
             }
         }
     }
 
-    async fn send(&self, run: &Handle<approval>, decision: Decision) -> DeskResult<()> {
+    async fn send(&self, run: &Handle<approval>, decision: Decision) -> AppResult<()> {
         match run.send(decision).await {
-            // Its first step may have failed before the editor came to it.
+            // The run may have ended already, if its first step failed.
             Err(typed_sagas::ClientError::Refused(typed_sagas::store::Refused::AlreadyEnded { .. })) => Ok(()),
             sent => Ok(sent?),
         }
     }
 
-    /// Lets the run come to the point, kills the worker there with SIGKILL, and starts another.
-    async fn through_a_kill(&mut self, scenario: &Scenario, run: &Handle<approval>) -> DeskResult<()> {
+    /// Waits until the run reaches the scenario's kill point, kills the worker with SIGKILL, and starts another.
+    async fn run_with_kill(&mut self, scenario: &Scenario, run: &Handle<approval>) -> AppResult<()> {
         let at = scenario.kill.unwrap_or(KillAt::Wait);
         if at == KillAt::Wait {
-            self.until(run, |state| state == State::Waiting).await?;
+            self.wait_for_state(run, |state| state == State::Waiting).await?;
             self.kill().await?;
             self.decide(scenario, run).await?;
-            say(&format!("{}: the worker was killed while the run waited; then the editor decided", run.key()));
+            print(&format!("{}: the worker was killed while the run waited; then the editor decided", run.key()));
             return Ok(());
         }
         self.decide(scenario, run).await?;
         let operation = at.operation();
-        self.landed(&scenario.id, operation).await?;
+        self.wait_until_applied(&scenario.id, operation).await?;
         self.kill().await?;
-        say(&format!(
-            "{}: the worker was killed after the {} landed, before it could record it",
+        print(&format!(
+            "{}: the worker was killed after the {} was applied, but before it was recorded",
             run.key(),
             operation.name()
         ));
         Ok(())
     }
 
-    async fn kill(&mut self) -> DeskResult<()> {
+    async fn kill(&mut self) -> AppResult<()> {
         self.worker.kill().await?;
         self.kills += 1;
         self.worker = start_worker(&self.folder, &self.url)?;
         Ok(())
     }
 
-    /// Waits until an operation on a submission is in the ledger: applied, its reply still held back.
-    async fn landed(&self, submission: &str, operation: Operation) -> DeskResult<()> {
-        let began = Instant::now();
+    /// Waits until the ledger shows an operation as applied. The gateway is still delaying its reply at that point.
+    async fn wait_until_applied(&self, submission: &str, operation: Operation) -> AppResult<()> {
+        let started = Instant::now();
         loop {
             let ledger = self.gateway.ledger().await?;
-            let landed = ledger.effects.iter().any(|effect| {
+            let is_applied = ledger.effects.iter().any(|effect| {
                 effect.submission == submission && effect.kind == operation && effect.outcome == Outcome::Applied
             });
-            if landed {
+            if is_applied {
                 return Ok(());
             }
-            in_time(began, || format!("the {} of {submission} never landed", operation.name()))?;
+            check_timeout(started, || format!("the {} of {submission} was never applied", operation.name()))?;
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 
-    async fn until(&self, run: &Handle<approval>, wanted: impl Fn(State) -> bool) -> DeskResult<State> {
-        let began = Instant::now();
+    async fn wait_for_state(&self, run: &Handle<approval>, wanted: impl Fn(State) -> bool) -> AppResult<State> {
+        let started = Instant::now();
         loop {
             let status = run.status().await?;
             if wanted(status.state) {
                 return Ok(status.state);
             }
-            in_time(began, || format!("{} is stuck: {status}", run.key()))?;
+            check_timeout(started, || format!("{} is stuck: {status}", run.key()))?;
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 
-    /// Waits for the end; where a person must decide, plays the person.
-    async fn to_its_end(&self, scenario: &Scenario, run: &Handle<approval>) -> DeskResult<()> {
-        let state = self.until(run, |state| state.is_terminal() || state == State::Review).await?;
+    /// Waits for a run to end. If it opens a review, acts as the operator.
+    async fn finish(&self, scenario: &Scenario, run: &Handle<approval>) -> AppResult<()> {
+        let state = self.wait_for_state(run, |state| state.is_terminal() || state == State::Review).await?;
         if state.is_terminal() {
             return Ok(());
         }
-        let reviews = self.desk.client().reviews(typed_sagas::store::Page::first(100)).await?;
+        let reviews = self.app.client().reviews(typed_sagas::store::Page::first(100)).await?;
         let Some(review) = reviews.into_iter().find(|review| review.run == run.run()) else {
             return Err(format!("{} is in review, but no review is open", run.key()).into());
         };
-        say(&format!("\n{}:", run.key()));
-        for line in self.desk.reviews().await?.iter().filter(|line| line.contains(&run.run().to_string())) {
-            say(line);
+        print(&format!("\n{}:", run.key()));
+        for line in self.app.reviews().await?.iter().filter(|line| line.contains(&run.run().to_string())) {
+            print(line);
         }
         if scenario.settle.is_none() {
-            return Ok(()); // it stays with its owner, and the reckoning says so
+            // The review stays open, and the final comparison reports it.
+            return Ok(());
         }
         let faults: Vec<_> = Vec::new();
         self.gateway.set_faults(&faults).await?;
-        self.desk
-            .settle(run.run(), review.review, journal::Decision::Retry, "anna", "the gateway was unlocked")
-            .await?;
-        say("    anna had the gateway unlocked and chose Retry\n");
-        self.until(run, State::is_terminal).await?;
+        self.app.settle(run.run(), review.review, journal::Decision::Retry, "anna", "the gateway was unlocked").await?;
+        print("    anna had the gateway unlocked and chose Retry\n");
+        self.wait_for_state(run, State::is_terminal).await?;
         Ok(())
     }
 }
 
-fn in_time(began: Instant, what: impl FnOnce() -> String) -> DeskResult<()> {
-    if began.elapsed() < PATIENCE { Ok(()) } else { Err(what().into()) }
+fn check_timeout(started: Instant, message: impl FnOnce() -> String) -> AppResult<()> {
+    if started.elapsed() < TIMEOUT { Ok(()) } else { Err(message().into()) }
 }
 
-fn say(text: &str) {
-    // A closed pipe is the reader's wish.
+fn print(text: &str) {
+    // Unlike `println!`, this does not panic if the reader has closed the pipe.
     let _ = writeln!(std::io::stdout(), "{text}");
 }

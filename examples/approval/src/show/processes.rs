@@ -1,24 +1,24 @@
-//! The processes of the show: this same program, started again as gateway and as worker.
+//! Starts the demo's gateway and worker, as child processes of this same binary.
 
-use crate::desk::DeskResult;
+use crate::app::AppResult;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-/// A process that does not outlive its handle.
+/// A child process that is killed on drop.
 #[derive(Debug)]
 pub(super) struct Child(tokio::process::Child);
 
 impl Child {
-    /// SIGKILL: nothing of the process gets to run.
-    pub(super) async fn kill(&mut self) -> DeskResult<()> {
+    /// Kills the process with SIGKILL, so that it cannot clean up.
+    pub(super) async fn kill(&mut self) -> AppResult<()> {
         self.0.kill().await?;
         Ok(())
     }
 
-    /// SIGTERM: the process hands over what it has. Windows has no such signal, so there the process is killed.
-    pub(super) async fn terminate(&mut self) -> DeskResult<()> {
+    /// Stops the process gracefully with SIGTERM. Windows has no such signal, so there it is killed.
+    pub(super) async fn terminate(&mut self) -> AppResult<()> {
         if cfg!(not(unix)) {
             return self.kill().await;
         }
@@ -30,13 +30,13 @@ impl Child {
     }
 }
 
-fn this_program() -> DeskResult<Command> {
+fn this_program() -> AppResult<Command> {
     let mut command = Command::new(std::env::current_exe()?);
     command.kill_on_drop(true).stdin(Stdio::null());
     Ok(command)
 }
 
-pub(super) async fn start_gateway(folder: &Path) -> DeskResult<(Child, String)> {
+pub(super) async fn start_gateway(folder: &Path) -> AppResult<(Child, String)> {
     let address = folder.join("gateway.address");
     if address.exists() {
         std::fs::remove_file(&address)?;
@@ -44,22 +44,22 @@ pub(super) async fn start_gateway(folder: &Path) -> DeskResult<(Child, String)> 
     let mut command = this_program()?;
     command.arg("gateway").arg("--ledger").arg(folder.join("gateway.db")).arg("--address-file").arg(&address);
     let mut child = command.stdout(Stdio::null()).spawn()?;
-    let began = Instant::now();
+    let started = Instant::now();
     loop {
         if let Ok(url) = std::fs::read_to_string(&address) {
             return Ok((Child(child), url.trim().to_owned()));
         }
         if let Some(status) = child.try_wait()? {
-            return Err(format!("the gateway ended at once ({status})").into());
+            return Err(format!("the gateway exited during startup ({status})").into());
         }
-        if began.elapsed() > Duration::from_secs(20) {
-            return Err("the gateway did not say its address within 20 s".into());
+        if started.elapsed() > Duration::from_secs(20) {
+            return Err("the gateway did not report its address within 20 s".into());
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
-pub(super) fn start_worker(folder: &Path, url: &str) -> DeskResult<Child> {
+pub(super) fn start_worker(folder: &Path, url: &str) -> AppResult<Child> {
     let mut command = this_program()?;
     command.arg("--store").arg(folder.join("approval.db")).args(["work", "--lease", "1s", "--gateway", url]);
     Ok(Child(command.spawn()?))

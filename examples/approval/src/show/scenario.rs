@@ -1,6 +1,6 @@
-//! The file of submissions: what is submitted, what an editor does, what goes wrong, and how it should end.
+//! The scenario file: the submissions, the editor's decisions, the faults and the expected outcomes.
 
-use crate::desk::DeskResult;
+use crate::app::AppResult;
 use crate::gateway::faults::{Fault, FaultKind};
 use crate::gateway::wire::Operation;
 use crate::model::Submission;
@@ -9,13 +9,13 @@ use std::collections::HashSet;
 use std::path::Path;
 use typed_sagas::decide::State;
 
-/// The file of the example.
+/// The built-in scenarios.
 const EXAMPLE: &str = include_str!("../../submissions.json");
 
-/// How long the gateway holds a reply back so that the worker can be killed before it comes.
-const WINDOW: u64 = 1_200;
+/// How long the gateway delays a reply, so that the worker can be killed before it arrives.
+const KILL_WINDOW_MILLIS: u64 = 1_200;
 
-/// One submission and its fate.
+/// One submission, and what happens to it.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Scenario {
@@ -27,30 +27,30 @@ pub(super) struct Scenario {
     #[serde(default)]
     faults: Vec<Fault>,
     pub(super) kill: Option<KillAt>,
-    /// What a person does if it comes to a review.
+    /// The operator's decision if the run opens a review.
     pub(super) settle: Option<Settle>,
     pub(super) ends: State,
 }
 
-/// What an editor, or the author, does.
+/// The action of the editor or the author.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Then {
     Approve,
     Reject(String),
-    /// Nobody does anything.
+    /// Nobody decides, so the wait times out.
     Expire,
     Cancel,
 }
 
-/// What a person does in a review.
+/// The operator's decision in a review.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Settle {
     Retry,
 }
 
-/// Where the worker is killed.
+/// The point at which the worker is killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum KillAt {
@@ -75,11 +75,11 @@ impl Scenario {
         Submission { id: self.id.clone(), revision: 1, title: self.title.clone(), body: self.body.clone() }
     }
 
-    /// The faults to tell the gateway, each for this submission only.
-    pub(super) fn told(&self) -> Vec<Fault> {
+    /// Returns the faults to configure on the gateway, restricted to this submission.
+    pub(super) fn gateway_faults(&self) -> Vec<Fault> {
         let mut faults = self.faults.clone();
         if let Some(at) = self.kill.filter(|at| *at != KillAt::Wait) {
-            let fault = FaultKind::DelayAfterCommit { milliseconds: WINDOW };
+            let fault = FaultKind::DelayAfterCommit { milliseconds: KILL_WINDOW_MILLIS };
             faults.push(Fault { operation: at.operation(), submission: None, fault, times: Some(1) });
         }
         for fault in &mut faults {
@@ -89,7 +89,7 @@ impl Scenario {
     }
 }
 
-pub(super) fn read(path: Option<&Path>) -> DeskResult<Vec<Scenario>> {
+pub(super) fn read(path: Option<&Path>) -> AppResult<Vec<Scenario>> {
     let (name, text) = match path {
         Some(path) => {
             let text = std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
@@ -98,8 +98,8 @@ pub(super) fn read(path: Option<&Path>) -> DeskResult<Vec<Scenario>> {
         None => ("submissions.json".to_owned(), EXAMPLE.to_owned()),
     };
     let scenarios: Vec<Scenario> = serde_json::from_str(&text).map_err(|error| {
-        let form = r#"[{"id": "tides", "title": "On tides", "then": "approve", "ends": "completed"}]"#;
-        format!("{name}: {error}; expected JSON like {form}")
+        let example = r#"[{"id": "tides", "title": "On tides", "then": "approve", "ends": "completed"}]"#;
+        format!("{name}: {error}; expected JSON like {example}")
     })?;
     if scenarios.is_empty() {
         return Err(format!("{name} has no submissions").into());
@@ -108,7 +108,7 @@ pub(super) fn read(path: Option<&Path>) -> DeskResult<Vec<Scenario>> {
     for scenario in &scenarios {
         scenario.submission().check().map_err(|problem| format!("{name}: {problem}"))?;
         if !known.insert(&scenario.id) {
-            return Err(format!("{name}: `{}` is there twice", scenario.id).into());
+            return Err(format!("{name}: `{}` appears twice", scenario.id).into());
         }
     }
     Ok(scenarios)

@@ -1,4 +1,5 @@
-//! The console of a store, in a real browser, for the tests of the examples. With `SAGA_CONSOLE_PICTURES` set to a folder, pictures are taken into it.
+//! Drives the console in a real browser, for the tests of the examples. Set `SAGA_CONSOLE_PICTURES` to a folder to save
+//! screenshots there.
 
 mod launch;
 
@@ -20,7 +21,7 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
-    /// Serves the console to these people, and starts a browser.
+    /// Serves the console with these users, and starts a browser.
     pub(crate) async fn start(client: OperatorClient, people: &[(&str, Role)]) -> Browser {
         let mut tokens = HashMap::new();
         let person = |&(id, role): &(&str, Role)| {
@@ -42,14 +43,14 @@ impl Browser {
         self.driver.delete_all_cookies().await.unwrap();
         self.open("/").await;
         self.write("[name=token]", &format!("{}\n", self.tokens[id])).await;
-        self.sees("Decisions that wait for a person").await;
+        self.wait_for_text("Decisions that wait for a person").await;
     }
 
     pub(crate) async fn open(&self, path: &str) {
         self.driver.goto(format!("{}{path}", self.console)).await.unwrap();
     }
 
-    /// Nothing while one page replaces another.
+    /// Runs a script. Returns null if it fails, as it does during navigation.
     async fn run(&self, script: &str) -> Value {
         self.driver.execute(script, Vec::new()).await.map(|value| value.json().clone()).unwrap_or_default()
     }
@@ -71,25 +72,25 @@ impl Browser {
         self.element(selector).await.click().await.unwrap();
     }
 
-    /// Replaces what a field has.
+    /// Replaces the content of a field.
     pub(crate) async fn write(&self, selector: &str, text: &str) {
         let field = self.element(selector).await;
         field.clear().await.unwrap();
         field.send_keys(text).await.unwrap();
     }
 
-    /// Waits until the page has these words.
-    pub(crate) async fn sees(&self, words: &str) {
-        wait_until!(self.text().await.contains(words), seconds = 30, "no {words:?} in: {}", self.text().await);
+    /// Waits until the page contains this text.
+    pub(crate) async fn wait_for_text(&self, text: &str) {
+        wait_until!(self.text().await.contains(text), seconds = 30, "no {text:?} in: {}", self.text().await);
     }
 
-    /// Checks that the page fits a narrow and a wide window, and takes its pictures.
-    pub(crate) async fn fits(&self, name: &str) {
+    /// Asserts that the page fits a narrow and a wide window, and takes screenshots if they are enabled.
+    pub(crate) async fn assert_fits(&self, name: &str) {
         for width in [390, 1280] {
             let size = json!({ "width": width, "height": 1300, "deviceScaleFactor": 1, "mobile": false });
             self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", size).await.unwrap();
-            let over = "return document.documentElement.scrollWidth - document.documentElement.clientWidth";
-            assert_eq!(self.run(over).await, 0, "{name} is wider than a window of {width}");
+            let overflow = "return document.documentElement.scrollWidth - document.documentElement.clientWidth";
+            assert_eq!(self.run(overflow).await, 0, "{name} is wider than a window of {width}");
             if let Some(folder) = std::env::var_os("SAGA_CONSOLE_PICTURES") {
                 std::fs::create_dir_all(&folder).unwrap();
                 self.driver.screenshot(&PathBuf::from(folder).join(format!("{name}-{width}.png"))).await.unwrap();

@@ -1,4 +1,4 @@
-//! A real gateway process for a test, on a ledger of its own; killed when the test ends.
+//! A gateway process with its own ledger, which is killed when the test ends.
 
 #![allow(dead_code, reason = "each test file uses its own part")]
 
@@ -32,40 +32,40 @@ impl GatewayProcess {
         Gateway::at(&self.address).unwrap()
     }
 
-    /// SIGKILL: nothing of the process gets to run.
+    /// Kills the process with SIGKILL, so that it cannot clean up.
     pub(crate) fn kill(&mut self) {
         self.process.kill().unwrap();
         self.process.wait().unwrap();
     }
 
-    pub(crate) fn start_again(&mut self, arguments: &[&str]) {
+    pub(crate) fn restart(&mut self, arguments: &[&str]) {
         (self.process, self.address) = spawn(&self.directory, arguments);
     }
 
-    pub(crate) async fn tell(&self, faults: &[Fault]) {
+    pub(crate) async fn set_faults(&self, faults: &[Fault]) {
         self.gateway().set_faults(faults).await.unwrap();
     }
 
-    /// What came of every request with this key, in order.
+    /// Returns the outcomes of all requests with this key, in order.
     pub(crate) async fn outcomes(&self, key: &str) -> Vec<Outcome> {
         let effects = self.gateway().ledger().await.unwrap().effects;
         effects.into_iter().filter(|effect| effect.key == key).map(|effect| effect.outcome).collect()
     }
 
     /// Waits until a request with this key has reached the ledger.
-    pub(crate) async fn landed(&self, key: &str) -> Effect {
-        let until = Instant::now() + Duration::from_secs(20);
+    pub(crate) async fn wait_for_effect(&self, key: &str) -> Effect {
+        let deadline = Instant::now() + Duration::from_secs(20);
         loop {
             let effects = self.gateway().ledger().await.unwrap().effects;
             if let Some(effect) = effects.into_iter().find(|effect| effect.key == key) {
                 return effect;
             }
-            assert!(Instant::now() < until, "nothing with key {key} has landed");
+            assert!(Instant::now() < deadline, "no request with key {key} reached the ledger");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 
-    /// The status and body of a request as it is written here, without the client.
+    /// Sends a raw HTTP request, bypassing the client. Returns the status and the body.
     pub(crate) fn raw(&self, method: &str, path: &str, headers: &str, body: &str) -> (u16, String) {
         let mut stream = TcpStream::connect(self.address.strip_prefix("http://").unwrap()).unwrap();
         let length = body.len();
@@ -83,7 +83,7 @@ impl GatewayProcess {
 
 impl Drop for GatewayProcess {
     fn drop(&mut self) {
-        // Already ended in tests that kill it.
+        // Some tests have killed it already.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

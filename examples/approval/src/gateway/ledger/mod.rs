@@ -1,7 +1,7 @@
-//! What happened at the gateway, durably: one SQLite file, one transaction for a request, its effect and its reply.
+//! The gateway's durable ledger, in one SQLite file.
 //!
-//! Decides what a key that is already known is answered. Which requests are carried out is decided in `rules`. Knows
-//! no HTTP beyond the number of a status, and no faults beyond being told to refuse.
+//! A request, its effect and its reply are committed in one transaction. A request with a known idempotency key gets
+//! the stored reply. `rules` decides what happens to a new one.
 
 mod rules;
 mod view;
@@ -11,67 +11,67 @@ use rules::Verdict;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, Row, Transaction, TransactionBehavior, params};
 use serde::de::DeserializeOwned;
-use serde::de::value::{Error as WordError, StrDeserializer};
+use serde::de::value::{Error as ValueError, StrDeserializer};
 use std::path::Path;
 use std::time::Duration;
 
-/// The code of a reserve that was released, before or after it arrived.
+/// The error code for a reserve that was released, before or after it arrived.
 const RELEASED: &str = "released";
 
-/// The ledger.
+/// An open ledger database.
 #[derive(Debug)]
 pub struct LedgerFile {
     connection: Connection,
     slots: u32,
 }
 
-/// What a request is answered.
+/// The reply to a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {
     /// The HTTP status.
     pub status: u16,
-    /// The body, JSON.
+    /// The JSON body.
     pub body: String,
 }
 
-/// Why the ledger could not be read or written. Whether the request was applied is not known.
+/// A failure to read or write the ledger. The request may or may not have been applied.
 #[derive(Debug, thiserror::Error)]
 pub enum LedgerError {
-    /// The database said no.
+    /// A database operation failed.
     #[error("the ledger cannot be used: {0}")]
     Database(#[from] rusqlite::Error),
-    /// A reply or a request has no JSON form.
+    /// A request or a reply could not be converted to or from JSON.
     #[error("the ledger cannot write JSON: {0}")]
     Json(#[from] serde_json::Error),
 }
 
 /// A reply as it was stored.
-struct Stored {
+struct StoredReply {
     operation: String,
     request: Option<String>,
     reply: Reply,
 }
 
 impl LedgerFile {
-    /// Opens the file, or makes it. `slots` is how many can be held at once.
+    /// Opens or creates the ledger. `slots` is the number of slots that can be held at once.
     ///
     /// # Errors
-    /// When the file cannot be opened, or is not a ledger.
+    /// Fails if the file cannot be opened or is not a ledger.
     pub fn open(path: &Path, slots: u32) -> Result<LedgerFile, LedgerError> {
         let connection = Connection::open(path)?;
         connection.busy_timeout(Duration::from_secs(5))?;
         connection.pragma_update(None, "journal_mode", "WAL")?;
-        // A reply that has left must be true after a power cut.
+        // A reply that was sent must still be true after a power failure.
         connection.pragma_update(None, "synchronous", "FULL")?;
         connection.pragma_update(None, "foreign_keys", true)?;
         connection.execute_batch(include_str!("schema.sql"))?;
         Ok(LedgerFile { connection, slots })
     }
 
-    /// Carries a request out, or gives the stored reply of its key again. `refusal` is asked only if the key is new.
+    /// Applies a request, or returns the stored reply if its key is known. `refusal` is called only for a new key.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns an error if the database fails.
     pub fn apply(
         &mut self,
         key: &str,
@@ -80,16 +80,16 @@ impl LedgerFile {
     ) -> Result<Reply, LedgerError> {
         let slots = self.slots;
         let request = change.body()?;
-        // Immediate: what is read here must still hold when it is written, also beside another process.
+        // Take the write lock at once, so that no other process can change what is read here before it is written.
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let reply = match stored(&transaction, key)? {
-            Some(known) => again(&transaction, key, change, &request, known)?,
+        let reply = match load_reply(&transaction, key)? {
+            Some(known) => replay(&transaction, key, change, &request, known)?,
             None => {
                 let verdict = match refusal() {
-                    Some(code) => Verdict::refused(code, "the gateway was told to refuse this"),
+                    Some(code) => Verdict::refused(code, "refused by an injected fault"),
                     None => rules::decide(&transaction, key, change, slots)?,
                 };
-                first(&transaction, key, change, &request, verdict)?
+                record_new(&transaction, key, change, &request, verdict)?
             }
         };
         transaction.commit()?;
@@ -98,7 +98,7 @@ impl LedgerFile {
 }
 
 /// Records a request whose key is new.
-fn first(
+fn record_new(
     transaction: &Transaction<'_>,
     key: &str,
     change: &Change,
@@ -106,31 +106,30 @@ fn first(
     verdict: Verdict,
 ) -> Result<Reply, LedgerError> {
     let (reply, is_final) = match verdict {
-        Verdict::Carried { outcome, body } => {
+        Verdict::Accepted { outcome, body } => {
             record(transaction, key, change, outcome, None)?;
             (Reply { status: 200, body }, true)
         }
         Verdict::Refused { code, message } => {
             let reply = refuse(transaction, key, change, 409, code, message)?;
-            // A refused reserve or publish is refused for ever: were it not, a delayed copy of the request could be
-            // carried out after the caller was told no. A release may be asked again: carried out late, it does no
-            // harm.
+            // Refusing a reserve or a publish is final. Otherwise a delayed copy of the request could be applied after
+            // the caller saw the refusal. A release may be retried, because a late one does no harm.
             (reply, change.operation() != Operation::Release)
         }
     };
     if is_final {
-        keep(transaction, key, change.operation(), Some(request), &reply)?;
+        store_reply(transaction, key, change.operation(), Some(request), &reply)?;
     }
     Ok(reply)
 }
 
 /// Answers a request whose key is known.
-fn again(
+fn replay(
     transaction: &Transaction<'_>,
     key: &str,
     change: &Change,
     request: &str,
-    known: Stored,
+    known: StoredReply,
 ) -> Result<Reply, LedgerError> {
     let is_same = known.operation == change.operation().name()
         && known.request.as_deref().is_none_or(|stored_request| stored_request == request);
@@ -146,7 +145,7 @@ fn again(
         _ => {
             let Problem { code, message, .. } = serde_json::from_str(&known.reply.body)?;
             if code == RELEASED {
-                // Not a duplicate: what was answered first, if anything was, holds no more.
+                // The release has invalidated any earlier reply, so this is a new refusal rather than a duplicate.
                 return refuse(transaction, key, change, 409, code, message);
             }
             Some(code)
@@ -184,7 +183,7 @@ fn record(
     Ok(transaction.last_insert_rowid())
 }
 
-fn keep(
+fn store_reply(
     transaction: &Transaction<'_>,
     key: &str,
     operation: Operation,
@@ -198,21 +197,21 @@ fn keep(
     Ok(())
 }
 
-fn stored(transaction: &Transaction<'_>, key: &str) -> Result<Option<Stored>, LedgerError> {
+fn load_reply(transaction: &Transaction<'_>, key: &str) -> Result<Option<StoredReply>, LedgerError> {
     let found = transaction.query_row(
         "SELECT operation, request, status, reply FROM replies WHERE key = ?1",
         params![key],
         |row| {
             let reply = Reply { status: row.get(2)?, body: row.get(3)? };
-            Ok(Stored { operation: row.get(0)?, request: row.get(1)?, reply })
+            Ok(StoredReply { operation: row.get(0)?, request: row.get(1)?, reply })
         },
     );
     Ok(found.optional()?)
 }
 
-/// Reads a word as the enum whose name on the wire it is.
-fn word<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> rusqlite::Result<T> {
+/// Reads a text column as the enum variant with that serialized name.
+fn enum_column<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> rusqlite::Result<T> {
     let text: String = row.get(column)?;
-    T::deserialize(StrDeserializer::<WordError>::new(&text))
+    T::deserialize(StrDeserializer::<ValueError>::new(&text))
         .map_err(|error| rusqlite::Error::FromSqlConversionFailure(column, Type::Text, Box::new(error)))
 }

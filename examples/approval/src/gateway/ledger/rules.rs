@@ -1,18 +1,18 @@
-//! Which requests the gateway carries out: slots are limited, a publish consumes one, a release gives one back.
+//! The gateway's business rules: slots are limited, a publish consumes one, and a release frees one.
 //!
-//! Decides the rules of the trade, on an open transaction. Does not record requests or replies, with one exception: a
-//! release settles what the key of its reserve is answered from then on.
+//! The caller records requests and replies. The one exception is a release, which also sets the stored reply of its
+//! reserve.
 
-use super::{LedgerError, RELEASED, Reply, keep, stored};
+use super::{LedgerError, RELEASED, Reply, load_reply, store_reply};
 use crate::gateway::wire::{
     Change, Operation, Outcome, Problem, Publish, Release, Released, ReservationState, Reserve,
 };
 use crate::model::{Publication, Slot};
 use rusqlite::{OptionalExtension, Row, Transaction, params};
 
-/// What comes of a request whose key is new.
+/// The decision on a request with a new key.
 pub(super) enum Verdict {
-    Carried { outcome: Outcome, body: String },
+    Accepted { outcome: Outcome, body: String },
     Refused { code: String, message: String },
 }
 
@@ -59,7 +59,7 @@ fn reserve(
         params![key, submission.id, submission.revision, number],
     )?;
     let slot = Slot { number, reservation: reservation_name(transaction.last_insert_rowid()) };
-    Ok(Verdict::Carried { outcome: Outcome::Applied, body: serde_json::to_string(&slot)? })
+    Ok(Verdict::Accepted { outcome: Outcome::Applied, body: serde_json::to_string(&slot)? })
 }
 
 fn publish(
@@ -67,18 +67,18 @@ fn publish(
     key: &str,
     Publish { slot, submission }: &Publish,
 ) -> Result<Verdict, LedgerError> {
-    let held = match reservation_number(&slot.reservation) {
-        Some(id) => Held::read(transaction, "id = ?1", id)?,
+    let reservation = match reservation_number(&slot.reservation) {
+        Some(id) => ReservationRow::read(transaction, "id = ?1", id)?,
         None => None,
     };
-    let held = match held {
-        Some(held) if held.slot == Some(slot.number) => held,
+    let reservation = match reservation {
+        Some(reservation) if reservation.slot == Some(slot.number) => reservation,
         _ => {
             let message = format!("no reservation `{}` of slot {}: reserve one first", slot.reservation, slot.number);
             return Ok(Verdict::refused("no_reservation", message));
         }
     };
-    match held.state {
+    match reservation.state {
         ReservationState::Held => {}
         ReservationState::Consumed => {
             return Ok(Verdict::refused(
@@ -90,55 +90,57 @@ fn publish(
             return Ok(Verdict::refused("no_reservation", "the reservation was released: reserve again"));
         }
     }
-    if !held.is_for(&submission.id, submission.revision) {
-        return Ok(held.other_submission());
+    if !reservation.is_for(&submission.id, submission.revision) {
+        return Ok(reservation.other_submission());
     }
     transaction.execute(
         "INSERT INTO publications (key, reservation, submission, revision, title, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
-        params![key, held.id, submission.id, submission.revision, submission.title, submission.body],
+        params![key, reservation.id, submission.id, submission.revision, submission.title, submission.body],
     )?;
     let publication = publication(transaction.last_insert_rowid(), submission.id.clone(), submission.revision);
-    held.becomes(transaction, "consumed")?;
-    Ok(Verdict::Carried { outcome: Outcome::Applied, body: serde_json::to_string(&publication)? })
+    reservation.set_state(transaction, "consumed")?;
+    Ok(Verdict::Accepted { outcome: Outcome::Applied, body: serde_json::to_string(&publication)? })
 }
 
 fn release(
     transaction: &Transaction<'_>,
     Release { reserve_key, submission }: &Release,
 ) -> Result<Verdict, LedgerError> {
-    let held = Held::read(transaction, "key = ?1", reserve_key)?;
-    if let Some(held) = held.as_ref().filter(|held| !held.is_for(&submission.id, submission.revision)) {
-        return Ok(held.other_submission());
+    let reservation = ReservationRow::read(transaction, "key = ?1", reserve_key)?;
+    if let Some(reservation) =
+        reservation.as_ref().filter(|reservation| !reservation.is_for(&submission.id, submission.revision))
+    {
+        return Ok(reservation.other_submission());
     }
-    let known = stored(transaction, reserve_key)?;
+    let known = load_reply(transaction, reserve_key)?;
     if known.as_ref().is_some_and(|known| known.operation != Operation::Reserve.name()) {
         let message = "`reserve_key` is the key of another operation: expected the key of a reserve";
         return Ok(Verdict::refused("not_a_reservation", message));
     }
-    let is_held = held.as_ref().is_some_and(|held| held.state == ReservationState::Held);
-    if let Some(held) = held.filter(|_| is_held) {
-        held.becomes(transaction, "released")?;
-        // A late copy of the reserve must not be told that it holds a slot.
+    let is_held = reservation.as_ref().is_some_and(|reservation| reservation.state == ReservationState::Held);
+    if let Some(reservation) = reservation.filter(|_| is_held) {
+        reservation.set_state(transaction, "released")?;
+        // A late copy of the reserve must not get a reply that claims it holds a slot.
         let reply = released_reply("this reservation was released: a slot needs a new key")?;
         transaction.execute(
             "UPDATE replies SET status = ?2, reply = ?3 WHERE key = ?1",
             params![reserve_key, reply.status, reply.body],
         )?;
     } else if known.is_none() {
-        // The barrier: the reserve may still be on its way, and must not land after its release.
+        // The reserve may still be in flight. Bar its key, so that it cannot be applied after its release.
         transaction.execute(
             "INSERT INTO reservations (key, submission, revision, state) VALUES (?1, ?2, ?3, 'barred')",
             params![reserve_key, submission.id, submission.revision],
         )?;
         let reply = released_reply("this reservation was released before it arrived: a slot needs a new key")?;
-        keep(transaction, reserve_key, Operation::Reserve, None, &reply)?;
+        store_reply(transaction, reserve_key, Operation::Reserve, None, &reply)?;
     }
     let outcome = if is_held { Outcome::Applied } else { Outcome::Absent };
-    Ok(Verdict::Carried { outcome, body: serde_json::to_string(&Released { released: is_held })? })
+    Ok(Verdict::Accepted { outcome, body: serde_json::to_string(&Released { released: is_held })? })
 }
 
-/// A reservation as far as the rules look at it.
-struct Held {
+/// The columns of a reservation that the rules need.
+struct ReservationRow {
     id: i64,
     submission: String,
     revision: u32,
@@ -146,19 +148,19 @@ struct Held {
     state: ReservationState,
 }
 
-impl Held {
+impl ReservationRow {
     fn read(
         transaction: &Transaction<'_>,
         condition: &'static str,
         value: impl rusqlite::ToSql,
-    ) -> Result<Option<Held>, LedgerError> {
+    ) -> Result<Option<ReservationRow>, LedgerError> {
         let read = |row: &Row<'_>| {
-            Ok(Held {
+            Ok(ReservationRow {
                 id: row.get(0)?,
                 submission: row.get(1)?,
                 revision: row.get(2)?,
                 slot: row.get(3)?,
-                state: super::word(row, 4)?,
+                state: super::enum_column(row, 4)?,
             })
         };
         let sql = format!("SELECT id, submission, revision, slot, state FROM reservations WHERE {condition}");
@@ -174,7 +176,7 @@ impl Held {
         Verdict::refused("other_submission", message)
     }
 
-    fn becomes(&self, transaction: &Transaction<'_>, state: &'static str) -> Result<(), LedgerError> {
+    fn set_state(&self, transaction: &Transaction<'_>, state: &'static str) -> Result<(), LedgerError> {
         transaction.execute(
             "UPDATE reservations SET state = ?2, at = strftime('%Y-%m-%dT%H:%M:%fZ', 'now') WHERE id = ?1",
             params![self.id, state],
@@ -193,7 +195,7 @@ pub(super) fn reservation_name(id: i64) -> String {
 }
 
 fn reservation_number(name: &str) -> Option<i64> {
-    // Only the name as it was given out: `reservation-01` is another.
+    // Accept only the canonical form, so that `reservation-01` does not match.
     let id = name.strip_prefix("reservation-")?.parse().ok()?;
     (reservation_name(id) == name).then_some(id)
 }

@@ -1,23 +1,23 @@
--- The gateway's ledger. Public: an incident is looked into with `sqlite3 gateway.db`.
+-- The gateway's ledger. It is meant to be inspected by hand, with `sqlite3 gateway.db`.
 
 CREATE TABLE IF NOT EXISTS reservations (
     id INTEGER PRIMARY KEY,
-    key TEXT NOT NULL UNIQUE,               -- of the reserve
+    key TEXT NOT NULL UNIQUE,               -- the idempotency key of the reserve
     submission TEXT NOT NULL,
     revision INTEGER NOT NULL,
-    slot INTEGER,                           -- none where it is barred
-    -- barred: the release came before the reserve, which is refused for ever
+    slot INTEGER,                           -- NULL if the reservation is barred
+    -- barred: the release arrived before the reserve, which is then always refused
     state TEXT NOT NULL CHECK (state IN ('held', 'consumed', 'released', 'barred')),
     at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
     CHECK ((slot IS NULL) = (state = 'barred'))
 ) STRICT;
 
--- The database itself keeps two submissions from holding the same slot.
+-- Prevents two submissions from holding the same slot.
 CREATE UNIQUE INDEX IF NOT EXISTS one_holder_per_slot ON reservations (slot) WHERE state = 'held';
 
 CREATE TABLE IF NOT EXISTS publications (
     id INTEGER PRIMARY KEY,
-    key TEXT NOT NULL UNIQUE,               -- of the publish
+    key TEXT NOT NULL UNIQUE,               -- the idempotency key of the publish
     reservation INTEGER NOT NULL UNIQUE REFERENCES reservations (id),
     submission TEXT NOT NULL,
     revision INTEGER NOT NULL,
@@ -26,7 +26,7 @@ CREATE TABLE IF NOT EXISTS publications (
     at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))
 ) STRICT;
 
--- Every request that reached the ledger, whatever came of it. Only ever added to.
+-- An append-only log of every request that reached the ledger, whatever its outcome.
 CREATE TABLE IF NOT EXISTS effects (
     number INTEGER PRIMARY KEY,
     key TEXT NOT NULL,
@@ -38,11 +38,11 @@ CREATE TABLE IF NOT EXISTS effects (
     at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))
 ) STRICT;
 
--- What each key was answered, written in the same transaction as the effect.
+-- The reply for each idempotency key, written in the same transaction as the effect.
 CREATE TABLE IF NOT EXISTS replies (
     key TEXT PRIMARY KEY,
     operation TEXT NOT NULL,
-    request TEXT,                           -- none where the request has not arrived, and is barred
+    request TEXT,                           -- NULL if the key was barred before its request arrived
     status INTEGER NOT NULL,
     reply TEXT NOT NULL
 ) STRICT;

@@ -1,6 +1,6 @@
-//! The ledger as others may read it. Decides nothing; changes nothing.
+//! Read-only queries of the ledger.
 
-use super::{LedgerError, LedgerFile, rules, word};
+use super::{LedgerError, LedgerFile, enum_column, rules};
 use crate::gateway::wire::{Effect, Ledger, Published, Reservation};
 use crate::model::Publication;
 use rusqlite::{OptionalExtension, Row, params};
@@ -8,10 +8,10 @@ use rusqlite::{OptionalExtension, Row, params};
 const PUBLICATIONS: &str = "SELECT id, key, reservation, submission, revision, title, body, at FROM publications";
 
 impl LedgerFile {
-    /// Everything, read at one instant.
+    /// Returns a consistent snapshot of the whole ledger.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns an error if the database fails.
     pub fn read(&mut self) -> Result<Ledger, LedgerError> {
         let slots = self.slots;
         let transaction = self.connection.transaction()?;
@@ -30,20 +30,20 @@ impl LedgerFile {
         Ok(Ledger { slots, reservations, publications, effects })
     }
 
-    /// What was published under this key.
+    /// Returns the publication with this idempotency key.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns an error if the database fails.
     pub fn find(&self, key: &str) -> Result<Option<Publication>, LedgerError> {
         let sql = format!("{PUBLICATIONS} WHERE key = ?1");
         let found = self.connection.query_row(&sql, params![key], published).optional()?;
         Ok(found.map(|row| row.publication))
     }
 
-    /// The publication with this identity.
+    /// Returns the publication with this ID.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Returns an error if the database fails.
     pub fn published(&self, id: &str) -> Result<Option<Published>, LedgerError> {
         let Some(number) = id.strip_prefix("publication-").and_then(|number| number.parse::<i64>().ok()) else {
             return Ok(None);
@@ -61,7 +61,7 @@ fn reservation(row: &Row<'_>) -> rusqlite::Result<Reservation> {
         submission: row.get(2)?,
         revision: row.get(3)?,
         slot: row.get(4)?,
-        state: word(row, 5)?,
+        state: enum_column(row, 5)?,
         at: row.get(6)?,
     })
 }
@@ -81,10 +81,10 @@ fn effect(row: &Row<'_>) -> rusqlite::Result<Effect> {
     Ok(Effect {
         number: row.get(0)?,
         key: row.get(1)?,
-        kind: word(row, 2)?,
+        kind: enum_column(row, 2)?,
         submission: row.get(3)?,
         revision: row.get(4)?,
-        outcome: word(row, 5)?,
+        outcome: enum_column(row, 5)?,
         code: row.get(6)?,
         at: row.get(7)?,
     })

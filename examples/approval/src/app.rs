@@ -1,6 +1,6 @@
-//! What people and programs do with the workflow: submit, decide, ask, cancel, settle reviews, work.
+//! The application around the workflow: submit, decide, inspect, cancel, resolve reviews, and run a worker.
 //!
-//! Decides commands and their words. All but `work` need only the store, so they run in any process.
+//! Everything except [`work`] needs only the store, so it can run in any process.
 
 use crate::gateway::Gateway;
 use crate::model::Submission;
@@ -14,61 +14,61 @@ use typed_sagas::{
     store::{Page, Store},
 };
 
-/// What can go wrong at the desk, in words.
-pub type DeskResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
+/// A result whose error is shown to the user.
+pub type AppResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// The desk of one store.
+/// The application's operations on one store.
 #[derive(Debug, Clone)]
-pub struct Desk {
+pub struct App {
     client: Client,
 }
 
-impl Desk {
-    /// Opens the store; the file is made if it is not there.
+impl App {
+    /// Opens the store, and creates its file if necessary.
     ///
     /// # Errors
-    /// When the file is no store of ours, or cannot be opened.
-    pub fn open(store: &Path) -> DeskResult<Desk> {
-        Ok(Desk { client: Client::new(Arc::new(SqliteStore::open(store)?)) })
+    /// Fails if the file cannot be opened or is not a saga store.
+    pub fn open(store: &Path) -> AppResult<App> {
+        Ok(App { client: Client::new(Arc::new(SqliteStore::open(store)?)) })
     }
 
-    /// The client.
+    /// Returns the underlying saga client.
     pub fn client(&self) -> &Client {
         &self.client
     }
 
-    /// Starts the approval of a submission; the same submission twice is one run.
+    /// Starts the approval of a submission. Submitting the same revision again returns the same run.
     ///
     /// # Errors
-    /// When the submission makes no sense, or another text was submitted under the same revision.
-    pub async fn submit(&self, submission: Submission, patience: Duration) -> DeskResult<Handle<approval>> {
+    /// Fails if the submission is invalid, or a different text was submitted under the same revision.
+    pub async fn submit(&self, submission: Submission, timeout: Duration) -> AppResult<Handle<approval>> {
         submission.check()?;
         let key = format!("{}#{}", submission.id, submission.revision);
-        Ok(self.client.start(approval(submission, patience)).key(key).await?)
+        Ok(self.client.start(approval(submission, timeout)).key(key).await?)
     }
 
-    /// The run with this key (`id#revision`).
+    /// Returns the run with this key (`id#revision`).
     ///
     /// # Errors
-    /// When there is none.
-    pub async fn find(&self, key: &str) -> DeskResult<Handle<approval>> {
+    /// Fails if there is no such run.
+    pub async fn find(&self, key: &str) -> AppResult<Handle<approval>> {
         let found = self.client.find(key).await?;
-        Ok(found.ok_or_else(|| format!("no submission `{key}`: the key is ID#REVISION, as `submit` printed it"))?)
+        Ok(found.ok_or_else(|| format!("no submission `{key}`: expected ID#REVISION, as printed by `submit`"))?)
     }
 
     /// Sends an editor's decision.
     ///
     /// # Errors
-    /// When there is no such run, or it is over.
-    pub async fn decide(&self, key: &str, decision: Decision) -> DeskResult<()> {
+    /// Fails if there is no such run, or it has ended.
+    pub async fn decide(&self, key: &str, decision: Decision) -> AppResult<()> {
         Ok(self.find(key).await?.send(decision).await?)
     }
 
-    /// Where a submission is and why it is not moving, and a line for each step.
+    /// Describes the state of a submission and what it is waiting for, with a line for each step.
     ///
     /// # Errors
-    /// When there is no such run.
-    pub async fn status(&self, key: &str) -> DeskResult<String> {
+    /// Fails if there is no such run.
+    pub async fn status(&self, key: &str) -> AppResult<String> {
         let run = self.find(key).await?;
         let mut text = run.status().await?.to_string();
         for step in run.steps().await? {
@@ -84,32 +84,32 @@ impl Desk {
         Ok(text)
     }
 
-    /// Cancels, and says in words what that did.
+    /// Cancels a submission, and describes the result.
     ///
     /// # Errors
-    /// When there is no such run.
-    pub async fn cancel(&self, key: &str, by: &str, reason: &str) -> DeskResult<String> {
+    /// Fails if there is no such run.
+    pub async fn cancel(&self, key: &str, by: &str, reason: &str) -> AppResult<String> {
         Ok(match self.find(key).await?.cancel(by, reason).await? {
-            CancelAnswer::Accepted => "accepted: what was done will be undone".to_owned(),
-            CancelAnswer::AlreadyUnwinding => "not needed: it is being undone already".to_owned(),
-            CancelAnswer::PastPivot => "too late: it is published, or may be".to_owned(),
+            CancelAnswer::Accepted => "accepted: the completed steps will be undone".to_owned(),
+            CancelAnswer::AlreadyUnwinding => "not needed: it is already being undone".to_owned(),
+            CancelAnswer::PastPivot => "too late: it may already be published".to_owned(),
             CancelAnswer::AlreadyEnded(state) => format!("too late: it is already {state}"),
         })
     }
 
-    /// The questions that wait for a person, a paragraph each: owner, both causes, and what may be done.
+    /// Describes each open review: its owner, its first and last failure, and the possible actions.
     ///
     /// # Errors
-    /// When the store does not answer.
-    pub async fn reviews(&self) -> DeskResult<Vec<String>> {
+    /// Fails if the store is unavailable.
+    pub async fn reviews(&self) -> AppResult<Vec<String>> {
         let open = self.client.reviews(Page::first(100)).await?;
-        Ok(open.iter().map(review).collect())
+        Ok(open.iter().map(describe_review).collect())
     }
 
-    /// Settles a question.
+    /// Resolves a review.
     ///
     /// # Errors
-    /// When it is not open, or another decision is on its way.
+    /// Fails if the review is not open, or another decision is pending.
     pub async fn settle(
         &self,
         run: RunId,
@@ -117,23 +117,24 @@ impl Desk {
         decision: journal::Decision,
         by: &str,
         note: &str,
-    ) -> DeskResult<()> {
+    ) -> AppResult<()> {
         Ok(self.client.decide(run, number, decision, by, note).await?)
     }
 }
 
-fn review(row: &typed_sagas::store::ReviewRow) -> String {
+fn describe_review(row: &typed_sagas::store::ReviewRow) -> String {
     if row.reason == journal::Reason::AnswerWanted {
         return format!(
-            "review {} of run {}: {} are asked: {}\n    to answer: `approve` or `reject`, `saga run answer`, or the console",
+            "review {} of run {}: waiting for {}: {}\n    \
+             to answer: `approve` or `reject`, `saga run answer`, or the console",
             row.review, row.run, row.owner, row.last.message
         );
     }
     let step = row.step.as_deref().unwrap_or("the run");
-    let first = row.first.as_ref().map(|first| format!("\n    it began with: {}", first.message)).unwrap_or_default();
+    let first = row.first.as_ref().map(|first| format!("\n    first failure: {}", first.message)).unwrap_or_default();
     let actions: Vec<String> = row.actions.iter().map(|action| format!("{action:?}")).collect();
     format!(
-        "review {} of run {}: {} must decide about {step} ({})\n    last answer: {}{first}\n    may be done: {}",
+        "review {} of run {}: {} must decide about {step} ({})\n    last failure: {}{first}\n    actions: {}",
         row.review,
         row.run,
         row.owner,
@@ -143,11 +144,11 @@ fn review(row: &typed_sagas::store::ReviewRow) -> String {
     )
 }
 
-/// Works until the process is asked to stop (SIGTERM, Ctrl-C); then hands its runs over.
+/// Runs a worker until SIGTERM or Ctrl-C, and then releases its runs to other workers.
 ///
 /// # Errors
-/// When the store or the gateway's address is not usable.
-pub async fn work(store: PathBuf, gateway: &str, lease: Duration, name: String) -> DeskResult<()> {
+/// Fails if the store cannot be opened or the gateway's address is invalid.
+pub async fn work(store: PathBuf, gateway: &str, lease: Duration, name: String) -> AppResult<()> {
     let store: Arc<dyn Store> = Arc::new(SqliteStore::open(store)?);
     let gateway = Gateway::at(gateway)?.with_timeout(Duration::from_millis(1_500));
     let mut settings = Settings::default();

@@ -1,23 +1,23 @@
-//! The reckoning: every run beside what the gateway's ledger has of it, and whether they agree.
+//! Compares each run with the gateway's ledger.
 //!
-//! Decides what agreement is: a completed run has exactly one publication, and its reservation was consumed; a run that was
-//! undone has none, and holds no slot; no key was applied twice; nothing in the ledger belongs to no run.
+//! They agree if each completed run has exactly one publication, which consumed its reservation; each undone run has no
+//! publication and holds no slot; no key was applied twice; and every ledger entry belongs to a run.
 
 use super::scenario::Scenario;
-use crate::desk::DeskResult;
+use crate::app::AppResult;
 use crate::gateway::wire::{Effect, Ledger, Operation, Outcome, ReservationState};
 use crate::workflow::approval;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use typed_sagas::{Handle, decide::State};
 
-pub(super) struct Reckoning {
+pub(super) struct Comparison {
     pub(super) table: String,
     pub(super) verdict: String,
     pub(super) agrees: bool,
 }
 
-pub(super) async fn reckon(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledger) -> DeskResult<Reckoning> {
+pub(super) async fn compare(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledger) -> AppResult<Comparison> {
     let mut problems = Vec::new();
     let mut rows = vec![["submission", "run ended", "slot", "published", "sent (applied)", ""].map(str::to_owned)];
     for (scenario, run) in runs {
@@ -34,9 +34,9 @@ pub(super) async fn reckon(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledg
         rows.push([
             run.key().to_owned(),
             status.state.to_string(),
-            slots.first().map_or("never taken", |state| word(*state)).to_owned(),
+            slots.first().map_or("never taken", |state| state_name(*state)).to_owned(),
             published.to_string(),
-            sent(ledger.effects.iter().filter(|effect| effect.key.starts_with(&prefix))),
+            request_counts(ledger.effects.iter().filter(|effect| effect.key.starts_with(&prefix))),
             found.clone().map_or("agrees".to_owned(), |problem| format!("DIFFERS: {problem}")),
         ]);
         problems.extend(found.map(|problem| format!("{}: {problem}", run.key())));
@@ -47,19 +47,19 @@ pub(super) async fn reckon(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledg
     } else {
         format!("runs and ledger DO NOT AGREE:\n  {}", problems.join("\n  "))
     };
-    Ok(Reckoning { table: aligned(&rows), verdict, agrees: problems.is_empty() })
+    Ok(Comparison { table: format_table(&rows), verdict, agrees: problems.is_empty() })
 }
 
 fn disagreement(scenario: &Scenario, state: State, published: usize, slots: &[ReservationState]) -> Option<String> {
     if state != scenario.ends {
-        return Some(format!("it should have ended {}", scenario.ends));
+        return Some(format!("expected the state {}", scenario.ends));
     }
     if slots.contains(&ReservationState::Held) {
         return Some("its slot is still held".to_owned());
     }
-    let wanted = usize::from(state == State::Completed);
-    if published != wanted {
-        return Some(format!("{published} publications, not {wanted}"));
+    let expected = usize::from(state == State::Completed);
+    if published != expected {
+        return Some(format!("{published} publications, expected {expected}"));
     }
     if state == State::Completed && slots != [ReservationState::Consumed] {
         return Some("its publication did not consume exactly one slot".to_owned());
@@ -67,7 +67,7 @@ fn disagreement(scenario: &Scenario, state: State, published: usize, slots: &[Re
     None
 }
 
-/// Keys that were applied twice, and effects of no run.
+/// Finds keys that were applied twice, and effects that belong to no run.
 fn unaccounted(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledger) -> Vec<String> {
     let known: BTreeSet<String> = runs.iter().map(|(_, run)| run.run().to_string()).collect();
     let mut applied: BTreeMap<&str, usize> = BTreeMap::new();
@@ -87,8 +87,8 @@ fn unaccounted(runs: &[(&Scenario, Handle<approval>)], ledger: &Ledger) -> Vec<S
     problems
 }
 
-/// How often each operation reached the ledger, and how often it changed something.
-fn sent<'a>(effects: impl Iterator<Item = &'a Effect>) -> String {
+/// Formats how often each operation reached the ledger, and how often it was applied.
+fn request_counts<'a>(effects: impl Iterator<Item = &'a Effect>) -> String {
     let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
     for effect in effects {
         let (all, applied) = counts.entry(effect.kind.name()).or_default();
@@ -96,14 +96,14 @@ fn sent<'a>(effects: impl Iterator<Item = &'a Effect>) -> String {
         *applied += usize::from(effect.outcome == Outcome::Applied);
     }
     let order = [Operation::Reserve, Operation::Publish, Operation::Release];
-    let words: Vec<String> = order
+    let parts: Vec<String> = order
         .iter()
         .filter_map(|kind| counts.get(kind.name()).map(|(all, applied)| format!("{} {all} ({applied})", kind.name())))
         .collect();
-    words.join(", ")
+    parts.join(", ")
 }
 
-fn word(state: ReservationState) -> &'static str {
+fn state_name(state: ReservationState) -> &'static str {
     match state {
         ReservationState::Held => "held",
         ReservationState::Consumed => "consumed",
@@ -112,7 +112,7 @@ fn word(state: ReservationState) -> &'static str {
     }
 }
 
-fn aligned<const N: usize>(rows: &[[String; N]]) -> String {
+fn format_table<const N: usize>(rows: &[[String; N]]) -> String {
     let widths: Vec<usize> =
         (0..N).map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0)).collect();
     let mut text = String::new();
