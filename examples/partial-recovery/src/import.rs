@@ -1,26 +1,26 @@
-//! The import of one record: an order, a registration, a message. This is all that its author writes.
+//! The saga that imports one record: it creates an order, registers the customer, and notifies them.
 
-use crate::outside::{Outside, Record, Trouble};
+use crate::services::{Record, ServiceError, Services};
 use typed_sagas::{Done, Found, Made, Saga, StepCx, StepError, UndoCx, saga, step};
 
-/// Orders what the customer is sent.
+/// Creates the customer's order.
 #[step(compensable(undo = cancel_order, retry(times = 2, base = "10ms")), idempotent, retry(times = 3, base = "10ms"), owner = "warehouse")]
-pub async fn create_order(cx: &StepCx<Outside>, record: &Record) -> Result<String, Trouble> {
-    // The warehouse takes one order for each record.
+pub async fn create_order(cx: &StepCx<Services>, record: &Record) -> Result<String, ServiceError> {
+    // The warehouse deduplicates orders by record.
     cx.env().order(record)
 }
 
-/// Takes the order back.
+/// Cancels the order.
 ///
 /// # Errors
-/// When it is packed already.
-pub async fn cancel_order(cx: &UndoCx<Outside>, record: &Record, _made: Made<'_, String>) -> Result<(), Trouble> {
+/// Fails if the order is already packed.
+pub async fn cancel_order(cx: &UndoCx<Services>, record: &Record, _made: Made<'_, String>) -> Result<(), ServiceError> {
     cx.env().cancel_order(record)
 }
 
 // ANCHOR: register
-/// Registers the customer. The registry does not recognise a repeated request, so the engine never sends one again on a guess. A false registration
-/// costs a fine, so two people have to agree about an outcome that nobody could find out.
+/// Registers the customer. The registry does not deduplicate requests, so the engine never retries an unknown outcome.
+/// A false registration costs a fine, so two people must agree on an outcome that could not be verified.
 #[step(
     compensable(undo = deregister, needs = output),
     verifiable(check = find_registration, settle = "10ms", retry(times = 2, base = "10ms")),
@@ -28,42 +28,42 @@ pub async fn cancel_order(cx: &UndoCx<Outside>, record: &Record, _made: Made<'_,
     approval = "two",
     owner = "registry-desk"
 )]
-pub async fn register(cx: &StepCx<Outside>, record: &Record) -> Result<String, Trouble> {
+pub async fn register(cx: &StepCx<Services>, record: &Record) -> Result<String, ServiceError> {
     cx.env().register(record)
 }
 // ANCHOR_END: register
 
-/// Takes the registration back.
+/// Removes the registration.
 ///
 /// # Errors
-/// Those of the registry.
-pub async fn deregister(cx: &StepCx<Outside>, record: &Record, _made: &String) -> Result<(), Trouble> {
+/// Returns the registry's error.
+pub async fn deregister(cx: &StepCx<Services>, record: &Record, _made: &String) -> Result<(), ServiceError> {
     cx.env().deregister(record)
 }
 
-/// Asks the registry whether the customer is registered.
+/// Checks whether the customer is registered.
 ///
 /// # Errors
-/// While it does not answer.
-pub async fn find_registration(cx: &StepCx<Outside>, record: &Record) -> Result<Found<String>, Trouble> {
+/// Fails while the registry's search is down.
+pub async fn find_registration(cx: &StepCx<Services>, record: &Record) -> Result<Found<String>, ServiceError> {
     Ok(cx.env().find_registration(record)?.map_or(Found::NotApplied, Found::Applied))
 }
 
-/// Tells the customer. What was said cannot be taken back.
+/// Notifies the customer. A sent message cannot be undone.
 #[step(irreversible, idempotent(key), retriable, retry(times = 3, base = "10ms"), owner = "mail-room")]
 pub async fn notify(
-    cx: &StepCx<Outside>,
+    cx: &StepCx<Services>,
     order: Done<create_order>,
     registration: Done<register>,
     record: &Record,
-) -> Result<(), Trouble> {
+) -> Result<(), ServiceError> {
     let _ = (order, registration);
     cx.env().notify(cx.key(), record)
 }
 
 /// Imports one record.
 #[saga(version = 1, owner = "imports")]
-pub async fn import_record(cx: &mut Saga, record: Record) -> Result<(), StepError<Trouble>> {
+pub async fn import_record(cx: &mut Saga, record: Record) -> Result<(), StepError<ServiceError>> {
     let order = create_order(cx, &record).await?;
     let registration = register(cx, &record).await?;
     notify(cx, order, registration, &record).await?;

@@ -1,6 +1,7 @@
-//! An import of records into three systems, one of which loses replies, and invoices that a payment provider collects: what their authors write, and
-//! the systems around them.
+//! Two sagas whose remote calls can lose their replies, and the simulated services that they call.
+//!
+//! [`import`] imports records into three systems. [`billing`] collects invoices through a payment provider.
 
 pub mod billing;
 pub mod import;
-pub mod outside;
+pub mod services;

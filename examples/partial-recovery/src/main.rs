@@ -1,14 +1,14 @@
-//! An import and payments whose replies get lost, and the morning after: `cargo run -p partial-recovery`. With `-- --console` the reviews are left to
-//! you, in the console.
+//! A demo of an operator's morning after an import and a billing run have lost replies:
+//! `cargo run -p partial-recovery`. With `-- --console`, you resolve the reviews yourself in the console.
 //!
-//! Decides the order of the show and how it is reckoned at the end. `partial-recovery saga ..` is the `saga` command itself.
+//! `partial-recovery saga ..` runs the `saga` command, which the demo's scripts use.
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "it is a show")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the demo prints its progress")]
 
 use partial_recovery::billing::invoice::collect;
 use partial_recovery::billing::{Billing, INVOICES, ShowResult};
 use partial_recovery::import::import_record;
-use partial_recovery::outside::{Outside, Record};
+use partial_recovery::services::{Record, Services};
 use std::error::Error;
 use std::path::Path;
 use std::process::ExitCode;
@@ -18,11 +18,11 @@ use typed_sagas::journal::Reason;
 use typed_sagas::store::{OperatorStore, Page, ReviewFilter, RunFilter};
 use typed_sagas::{Amount, Engine, RunOutcome, Settings, SqliteStore, decide::State};
 
-/// What is done in the morning: what people say (`#`), what they type (`$`), with which number it ends if not 0 (`=`), and what happens
-/// elsewhere (`!`).
+/// The script for the import. A line is a comment (`#`), a command (`$`), the preceding command's exit status if it is
+/// not 0 (`=`), or an external event (`!`).
 const MORNING: &str = include_str!("morning.txt");
 
-/// The second half of the morning, in the same form.
+/// The script for the invoices, in the same format.
 const BILLING: &str = include_str!("billing.txt");
 
 const STORE: &str = "sagas.db";
@@ -30,41 +30,44 @@ const STORE: &str = "sagas.db";
 fn main() -> ExitCode {
     let mut arguments = std::env::args_os().skip(1).peekable();
     if arguments.peek().is_some_and(|first| first == "saga") {
-        return saga_cli::run(arguments, |desk| desk);
+        return saga_cli::run(arguments, |client| client);
     }
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
-        Err(error) => return failed(&error),
+        Err(error) => return report_error(&error),
     };
-    let by_hand = match arguments.next() {
+    let is_interactive = match arguments.next() {
         None => false,
         Some(first) if first == "--console" => true,
         Some(other) => {
-            return failed(&*Box::<dyn Error>::from(format!("{}: say `--console`, or nothing", other.display())));
+            return report_error(&*Box::<dyn Error>::from(format!(
+                "{}: expected `--console` or no argument",
+                other.display()
+            )));
         }
     };
-    match runtime.block_on(show(by_hand)) {
+    match runtime.block_on(show(is_interactive)) {
         Ok(agrees) => {
             println!("{}", if agrees { "Everything agrees." } else { "Something differs." });
             ExitCode::from(u8::from(!agrees))
         }
-        Err(error) => failed(&*error),
+        Err(error) => report_error(&*error),
     }
 }
 
-fn failed(error: &dyn Error) -> ExitCode {
+fn report_error(error: &dyn Error) -> ExitCode {
     eprintln!("partial-recovery: {error}");
     ExitCode::FAILURE
 }
 
-async fn show(by_hand: bool) -> ShowResult<bool> {
+async fn show(is_interactive: bool) -> ShowResult<bool> {
     let temporary = tempfile::tempdir()?;
     let folder = temporary.path();
-    let outside = Outside::default();
+    let services = Services::default();
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(50);
     let store = Arc::new(SqliteStore::open(folder.join(STORE))?);
-    let engine = Engine::builder(store.clone(), outside.clone()).saga::<import_record>().settings(settings);
+    let engine = Engine::builder(store.clone(), services.clone()).saga::<import_record>().settings(settings);
     let engine = engine.start().await?;
 
     for number in 1..=20 {
@@ -72,120 +75,124 @@ async fn show(by_hand: bool) -> ShowResult<bool> {
         let record = Record { id: format!("r{number:02}"), customer: format!("customer {number}"), tax_number };
         engine.start(import_record(record.clone())).key(record.id).await?;
     }
-    settled(&*store).await?;
-    if by_hand {
-        ["the registry answers again", "the mail server works again", "the parcel of r09 is taken off the belt"]
+    wait_until_idle(&*store).await?;
+    if is_interactive {
+        ["the registry works again", "the mail server works again", "the parcel of r09 is taken off the belt"]
             .into_iter()
-            .try_for_each(|event| happens(&outside, event))?;
+            .try_for_each(|event| simulate(&services, event))?;
         let _billing = Billing::start(store, folder).await?;
-        println!("Seven records and five invoices wait for you. Ctrl-C ends the show, and everything in it.");
-        performed("saga console", folder).await?;
-        return reckoned(&engine, &outside).await;
+        println!("Seven records and five invoices are waiting for you. Ctrl-C ends the demo and discards its data.");
+        run_command("saga console", folder).await?;
+        return check_records(&engine, &services).await;
     }
 
-    play(MORNING, folder, async |event| happens(&outside, event)).await?;
-    settled(&*store).await?;
-    let records_agree = reckoned(&engine, &outside).await?;
+    run_script(MORNING, folder, async |event| simulate(&services, event)).await?;
+    wait_until_idle(&*store).await?;
+    let records_agree = check_records(&engine, &services).await?;
 
     println!();
     let billing = Billing::start(store.clone(), folder).await?;
-    settled(&*store).await?;
-    play(BILLING, folder, async |event| {
-        settled(&*store).await?;
-        billing.happens(event).await?.inspect(|answer| println!("{answer}"));
-        settled(&*store).await
+    wait_until_idle(&*store).await?;
+    run_script(BILLING, folder, async |event| {
+        wait_until_idle(&*store).await?;
+        billing.simulate(event).await?.inspect(|answer| println!("{answer}"));
+        wait_until_idle(&*store).await
     })
     .await?;
-    Ok(counted(&billing).await? && records_agree)
+    Ok(check_invoices(&billing).await? && records_agree)
 }
 
-/// Plays a script, line by line.
-async fn play(script: &str, folder: &Path, happens: impl AsyncFn(&str) -> ShowResult<()>) -> ShowResult<()> {
+/// Runs a script line by line.
+async fn run_script(script: &str, folder: &Path, on_event: impl AsyncFn(&str) -> ShowResult<()>) -> ShowResult<()> {
     let mut lines = script.lines().peekable();
     while let Some(line) = lines.next() {
         println!("{line}");
         if let Some(event) = line.strip_prefix("! ") {
-            happens(event).await?;
+            on_event(event).await?;
         }
         if let Some(command) = line.strip_prefix("$ ") {
             let expected =
                 lines.next_if(|line| line.starts_with("= ")).map_or(Ok(0), |line| line[2..].parse::<i32>())?;
-            let ended = performed(command, folder).await?;
-            if ended != expected {
-                return Err(format!("that ended with {ended} and not with {expected}").into());
+            let status = run_command(command, folder).await?;
+            if status != expected {
+                return Err(format!("the command exited with {status}, expected {expected}").into());
             }
         }
     }
     Ok(())
 }
 
-/// Waits until nothing moves by itself any more: every run is over, or asks a person.
-async fn settled(store: &dyn OperatorStore) -> ShowResult<()> {
-    let until = Instant::now() + Duration::from_secs(60);
-    let moving =
+/// Waits until no run can make progress without a person.
+async fn wait_until_idle(store: &dyn OperatorStore) -> ShowResult<()> {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let active =
         || RunFilter { states: vec![State::Running, State::Unwinding, State::Waiting], ..RunFilter::default() };
     loop {
-        let asking = ReviewFilter { reason: Some(Reason::AnswerWanted), ..ReviewFilter::default() };
-        let runs = store.list(moving(), Page::first(100)).await?;
-        let asking = store.questions(asking, Page::first(100)).await?;
-        if runs.iter().all(|row| asking.iter().any(|asked| asked.review.run == row.run)) {
+        let awaiting_answer = ReviewFilter { reason: Some(Reason::AnswerWanted), ..ReviewFilter::default() };
+        let runs = store.list(active(), Page::first(100)).await?;
+        let awaiting_answer = store.questions(awaiting_answer, Page::first(100)).await?;
+        if runs.iter().all(|row| awaiting_answer.iter().any(|listed| listed.review.run == row.run)) {
             return Ok(());
         }
-        if Instant::now() > until {
-            return Err("the runs do not come to rest".into());
+        if Instant::now() > deadline {
+            return Err("timed out while waiting for the runs to become idle".into());
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
-fn happens(outside: &Outside, event: &str) -> ShowResult<()> {
+fn simulate(services: &Services, event: &str) -> ShowResult<()> {
     match event {
-        "the registry answers again" => outside.registry_answers(),
-        "the mail server works again" => outside.mail_works(),
-        "the parcel of r09 is taken off the belt" => outside.take_off_the_belt("r09"),
-        other => return Err(format!("nothing of that kind can happen: {other}").into()),
+        "the registry works again" => services.restore_registry(),
+        "the mail server works again" => services.restore_mail(),
+        "the parcel of r09 is taken off the belt" => services.remove_packed_order("r09"),
+        other => return Err(format!("unknown event: {other}").into()),
     }
     Ok(())
 }
 
-/// Performs a command as somebody in a shell would, in a process of its own; the number that it ended with.
-async fn performed(command: &str, folder: &Path) -> ShowResult<i32> {
+/// Runs a `saga` command line in a child process, and returns its exit status.
+async fn run_command(command: &str, folder: &Path) -> ShowResult<i32> {
     let mut process = tokio::process::Command::new(std::env::current_exe()?);
     process.current_dir(folder);
-    process.args(words(command)).env("SAGA_STORE", STORE).env("SAGA_ACTOR", "anna").stdin(std::process::Stdio::null());
+    process
+        .args(split_arguments(command))
+        .env("SAGA_STORE", STORE)
+        .env("SAGA_ACTOR", "anna")
+        .stdin(std::process::Stdio::null());
     Ok(process.status().await?.code().unwrap_or(-1))
 }
 
-/// The words of a command, as a shell divides them; no more of a shell than that.
-fn words(command: &str) -> Vec<String> {
+/// Splits a command line into arguments. It handles spaces and quotes, and no other shell syntax.
+fn split_arguments(command: &str) -> Vec<String> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
-    for letter in command.chars() {
-        match (quote, letter) {
-            (Some(open), letter) if open == letter => quote = None,
+    for character in command.chars() {
+        match (quote, character) {
+            (Some(open), character) if open == character => quote = None,
             (None, '\'' | '"') => {
-                quote = Some(letter);
+                quote = Some(character);
                 word.get_or_insert_default();
             }
             (None, ' ') => words.extend(word.take()),
-            _ => word.get_or_insert_default().push(letter),
+            _ => word.get_or_insert_default().push(character),
         }
     }
     words.extend(word);
     words
 }
 
-/// Compares what the runs say with what stands in the books of the others.
-async fn reckoned(engine: &Engine<Outside>, outside: &Outside) -> ShowResult<bool> {
+/// Compares the outcomes of the runs with the state of the services. Returns whether they agree.
+async fn check_records(engine: &Engine<Services>, services: &Services) -> ShowResult<bool> {
     let ended = State::ALL.into_iter().filter(|state| state.is_terminal()).collect();
     let ended = RunFilter { states: ended, saga: Some("import_record".to_owned()), ..RunFilter::default() };
     let runs = engine.store().list(ended, Page::first(100)).await?;
     let mut agrees = true;
-    println!("\nThe reckoning: {} runs have ended", runs.len());
+    println!("\nThe records: {} runs have ended", runs.len());
     for row in runs.iter().rev() {
         let outcome = engine.run::<import_record>(row.run).await?.outcome().await?;
         let record = if row.key == "r09-corrected" { "r21" } else { row.key.as_str() };
-        let books = outside.books();
-        let there = (
+        let books = services.books();
+        let actual = (
             books.orders.contains_key(record),
             books.registrations.contains_key(record),
             books.mails.values().filter(|mail| *mail == record).count(),
@@ -193,40 +200,40 @@ async fn reckoned(engine: &Engine<Outside>, outside: &Outside) -> ShowResult<boo
         let expected = match &outcome {
             RunOutcome::Completed(()) => (true, true, 1),
             RunOutcome::Refused(_) | RunOutcome::Cancelled(_) => (false, false, 0),
-            // The run says which effects are left: here, the order and the registration.
+            // The outcome lists the effects that remain. Here, those are the order and the registration.
             RunOutcome::Abandoned { left, .. } => (left.len() == 2, left.len() == 2, 0),
         };
-        let word = if there == expected { "ok" } else { "DIFFERS" };
-        agrees &= there == expected;
+        let verdict = if actual == expected { "ok" } else { "DIFFERS" };
+        agrees &= actual == expected;
         println!(
-            "  {word:<8}{:<14}{:<10} order {}, registration {}, messages {}",
+            "  {verdict:<8}{:<14}{:<10} order {}, registration {}, messages {}",
             row.key,
             row.state.to_string(),
-            there.0,
-            there.1,
-            there.2
+            actual.0,
+            actual.1,
+            actual.2
         );
     }
     Ok(agrees)
 }
 
-/// Compares what the runs have collected with what the provider has taken.
-async fn counted(billing: &Billing) -> ShowResult<bool> {
+/// Compares the amounts that the runs collected with the provider's ledger. Returns whether they agree.
+async fn check_invoices(billing: &Billing) -> ShowResult<bool> {
     let (mut agrees, mut total) = (true, 0);
     println!("\nThe invoices, in cents");
     for (number, _) in INVOICES {
         let run = billing.engine.find::<collect>(number).await?.ok_or("an invoice has no run")?;
         let state = run.status().await?.state;
-        let here = match state {
+        let collected = match state {
             State::Completed if let RunOutcome::Completed(cents) = run.outcome().await? => cents,
             _ => 0,
         };
-        let there = billing.provider.taken(number);
-        let is_right = state.is_terminal() && i64::try_from(here) == Ok(there);
-        (agrees, total) = (agrees && is_right, total + here);
+        let charged = billing.provider.charged_cents(number);
+        let is_equal = state.is_terminal() && i64::try_from(collected) == Ok(charged);
+        (agrees, total) = (agrees && is_equal, total + collected);
         println!(
-            "  {:<8}{number:<14}{:<10} here {here:>6}, there {there:>6}",
-            if is_right { "ok" } else { "DIFFERS" },
+            "  {:<8}{number:<14}{:<10} run {collected:>6}, provider {charged:>6}",
+            if is_equal { "ok" } else { "DIFFERS" },
             state.to_string()
         );
     }

@@ -1,4 +1,4 @@
-//! The reader of Stripe's events reports only what is final.
+//! Tests that the parser of Stripe's events reports only final outcomes.
 
 use partial_recovery::billing::invoice::collect;
 use partial_recovery::billing::provider::SECRET;
@@ -35,21 +35,21 @@ impl Shop {
         Shop { billing, client, url, _folder: folder }
     }
 
-    async fn reaches(&self, invoice: &str, state: State) -> RunId {
+    async fn wait_for_state(&self, invoice: &str, state: State) -> RunId {
         let run: Handle<collect> = self.billing.engine.find(invoice).await.unwrap().unwrap();
         wait_until!(run.status().await.unwrap().state == state);
         run.run()
     }
 
-    /// Returns the status and the text of the answer.
+    /// Posts an event, and returns the status and the body of the response.
     async fn deliver(&self, event: Value) -> String {
         let (url, body) = (self.url.clone(), event.to_string());
         let headers = Signatures::stripe([SECRET]).unwrap().sign("", body.as_bytes(), SystemTime::now());
         let posting = tokio::task::spawn_blocking(move || {
             let request = ureq::post(url).config().proxy(None).http_status_as_error(false).build();
             let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-            let mut answer = request.send(body).unwrap();
-            format!("{} {}", answer.status().as_u16(), answer.body_mut().read_to_string().unwrap())
+            let mut response = request.send(body).unwrap();
+            format!("{} {}", response.status().as_u16(), response.body_mut().read_to_string().unwrap())
         });
         posting.await.unwrap()
     }
@@ -77,7 +77,8 @@ fn event(kind: &str, status: &str, run: RunId) -> Value {
 #[tokio::test]
 async fn only_the_end_of_a_payment_intent_settles_a_charge() {
     let shop = Shop::start().await;
-    let (paid, canceled) = (shop.reaches("i03", State::Review).await, shop.reaches("i06", State::Review).await);
+    let (paid, canceled) =
+        (shop.wait_for_state("i03", State::Review).await, shop.wait_for_state("i06", State::Review).await);
     for (kind, status) in [
         ("charge.failed", "failed"),
         ("charge.succeeded", "succeeded"),
@@ -88,18 +89,18 @@ async fn only_the_end_of_a_payment_intent_settles_a_charge() {
         assert_eq!(shop.deliver(event(kind, status, paid)).await, IGNORED, "{kind}");
     }
     assert_eq!(shop.deliver(event("payment_intent.succeeded", "succeeded", paid)).await, "200 settles an open step");
-    shop.reaches("i03", State::Completed).await;
+    shop.wait_for_state("i03", State::Completed).await;
     assert_eq!(shop.deliver(event("payment_intent.canceled", "canceled", canceled)).await, "200 settles an open step");
-    shop.reaches("i06", State::Refused).await;
+    shop.wait_for_state("i06", State::Refused).await;
 }
 
 #[tokio::test]
 async fn a_refund_that_fails_opens_one_review() {
     let shop = Shop::start().await;
     for (invoice, kind, status) in [("i03", "refund.failed", "failed"), ("i04", "refund.updated", "canceled")] {
-        let run = shop.reaches(invoice, State::Review).await;
+        let run = shop.wait_for_state(invoice, State::Review).await;
         shop.decide(run, Decision::Compensate).await;
-        shop.reaches(invoice, State::Refused).await;
+        shop.wait_for_state(invoice, State::Refused).await;
         for status in ["pending", "requires_action", "succeeded"] {
             assert_eq!(shop.deliver(event("refund.updated", status, run)).await, IGNORED, "{status}");
         }
@@ -114,7 +115,7 @@ async fn a_refund_that_fails_opens_one_review() {
 }
 
 #[tokio::test]
-async fn a_thin_event_and_a_foreign_payment_are_ignored_and_a_broken_event_is_not() {
+async fn unrelated_events_are_ignored_and_malformed_ones_fail() {
     let shop = Shop::start().await;
     let thin = json!({
         "id": "evt_1", "object": "v2.core.event", "type": "v1.billing.meter.error_report_triggered",

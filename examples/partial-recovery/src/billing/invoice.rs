@@ -1,26 +1,26 @@
-//! Collects one invoice. This is all that its author writes, besides the reader of the provider's webhooks.
+//! The saga that collects an invoice. Together with the webhook parser, this is all the code that an application needs.
 
 use super::provider::Provider;
-use crate::outside::Trouble;
+use crate::services::ServiceError;
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step};
 
-/// What a customer owes.
+/// An amount that a customer owes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invoice {
-    /// Its number.
+    /// The invoice number.
     pub number: String,
-    /// Its sum, in cents.
+    /// The amount, in cents.
     pub cents: u64,
     /// Whether the customer has complained about it.
     pub disputed: bool,
 }
 
-/// The customer has complained about this invoice. What shall be charged?
+/// The customer has complained about this invoice. How much should be charged?
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
 #[signal(ask = "sales", remind = "4h")]
 pub enum Verdict {
-    /// Charge the whole sum.
+    /// Charge the full amount.
     Uphold,
     /// Charge less.
     Reduce {
@@ -32,7 +32,8 @@ pub enum Verdict {
 }
 
 // ANCHOR: charge
-/// Charges the customer. The provider books each request, so nothing is sent again on a guess. Above 1,000 euros, two people have to agree.
+/// Charges the customer. The provider does not deduplicate requests, so an unknown outcome is never retried. Above
+/// 1,000 euros, an operator's decision needs a second person.
 #[step(
     compensable(undo = refund),
     not_idempotent,
@@ -42,34 +43,34 @@ pub enum Verdict {
     link = "https://payments.example/charges?key={key}",
     owner = "accounting"
 )]
-pub async fn charge(cx: &StepCx<Provider>, invoice: &Invoice, cents: u64) -> Result<String, Trouble> {
-    // The provider keeps the key with the charge, and names it in its webhooks and statements.
+pub async fn charge(cx: &StepCx<Provider>, invoice: &Invoice, cents: u64) -> Result<String, ServiceError> {
+    // The provider stores the key with the charge, and includes it in its webhooks and statements.
     cx.env().charge(cx.key(), &invoice.number, cents)
 }
 // ANCHOR_END: charge
 
-/// Pays back what was charged under the key, if anything was.
+/// Refunds whatever was charged under the key, which may be nothing.
 ///
 /// # Errors
-/// None: the provider is good at this.
+/// Never fails, because the simulated provider always refunds.
 pub async fn refund(
     cx: &UndoCx<Provider>,
     _invoice: &Invoice,
     _cents: u64,
     _made: Made<'_, String>,
-) -> Result<(), Trouble> {
+) -> Result<(), ServiceError> {
     cx.env().refund(cx.effect_key());
     Ok(())
 }
 
-/// Collects an invoice, and returns the cents that were charged. Sales is asked first if the customer has complained.
+/// Collects an invoice, and returns the cents that were charged. If the customer has complained, it first asks sales.
 #[saga(version = 1, owner = "accounting")]
-pub async fn collect(cx: &mut Saga, invoice: Invoice) -> Result<u64, StepError<Trouble>> {
+pub async fn collect(cx: &mut Saga, invoice: Invoice) -> Result<u64, StepError<ServiceError>> {
     let mut cents = invoice.cents;
     if invoice.disputed {
         cents = match signal::<Verdict>(cx).forever().await {
             Verdict::Uphold => cents,
-            Verdict::Reduce { cents: off } => cents.saturating_sub(off),
+            Verdict::Reduce { cents: reduction } => cents.saturating_sub(reduction),
             Verdict::Waive => 0,
         };
     }

@@ -1,4 +1,5 @@
-//! The invoices of the night: a worker that collects them, and a server for the provider's webhooks. Decides what each event of the show does.
+//! The billing half of the demo: a worker that collects invoices, a server for the provider's webhooks, and the
+//! scripted events.
 
 pub mod invoice;
 pub mod provider;
@@ -14,7 +15,7 @@ use tokio::net::TcpListener;
 use typed_sagas::operator::OperatorClient;
 use typed_sagas::{Engine, Settings, SqliteStore};
 
-/// The numbers of the invoices, and their cents. The customer of i02 has complained.
+/// The invoice numbers and their amounts in cents. The customer of i02 has complained.
 pub const INVOICES: [(&str, u64); 8] = [
     ("i01", 4_990),
     ("i02", 18_000),
@@ -26,17 +27,17 @@ pub const INVOICES: [(&str, u64); 8] = [
     ("i08", 8_901),
 ];
 
-/// What can go wrong in the show, in words.
+/// A result whose error is shown to the user.
 pub type ShowResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// The billing service, and its provider.
+/// The billing service and its simulated provider.
 #[derive(Debug)]
 pub struct Billing {
-    /// Its worker.
+    /// The engine that runs the `collect` saga.
     pub engine: Engine<Provider>,
-    /// The provider.
+    /// The simulated payment provider.
     pub provider: Provider,
-    /// Where the provider posts its events.
+    /// The URL that the provider posts its webhooks to.
     url: String,
     statement: PathBuf,
 }
@@ -45,7 +46,7 @@ impl Billing {
     /// Starts the worker, the server and a run for each invoice. Statements are saved in `folder`.
     ///
     /// # Errors
-    /// When the store does not answer, or no port is free.
+    /// Fails if the store is unavailable or no port is free.
     pub async fn start(store: Arc<SqliteStore>, folder: &Path) -> ShowResult<Billing> {
         let (provider, mut settings) = (Provider::default(), Settings::default());
         settings.poll = Duration::from_millis(50);
@@ -63,27 +64,27 @@ impl Billing {
         Ok(Billing { engine, provider, url, statement: folder.join("statement.csv") })
     }
 
-    /// Lets something happen outside. Returns what the receiver answered, if it was a webhook.
+    /// Simulates an external event from the script. For a webhook, returns the receiver's response.
     ///
     /// # Errors
-    /// When nothing of that kind can happen, or the receiver answers with another status than it should.
-    pub async fn happens(&self, event: &str) -> ShowResult<Option<String>> {
-        let (what, invoice) = event.rsplit_once(' ').unwrap_or_default();
-        match what {
+    /// Fails if the event is unknown, or the receiver responds with an unexpected status.
+    pub async fn simulate(&self, event: &str) -> ShowResult<Option<String>> {
+        let (action, invoice) = event.rsplit_once(' ').unwrap_or_default();
+        match action {
             "the provider reports the charge of" => {
-                let answer = self.report(invoice, SECRET, 200).await?;
-                // The answer only says that the report is durable. The show goes on when a worker has taken it up.
+                let response = self.report(invoice, SECRET, 200).await?;
+                // The response only means that the report is durable. Wait until a worker has processed it.
                 let run = self.engine.find::<collect>(invoice).await?.ok_or("the invoice has no run")?;
                 drop(tokio::time::timeout(Duration::from_secs(60), run.outcome()).await??);
-                return Ok(Some(answer));
+                return Ok(Some(response));
             }
             "somebody without the secret reports the charge of" => {
                 return self.report(invoice, "whsec_AGuessThatIsWrong0", 400).await.map(Some);
             }
-            "the provider books, late, the charge of" => self.provider.book_late(invoice),
+            "the provider belatedly books the charge of" => self.provider.book_late(invoice),
             "anna refunds one charge of" => self.provider.refund_by_hand(invoice),
             "the provider sends its" => std::fs::write(&self.statement, self.provider.statement())?,
-            _ => return Err(format!("nothing of that kind can happen: {event}").into()),
+            _ => return Err(format!("unknown event: {event}").into()),
         }
         Ok(None)
     }
@@ -91,7 +92,7 @@ impl Billing {
     async fn report(&self, invoice: &str, secret: &'static str, expected: u16) -> ShowResult<String> {
         let (provider, invoice, url) = (self.provider.clone(), invoice.to_owned(), self.url.clone());
         let (status, text) = tokio::task::spawn_blocking(move || provider.report(&invoice, &url, secret)).await??;
-        let answer = format!("the receiver answers {status}: {text}");
-        if status == expected { Ok(answer) } else { Err(answer.into()) }
+        let response = format!("the receiver responds with {status}: {text}");
+        if status == expected { Ok(response) } else { Err(response.into()) }
     }
 }

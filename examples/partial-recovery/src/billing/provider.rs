@@ -1,6 +1,7 @@
-//! The payment provider: its books, its signed events and its statement. Decides what goes wrong with which invoice, and knows no saga.
+//! A simulated payment provider, with a ledger, signed webhooks and a statement. It fails in a fixed way for certain
+//! invoices.
 
-use crate::outside::Trouble;
+use crate::services::ServiceError;
 use serde_json::json;
 use std::error::Error;
 use std::fmt::Write;
@@ -9,7 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use typed_sagas::Timestamp;
 use typed_sagas::webhook::Signatures;
 
-/// With this the provider signs. A real one comes from the program's settings.
+/// The provider's signing secret. A real application reads it from its configuration.
 pub const SECRET: &str = "whsec_OnlyForThisExample00000000000000";
 
 /// A charge, or a refund if it is negative.
@@ -24,11 +25,11 @@ struct Booking {
 #[derive(Debug, Default)]
 struct Books {
     booked: Vec<Booking>,
-    /// Requests that are not in the books yet.
+    /// Requests that have not been booked yet.
     late: Vec<Booking>,
 }
 
-/// The provider. Clones are the same one.
+/// The simulated provider. Clones share its state.
 #[derive(Debug, Clone, Default)]
 pub struct Provider(Arc<Mutex<Books>>);
 
@@ -40,66 +41,68 @@ impl Provider {
     /// Charges a customer, and returns the ID of the PaymentIntent.
     ///
     /// # Errors
-    /// When the sum is absurd; and when the reply is lost, whether the request arrived or not.
-    pub fn charge(&self, key: &str, invoice: &str, cents: u64) -> Result<String, Trouble> {
-        let cents = u32::try_from(cents).map_err(|_| Trouble::Refused("the sum is too large".to_owned()))?.into();
+    /// Fails if the amount is too large, or if the reply is lost. In that case the charge may or may not be booked.
+    pub fn charge(&self, key: &str, invoice: &str, cents: u64) -> Result<String, ServiceError> {
+        let cents =
+            u32::try_from(cents).map_err(|_| ServiceError::Refused("the amount is too large".to_owned()))?.into();
         let booking = Booking { key: key.to_owned(), invoice: invoice.to_owned(), cents, at: SystemTime::now() };
         let mut books = self.books();
         match invoice {
-            // The request of i06 hangs in the network; i08 is confirmed, and then forgotten.
+            // The request for i06 is delayed in the network. That for i08 is confirmed, but not booked.
             "i06" | "i08" => books.late.push(booking),
             "i07" => books.booked.extend([booking.clone(), booking]),
             _ => books.booked.push(booking),
         }
         if matches!(invoice, "i03" | "i04" | "i05" | "i06") {
-            Err(Trouble::NoReply)
+            Err(ServiceError::NoReply)
         } else {
             Ok(format!("pi_{invoice}"))
         }
     }
 
-    /// Pays back all that stands under a key.
+    /// Refunds the whole balance of a key.
     pub fn refund(&self, key: &str) {
         let mut books = self.books();
-        let of_key = || books.booked.iter().filter(|booking| booking.key == key);
-        let cents: i64 = of_key().map(|booking| booking.cents).sum();
-        let refund = of_key().next().filter(|_| cents != 0).map(|first| Booking { cents: -cents, ..first.clone() });
+        let bookings = || books.booked.iter().filter(|booking| booking.key == key);
+        let cents: i64 = bookings().map(|booking| booking.cents).sum();
+        let refund = bookings().next().filter(|_| cents != 0).map(|first| Booking { cents: -cents, ..first.clone() });
         books.booked.extend(refund);
     }
 
-    /// Books the charge of an invoice that it has not booked so far.
+    /// Books the delayed charge of an invoice.
     pub fn book_late(&self, invoice: &str) {
         let mut books = self.books();
         let late: Vec<Booking> = books.late.extract_if(.., |booking| booking.invoice == invoice).collect();
         books.booked.extend(late.into_iter().map(|booking| Booking { at: SystemTime::now(), ..booking }));
     }
 
-    /// Somebody refunds one charge of an invoice, in the provider's dashboard.
+    /// Refunds one charge of an invoice, as a person would in the provider's dashboard.
     pub fn refund_by_hand(&self, invoice: &str) {
-        let refund = self.first_of(invoice).map(|charge| Booking { cents: -charge.cents, ..charge });
+        let refund = self.first_booking(invoice).map(|charge| Booking { cents: -charge.cents, ..charge });
         self.books().booked.extend(refund);
     }
 
-    fn first_of(&self, invoice: &str) -> Option<Booking> {
+    fn first_booking(&self, invoice: &str) -> Option<Booking> {
         self.books().booked.iter().find(|booking| booking.invoice == invoice).cloned()
     }
 
-    /// The cents that it has taken for an invoice, less refunds.
-    pub fn taken(&self, invoice: &str) -> i64 {
+    /// Returns the cents charged for an invoice, net of refunds.
+    pub fn charged_cents(&self, invoice: &str) -> i64 {
         self.books().booked.iter().filter(|booking| booking.invoice == invoice).map(|booking| booking.cents).sum()
     }
 
-    /// Posts the event that the charge of an invoice has succeeded, signed with this secret. Returns the status and the text of the answer. It blocks.
+    /// Posts a webhook, signed with `secret`, which reports that the charge of an invoice succeeded. Blocks, and
+    /// returns the status and the body of the response.
     ///
     /// # Errors
-    /// When there is no such charge, or nobody answers.
+    /// Fails if there is no such charge, or the request fails.
     pub fn report(
         &self,
         invoice: &str,
         url: &str,
         secret: &str,
     ) -> Result<(u16, String), Box<dyn Error + Send + Sync>> {
-        let Booking { key, cents, at, .. } = self.first_of(invoice).ok_or("there is no such charge")?;
+        let Booking { key, cents, at, .. } = self.first_booking(invoice).ok_or("there is no such charge")?;
         let (id, created) = (format!("evt_{invoice}"), at.duration_since(UNIX_EPOCH)?.as_secs());
         let intent = json!({ "id": format!("pi_{invoice}"), "amount": cents, "metadata": { "effect_key": key } });
         let body =
@@ -108,16 +111,17 @@ impl Provider {
         let headers = Signatures::stripe([secret])?.sign(&id, body.as_bytes(), SystemTime::now());
         let request = ureq::post(url).config().proxy(None).http_status_as_error(false).build();
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        let mut answer = request.send(body)?;
-        Ok((answer.status().as_u16(), answer.body_mut().read_to_string()?))
+        let mut response = request.send(body)?;
+        Ok((response.status().as_u16(), response.body_mut().read_to_string()?))
     }
 
-    /// Its statement, as a spreadsheet in Europe saves it: a byte order mark, a title, semicolons, decimal commas and a total.
+    /// Returns the statement as a European spreadsheet would export it: with a byte order mark, a title, semicolons,
+    /// decimal commas and a total.
     pub fn statement(&self) -> String {
         let books = self.books();
         let mut text =
             "\u{feff}Statement of account 4711;;;;\r\n;;;;\r\nDate;Invoice;Key;Amount;Currency\r\n".to_owned();
-        // Into a string nothing fails to be written.
+        // Writing to a `String` cannot fail.
         for Booking { key, invoice, cents, at } in &books.booked {
             let day = Timestamp::from(*at).to_string();
             let _ = write!(text, "{day:.10};{invoice};{key};{};EUR\r\n", euros(*cents));

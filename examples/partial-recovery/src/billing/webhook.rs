@@ -1,4 +1,4 @@
-//! Reads the provider's webhooks. Decides which of its events say something final about a charge.
+//! Parses the provider's webhooks into reports. Only events with the final outcome of a charge are reported.
 
 use super::invoice::charge;
 use axum::Router;
@@ -11,7 +11,7 @@ use typed_sagas::webhook::{Receiver, Signatures, WebhookError};
 fn read(body: &[u8]) -> serde_json::Result<Option<Report>> {
     let event: Value = serde_json::from_slice(body)?;
     let text = |pointer| String::deserialize(event.pointer(pointer).unwrap_or(&Value::Null));
-    // The type comes first: other events, such as thin ones, have other fields.
+    // Check the type first, because other events, such as thin events, have different fields.
     let outcome = match text("/type")?.as_str() {
         "payment_intent.succeeded" => Outcome::Paid,
         "payment_intent.canceled" => Outcome::Canceled,
@@ -23,12 +23,13 @@ fn read(body: &[u8]) -> serde_json::Result<Option<Report>> {
         _ => return Ok(None),
     };
     let (id, second) = (text("/data/object/id")?, u64::deserialize(&event["created"])?);
-    // An object without our key is not ours.
+    // An object without an effect key was not created by this application.
     let Ok(key) = text("/data/object/metadata/effect_key") else { return Ok(None) };
     Ok(Some(match outcome {
         Outcome::Paid => Report::applied::<charge>(key, &id).at_second(second).evidence(text("/id")?),
         Outcome::Canceled => Report::not_applied::<charge>(key).at_second(second).evidence(text("/id")?),
-        // The charge is still there after this event. The refund's ID makes all events of one failure count as one.
+        // The charge still exists after this event. With the refund's ID as evidence, all events for one failure count
+        // as one.
         Outcome::NotRefunded => {
             let report = Report::applied::<charge>(key, &text("/data/object/payment_intent")?);
             report.at_second(second.saturating_add(1)).evidence(id)
@@ -43,10 +44,10 @@ enum Outcome {
 }
 // ANCHOR_END: read
 
-/// The routes that the provider calls.
+/// Returns the routes that the provider calls.
 ///
 /// # Errors
-/// When the secret is none.
+/// Returns an error if the secret is invalid.
 // ANCHOR: routes
 pub fn routes(client: &OperatorClient, secret: &str) -> Result<Router, WebhookError> {
     let receiver = Receiver::new(client, "payment-provider", Signatures::stripe([secret])?, read);
