@@ -1,12 +1,13 @@
-//! The database servers of the show, and what goes wrong with them.
+//! The demo's database servers, and their simulated failure.
 
 use saga_cluster::{Cluster, Replicated};
 
-/// They are gone when this is dropped.
+/// The running servers. They are stopped and removed on drop.
 #[derive(Debug)]
 pub(crate) enum Databases {
     One(Cluster),
-    /// The shop has three servers. The payment service and the kitchen have another, which forgets nothing when the shop's primary dies.
+    /// The shop has three servers. The payment service and the kitchen share a fourth, which is unaffected when the
+    /// shop's primary fails.
     Cluster {
         shop: Box<Replicated>,
         others: Cluster,
@@ -15,15 +16,15 @@ pub(crate) enum Databases {
 
 impl Databases {
     pub(crate) fn start(cluster: bool) -> Result<Databases, String> {
-        let one = Cluster::start()?;
+        let server = Cluster::start()?;
         Ok(if cluster {
-            Databases::Cluster { shop: Box::new(Replicated::start()?), others: one }
+            Databases::Cluster { shop: Box::new(Replicated::start()?), others: server }
         } else {
-            Databases::One(one)
+            Databases::One(server)
         })
     }
 
-    /// The address of the shop's database, with all its servers.
+    /// Returns the URL of the shop's database, which lists all its servers.
     pub(crate) fn shop(&self) -> String {
         match self {
             Databases::One(server) => server.url(),
@@ -31,13 +32,13 @@ impl Databases {
         }
     }
 
-    /// The address of the database of the payment service and the kitchen.
+    /// Returns the URL of the database of the payment service and the kitchen.
     pub(crate) fn others(&self) -> String {
         let (Databases::One(server) | Databases::Cluster { others: server, .. }) = self;
         server.url()
     }
 
-    /// Restarts the one server, or kills the primary for good. Says what happened.
+    /// Restarts the single server, or kills the primary and promotes its standby. Returns a description for the user.
     pub(crate) fn fail(&mut self) -> Result<&'static str, String> {
         match self {
             Databases::One(server) => server.restart().map(|()| "The database was restarted."),

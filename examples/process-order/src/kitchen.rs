@@ -1,4 +1,4 @@
-//! The kitchen: hears of orders from the outbox, and writes a ticket for each, once.
+//! The kitchen, which receives orders from the outbox and writes exactly one ticket for each.
 
 use crate::shop::KITCHEN;
 use sqlx::PgPool;
@@ -7,7 +7,7 @@ use typed_sagas::{
     postgres::Participant,
 };
 
-/// The kitchen's printer.
+/// An outbox target that writes kitchen tickets.
 #[derive(Debug, Clone)]
 pub struct Kitchen {
     pool: PgPool,
@@ -15,10 +15,10 @@ pub struct Kitchen {
 }
 
 impl Kitchen {
-    /// A kitchen whose tickets are in this database.
+    /// Creates a kitchen that stores its tickets in the database at `url`.
     ///
     /// # Errors
-    /// If the address is none.
+    /// Returns an error if the URL is invalid.
     pub fn at(url: &str) -> Result<Kitchen, Box<dyn std::error::Error>> {
         Ok(Kitchen { pool: PgPool::connect_lazy(url)?, participant: Participant::in_schema(KITCHEN)? })
     }

@@ -1,7 +1,8 @@
-//! Orders: a saga of two local steps, a payment at a service that can fail, and a word to the kitchen.
+//! The order example: a saga with two transactional steps, a call to an unreliable payment service, and an outbox
+//! message to the kitchen.
 //!
-//! `order` is the saga. `payments` is the service and its client, `kitchen` what hears of orders, `shop` the tables, and `show` plays all of it with
-//! real processes that are killed.
+//! Start with `order`, which is the saga. `payments` has the service and its client, `kitchen` consumes the outbox,
+//! `shop` creates the tables, and `show` is a demo that runs everything as processes and kills them.
 
 #[cfg(unix)]
 mod databases;

@@ -1,4 +1,4 @@
-//! The order example as a program. Without a command it shows everything: see `show`.
+//! The command line of the order example. Without a subcommand, it runs the demo.
 
 use ::process_order::kitchen::Kitchen;
 use ::process_order::order::{Shop, process_order};
@@ -17,11 +17,11 @@ use typed_sagas::{
     outbox::{Relay, RelaySettings},
 };
 
-/// Orders that take from the stock, are paid, and reach the kitchen.
+/// Orders that deduct stock, charge the customer, and notify the kitchen.
 #[derive(Debug, Parser)]
 #[command(version, name = "process-order")]
 struct Arguments {
-    /// Use three servers with synchronous replication: the show kills the primary, and workers demand a standby
+    /// Use three servers with synchronous replication: the demo kills the primary, and workers require a standby
     #[arg(long, global = true)]
     cluster: bool,
     #[command(subcommand)]
@@ -30,13 +30,14 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show it all: a database, the payment service, three workers, kills, and the reckoning (the default)
+    /// Run the demo: start a database, the payment service and three workers, kill them, and check the result (the
+    /// default)
     Show {
-        /// How many orders
+        /// The number of orders
         #[arg(long, default_value_t = 500)]
         orders: u32,
     },
-    /// Work on orders until stopped
+    /// Run a worker until Ctrl-C
     Work {
         /// The database: postgres://..
         #[arg(long, value_name = "URL")]
@@ -48,13 +49,13 @@ enum Command {
         #[arg(long, value_name = "URL")]
         kitchen: Option<String>,
     },
-    /// The payment service: prints its address, and serves until stopped
+    /// Run the payment service, and print its address
     Payments {
-        /// Its database: postgres://..
+        /// The service's database: postgres://..
         #[arg(long, value_name = "URL")]
         database: String,
     },
-    /// The saga's machine, as Mermaid
+    /// Print the saga's graph as a Mermaid diagram
     Machine,
 }
 
@@ -63,17 +64,17 @@ async fn main() -> ExitCode {
     let filter = tracing_subscriber::EnvFilter::try_from_default_env().unwrap_or_else(|_| "error".into());
     tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
     let Arguments { cluster, command } = Arguments::parse();
-    match done(command.unwrap_or(Command::Show { orders: 500 }), cluster).await {
+    match run(command.unwrap_or(Command::Show { orders: 500 }), cluster).await {
         Ok(code) => code,
         Err(error) => {
-            // Where nobody reads, there is nobody to tell.
+            // A failure to write to stderr cannot be reported anywhere.
             let _ = writeln!(std::io::stderr(), "process-order: {error}");
             ExitCode::FAILURE
         }
     }
 }
 
-async fn done(command: Command, cluster: bool) -> Result<ExitCode, Box<dyn Error>> {
+async fn run(command: Command, cluster: bool) -> Result<ExitCode, Box<dyn Error>> {
     match command {
         #[cfg(unix)]
         Command::Show { orders } => return show::run(orders, cluster).await,
@@ -100,9 +101,9 @@ async fn done(command: Command, cluster: bool) -> Result<ExitCode, Box<dyn Error
 async fn work(store: PgStore, payments: &str, kitchen: &str) -> Result<(), Box<dyn Error>> {
     let shop = Shop { store: store.clone(), payments: Payments::at(payments) };
     let mut settings = Settings::default();
-    // Short, because the show kills workers. On a cluster in production, use `Settings::replicated()`.
+    // A short lease, because the demo kills workers. On a production cluster, use `Settings::replicated()`.
     (settings.lease, settings.renew) = (Duration::from_secs(2), Duration::from_millis(400));
-    // Each local step has a connection while it runs.
+    // Each transactional step holds a connection while it runs.
     settings.concurrency = 32;
     let engine =
         Engine::builder(Arc::new(store.clone()), shop).settings(settings).saga::<process_order>().start().await?;

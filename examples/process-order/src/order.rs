@@ -1,41 +1,41 @@
-//! The saga and its steps. Decides what happens in which order, and what is done about each failure.
+//! The order saga and its steps.
 
 use crate::payments::{Charge, PaymentError, Payments};
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Environment, Failure, Made, PgStore, PgTransaction, Saga, StepCx, StepError, UndoCx, saga, step};
 
-/// What the steps work in.
+/// The environment of the steps.
 #[derive(Debug, Clone, Environment)]
 pub struct Shop {
-    /// The engine's own store, for the local steps.
+    /// The engine's own store, for the transactional steps.
     pub store: PgStore,
-    /// The payment service.
+    /// The client of the payment service.
     pub payments: Payments,
 }
 
-/// What a customer wants.
+/// A customer's order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
-    /// Its number.
+    /// The order number.
     pub number: u32,
-    /// Of which article.
+    /// The name of the article.
     pub article: String,
-    /// How many.
+    /// The quantity ordered.
     pub count: i32,
-    /// What it costs, in cents.
+    /// The total price, in cents.
     pub cents: i64,
 }
 
-/// Why a local step failed.
+/// The error of a transactional step.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum LocalError {
-    /// There is not enough.
+    /// There is not enough stock.
     #[failure(refused)]
     #[error("sold out")]
     SoldOut,
-    /// The database did not answer as it should. What was written is rolled back.
+    /// A database operation failed. The step's transaction is rolled back.
     #[failure(transient)]
-    #[error("the database: {0}")]
+    #[error("database error: {0}")]
     Database(String),
 }
 
@@ -45,18 +45,18 @@ impl From<sqlx::Error> for LocalError {
     }
 }
 
-/// Why an order was refused.
+/// The reason that an order was refused.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize)]
 pub enum OrderError {
-    /// A local step.
+    /// A transactional step failed.
     #[error(transparent)]
     Local(#[from] StepError<LocalError>),
-    /// The payment.
+    /// The payment failed.
     #[error(transparent)]
     Payment(#[from] StepError<PaymentError>),
 }
 
-/// Takes from the stock.
+/// Deducts the ordered quantity from the stock.
 #[step(transactional, compensable(undo = restock))]
 pub async fn deduct(
     _cx: &StepCx<PgStore>,
@@ -72,7 +72,7 @@ pub async fn deduct(
     if deducted.rows_affected() == 0 { Err(LocalError::SoldOut) } else { Ok(()) }
 }
 
-/// Gives it back.
+/// Returns the quantity to the stock.
 pub async fn restock(
     _cx: &UndoCx<PgStore>,
     tx: &mut PgTransaction,
@@ -86,7 +86,7 @@ pub async fn restock(
     Ok(())
 }
 
-/// Writes the order down.
+/// Inserts the order's row.
 #[step(transactional, compensable(undo = strike))]
 pub async fn record(cx: &StepCx<PgStore>, tx: &mut PgTransaction, order: &Order) -> Result<(), LocalError> {
     sqlx::query("INSERT INTO shop.orders (run, number, cents) VALUES ($1, $2, $3)")
@@ -98,7 +98,7 @@ pub async fn record(cx: &StepCx<PgStore>, tx: &mut PgTransaction, order: &Order)
     Ok(())
 }
 
-/// Strikes it out.
+/// Deletes the order's row.
 pub async fn strike(
     cx: &UndoCx<PgStore>,
     tx: &mut PgTransaction,
@@ -109,18 +109,18 @@ pub async fn strike(
     Ok(())
 }
 
-/// Charges the customer: the service drops duplicates by its `Idempotency-Key`.
+/// Charges the customer. The service deduplicates requests by their `Idempotency-Key`.
 #[step(compensable(undo = refund), idempotent(key), timeout = "2s", retry(times = 8, base = "50ms", cap = "1s"))]
 pub async fn charge(cx: &StepCx<Payments>, cents: i64) -> Result<Charge, PaymentError> {
     cx.env().charge(cx.key(), cents).await
 }
 
-/// Gives the money back, also where it is not known whether it was taken.
+/// Refunds the charge. This is safe even if the charge's outcome is unknown.
 pub async fn refund(cx: &UndoCx<Payments>, _cents: i64, _made: Made<'_, Charge>) -> Result<(), PaymentError> {
     cx.env().refund(cx.effect_key()).await
 }
 
-/// Tells the kitchen. After this there is no way back.
+/// Notifies the kitchen through the outbox. This is the pivot: nothing is undone after it.
 #[step(transactional, irreversible, retriable)]
 pub async fn notify(cx: &StepCx<PgStore>, tx: &mut PgTransaction, number: u32) -> Result<(), LocalError> {
     tx.publish("kitchen", &cx.run().to_string(), number.to_string()).await?;
@@ -128,7 +128,7 @@ pub async fn notify(cx: &StepCx<PgStore>, tx: &mut PgTransaction, number: u32) -
 }
 
 // ANCHOR: saga
-/// An order, from the stock to the kitchen.
+/// Deducts the stock, records the order, charges the customer, and notifies the kitchen.
 #[saga(version = 1, owner = "shop", deadline = "1h")]
 pub async fn process_order(cx: &mut Saga, order: Order) -> Result<u32, OrderError> {
     deduct(cx, &order.article, order.count).await?;

@@ -1,6 +1,7 @@
-//! The payment service, which honours an `Idempotency-Key` header, and can lose replies, decline, be busy and be slow; and its client.
+//! The payment service and its client.
 //!
-//! Decides on both sides what each answer proves: that is what the classes of [`PaymentError`] say.
+//! The service honours the `Idempotency-Key` header. It can lose replies, decline charges, and be busy or slow. The
+//! client maps each response to the class of [`PaymentError`] that it proves.
 
 use crate::shop::PAYMENTS;
 use axum::Router;
@@ -26,51 +27,51 @@ use typed_sagas::{
 
 const KEY: &str = "idempotency-key";
 
-/// A charge that was made.
+/// A successful charge.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charge {
-    /// How much, in cents.
+    /// The amount, in cents.
     pub cents: i64,
 }
 
-/// Why there is no charge, or perhaps none.
+/// A failed call to the payment service.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum PaymentError {
-    /// The customer has no money.
+    /// The charge was declined.
     #[failure(refused)]
     #[error("declined")]
     Declined,
-    /// The service could not be reached, or did not look at the request.
+    /// The service was unreachable, or did not process the request.
     #[failure(transient)]
-    #[error("the payment service is not there: {0}")]
+    #[error("the payment service is unavailable: {0}")]
     NotSent(String),
-    /// The request went out, and no answer came, or one that says nothing.
+    /// The request was sent, but the response is missing or does not show whether it was applied.
     #[failure(unknown)]
-    #[error("no answer from the payment service: {0}")]
+    #[error("no response from the payment service: {0}")]
     NoAnswer(String),
 }
 
-/// The service's client.
+/// A client for the payment service.
 #[derive(Debug, Clone)]
 pub struct Payments {
     address: Arc<str>,
 }
 
-/// How long an answer may take.
-const PATIENCE: Duration = Duration::from_millis(600);
+/// The timeout of a request.
+const TIMEOUT: Duration = Duration::from_millis(600);
 
 impl Payments {
-    /// The service at `host:port`.
+    /// Creates a client for the service at `host:port`.
     pub fn at(address: &str) -> Payments {
         Payments { address: address.into() }
     }
 
-    /// Charges so many cents under this key.
+    /// Charges `cents` under an idempotency key.
     ///
     /// # Errors
-    /// By what is known of the charge.
+    /// Returns a [`PaymentError`], whose class shows whether the charge may have been applied.
     pub async fn charge(&self, key: &str, cents: i64) -> Result<Charge, PaymentError> {
-        match self.ask("/charges", key, cents.to_string()).await? {
+        match self.post("/charges", key, cents.to_string()).await? {
             StatusCode::OK => Ok(Charge { cents }),
             StatusCode::PAYMENT_REQUIRED | StatusCode::GONE => Err(PaymentError::Declined),
             StatusCode::SERVICE_UNAVAILABLE => Err(PaymentError::NotSent("it is busy".to_owned())),
@@ -78,55 +79,55 @@ impl Payments {
         }
     }
 
-    /// Refunds what was charged under this key, if anything was.
+    /// Refunds whatever was charged under this key, which may be nothing.
     ///
     /// # Errors
-    /// By what is known.
+    /// Returns a [`PaymentError`], whose class shows whether the refund may have been applied.
     pub async fn refund(&self, key: &str) -> Result<(), PaymentError> {
-        match self.ask("/refunds", key, String::new()).await? {
+        match self.post("/refunds", key, String::new()).await? {
             StatusCode::OK => Ok(()),
             StatusCode::SERVICE_UNAVAILABLE => Err(PaymentError::NotSent("it is busy".to_owned())),
             other => Err(PaymentError::NoAnswer(other.to_string())),
         }
     }
 
-    async fn ask(&self, path: &str, key: &str, body: String) -> Result<StatusCode, PaymentError> {
+    async fn post(&self, path: &str, key: &str, body: String) -> Result<StatusCode, PaymentError> {
         let not_sent = |error: &dyn std::error::Error| PaymentError::NotSent(error.to_string());
         let stream = TcpStream::connect(&*self.address).await.map_err(|error| not_sent(&error))?;
         let (mut sender, connection) =
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|error| not_sent(&error))?;
-        // It ends with the connection, whatever becomes of it; the answer tells.
-        let driven = tokio::spawn(connection);
+        // Connection errors also surface through the response, so the task's result is ignored.
+        let connection_task = tokio::spawn(connection);
         let request = Request::builder().method(Method::POST).uri(path).header("host", &*self.address).header(KEY, key);
         let request = request.body(Full::new(Bytes::from(body))).map_err(|error| not_sent(&error))?;
-        let no_answer = |words: String| PaymentError::NoAnswer(words);
-        let asked = async {
+        let no_answer = |message: String| PaymentError::NoAnswer(message);
+        let exchange = async {
             let response = sender.send_request(request).await?;
             let status = response.status();
             response.into_body().collect().await?;
             Ok::<_, hyper::Error>(status)
         };
-        let answer = tokio::time::timeout(PATIENCE, asked).await;
-        driven.abort();
-        answer
-            .map_err(|_| no_answer(format!("none within {PATIENCE:?}")))?
+        let result = tokio::time::timeout(TIMEOUT, exchange).await;
+        connection_task.abort();
+        result
+            .map_err(|_| no_answer(format!("timed out after {TIMEOUT:?}")))?
             .map_err(|error| no_answer(error.to_string()))
     }
 }
 
-/// The service itself: its rows, what it remembers of requests, and its whims.
+/// The state of the service.
 #[derive(Debug, Clone)]
 struct Service {
     pool: PgPool,
     participant: Participant,
-    /// How often each key was seen: what goes wrong, goes wrong at first.
+    /// The number of requests for each key. Faults affect only the first attempts.
     seen: Arc<Mutex<HashMap<String, u32>>>,
 }
 
 /// Serves until the process ends.
 ///
 /// # Errors
-/// If the database's address is none, or the listener fails.
+/// Fails if the database URL is invalid or the listener fails.
 pub async fn serve(url: &str, listener: TcpListener) -> Result<(), Box<dyn std::error::Error>> {
     let service = Service {
         pool: PgPool::connect_lazy(url)?,
@@ -138,74 +139,74 @@ pub async fn serve(url: &str, listener: TcpListener) -> Result<(), Box<dyn std::
     Ok(())
 }
 
-/// What goes wrong with a request besides.
+/// A simulated fault in the handling of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Whim {
+enum Fault {
     None,
-    /// It is not looked at.
+    /// The request is rejected with 503, without being processed.
     Busy,
-    /// It is done late.
+    /// The request is processed after a delay.
     Slow,
-    /// It is done, and nobody hears of it.
+    /// The request is processed, but no response is sent.
     ReplyLost,
 }
 
 impl Service {
-    fn whim(&self, path: &str, key: &str) -> Whim {
+    fn fault(&self, path: &str, key: &str) -> Fault {
         let mut seen = self.seen.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let times = seen.entry(format!("{path}{key}")).or_default();
         *times += 1;
-        let luck: u32 = key.bytes().map(u32::from).sum();
-        match (*times, luck % 7) {
-            (1, 0) => Whim::Busy,
-            (1, 1) => Whim::Slow,
-            (1 | 2, 2) => Whim::ReplyLost,
-            _ => Whim::None,
+        let hash: u32 = key.bytes().map(u32::from).sum();
+        match (*times, hash % 7) {
+            (1, 0) => Fault::Busy,
+            (1, 1) => Fault::Slow,
+            (1 | 2, 2) => Fault::ReplyLost,
+            _ => Fault::None,
         }
     }
 }
 
 async fn charges(State(service): State<Service>, headers: HeaderMap, body: String) -> Response {
     let Ok(cents) = body.parse::<i64>() else {
-        return (StatusCode::BAD_REQUEST, "the body is a number of cents").into_response();
+        return (StatusCode::BAD_REQUEST, "expected a number of cents").into_response();
     };
-    answered(&service, "charge", &headers, async |key| charge(&service, key, cents).await).await
+    handle(&service, "charge", &headers, async |key| charge(&service, key, cents).await).await
 }
 
 async fn refunds(State(service): State<Service>, headers: HeaderMap) -> Response {
-    answered(&service, "refund", &headers, async |key| refund(&service, key).await).await
+    handle(&service, "refund", &headers, async |key| refund(&service, key).await).await
 }
 
-async fn answered(
+async fn handle(
     service: &Service,
-    what: &str,
+    operation: &str,
     headers: &HeaderMap,
-    done: impl AsyncFnOnce(&str) -> Result<StatusCode, sqlx::Error>,
+    apply: impl AsyncFnOnce(&str) -> Result<StatusCode, sqlx::Error>,
 ) -> Response {
     let Some(key) = headers.get(KEY).and_then(|key| key.to_str().ok()) else {
-        return (StatusCode::BAD_REQUEST, "an Idempotency-Key is missing").into_response();
+        return (StatusCode::BAD_REQUEST, "an Idempotency-Key header is required").into_response();
     };
-    let whim = service.whim(what, key);
-    match whim {
-        Whim::Busy => return StatusCode::SERVICE_UNAVAILABLE.into_response(),
-        Whim::Slow => tokio::time::sleep(Duration::from_millis(300)).await,
+    let fault = service.fault(operation, key);
+    match fault {
+        Fault::Busy => return StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        Fault::Slow => tokio::time::sleep(Duration::from_millis(300)).await,
         _ => {}
     }
-    let answer = match done(key).await {
+    let status = match apply(key).await {
         Ok(status) => status,
-        // Nobody knows, and that is what is said.
+        // The commit may or may not have succeeded. The client treats a 500 as an unknown outcome.
         Err(error) => {
-            tracing::warn!(%error, "a payment's database failed");
+            tracing::warn!(%error, "the payment database failed");
             StatusCode::INTERNAL_SERVER_ERROR
         }
     };
-    if whim == Whim::ReplyLost {
+    if fault == Fault::ReplyLost {
         std::future::pending::<()>().await;
     }
-    answer.into_response()
+    status.into_response()
 }
 
-/// Every thirteenth customer has no money.
+/// Applies a charge at most once for each key. Every thirteenth customer is declined.
 async fn charge(service: &Service, key: &str, cents: i64) -> Result<StatusCode, sqlx::Error> {
     if cents % 13 == 0 {
         return Ok(StatusCode::PAYMENT_REQUIRED);

@@ -1,20 +1,20 @@
-//! The tables of the shop, of the kitchen and of the payment service: three schemas of one database, for the show.
+//! The demo's tables. The shop, the kitchen and the payment service each have their own schema.
 
 use sqlx::{Connection, Executor, PgConnection};
 use typed_sagas::postgres::Participant;
 
-/// How many of the article there are at first: fewer than are ordered.
+/// The initial stock, which is less than the demo orders.
 pub const STOCK: i64 = 1_100;
 
-/// The schema in which the kitchen remembers what it heard.
+/// The schema in which the kitchen records the messages that it has processed.
 pub const KITCHEN: &str = "kitchen";
-/// The schema in which the payment service remembers what it was asked.
+/// The schema in which the payment service records its idempotency keys.
 pub const PAYMENTS: &str = "payments";
 
-/// Makes them all.
+/// Creates all schemas and tables.
 ///
 /// # Errors
-/// What the database says.
+/// Returns the database's error.
 pub async fn install(url: &str) -> Result<(), Box<dyn std::error::Error>> {
     install_on(&mut PgConnection::connect(url).await?).await
 }

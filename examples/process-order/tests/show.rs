@@ -1,24 +1,24 @@
-//! The show, smaller: the program says itself whether everything adds up.
+//! Runs the demo with fewer orders. The demo checks its own result.
 #![cfg(unix)]
-#![allow(clippy::unwrap_used, reason = "a test that ends is a test that says so")]
+#![allow(clippy::unwrap_used, reason = "test code")]
 
 use std::process::Command;
 
-fn agrees(more: &[&str]) -> String {
+fn run_demo(flags: &[&str]) -> String {
     let mut show = Command::new(env!("CARGO_BIN_EXE_process-order"));
-    let output = show.args(["show", "--orders", "150"]).args(more).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success(), "{said}\n{}", String::from_utf8_lossy(&output.stderr));
-    assert_eq!(said.matches("  ok  ").count(), 8, "{said}");
-    said
+    let output = show.args(["show", "--orders", "150"]).args(flags).output().unwrap();
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success(), "{stdout}\n{}", String::from_utf8_lossy(&output.stderr));
+    assert_eq!(stdout.matches("  ok  ").count(), 8, "{stdout}");
+    stdout
 }
 
 #[test]
 fn stock_orders_payments_and_tickets_agree_with_the_runs() {
-    assert!(agrees(&[]).contains("The database was restarted."));
+    assert!(run_demo(&[]).contains("The database was restarted."));
 }
 
 #[test]
 fn they_agree_after_the_primary_was_killed() {
-    assert!(agrees(&["--cluster"]).contains("The primary was killed"));
+    assert!(run_demo(&["--cluster"]).contains("The primary was killed"));
 }

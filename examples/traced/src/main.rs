@@ -1,7 +1,8 @@
-//! Starts an order in a span of the caller's, lets one worker begin it and another finish it, and sends all spans to a collector.
+//! Starts an order within the caller's span, runs it on two workers in succession, and exports all spans to a
+//! collector.
 //!
-//! The collector listens on `http://localhost:4318`, or on what `OTEL_EXPORTER_OTLP_ENDPOINT` names.
-#![allow(clippy::print_stdout, reason = "a program speaks through its output")]
+//! The collector's address is `http://localhost:4318`, unless `OTEL_EXPORTER_OTLP_ENDPOINT` is set.
+#![allow(clippy::print_stdout, reason = "the example prints its result")]
 
 use opentelemetry::trace::TracerProvider;
 use opentelemetry_otlp::{Protocol, SpanExporter, WithExportConfig};
@@ -28,16 +29,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     typed_sagas::trace::set_propagator(OpenTelemetry)?;
     // ANCHOR_END: setup
 
-    let trace = tokio::runtime::Runtime::new()?.block_on(one_order())?;
+    let trace = tokio::runtime::Runtime::new()?.block_on(run_order())?;
     provider
         .force_flush()
-        .map_err(|error| format!("no collector took the spans; start one with collector.yaml: {error}"))?;
+        .map_err(|error| format!("cannot export the spans; start a collector with collector.yaml: {error}"))?;
     println!("sent trace {trace}");
     Ok(())
 }
 
-/// Returns the ID of its trace.
-async fn one_order() -> Result<String, Box<dyn Error>> {
+/// Runs one order, and returns its trace ID.
+async fn run_order() -> Result<String, Box<dyn Error>> {
     let store = Arc::new(MemoryStore::new());
     let worker = || Engine::builder(store.clone(), ()).saga::<order>().saga::<payment>().start();
     let (client, first) = (Client::new(store.clone()), worker().await?);

@@ -1,4 +1,4 @@
-//! The sagas. Their steps only write a line to the log.
+//! The sagas. Their steps only log a message.
 
 use serde::{Deserialize, Serialize};
 use typed_sagas::time::days;
@@ -22,13 +22,13 @@ pub async fn payment(cx: &mut Saga) -> Result<(), StepError<PlainFailure>> {
 
 #[step(read_only, idempotent)]
 pub async fn check_stock(_cx: &StepCx) -> Result<(), PlainFailure> {
-    tracing::info!("the stock is there");
+    tracing::info!("the article is in stock");
     Ok(())
 }
 
 #[step(irreversible, idempotent)]
 pub async fn charge(cx: &StepCx) -> Result<(), PlainFailure> {
-    // The trace shows what a failed attempt looks like.
+    // Fail the first attempt, so that the trace includes a failure.
     if cx.attempt() == 1 {
         return Err(PlainFailure::transient("the bank is busy"));
     }

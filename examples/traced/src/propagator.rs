@@ -1,4 +1,4 @@
-//! Connects the library to OpenTelemetry.
+//! Propagates trace context between typed-sagas and OpenTelemetry.
 
 // ANCHOR: propagator
 use opentelemetry::propagation::TextMapPropagator;
@@ -20,7 +20,7 @@ impl Propagator for OpenTelemetry {
     fn set_parent(&self, span: &Span, parent: &TraceContext) {
         let headers = [("traceparent", parent.traceparent()), ("tracestate", parent.tracestate())];
         let headers = HashMap::from(headers.map(|(name, value)| (name.to_owned(), value.to_owned())));
-        // It fails where the span is filtered out.
+        // This fails if the span is filtered out, which is harmless.
         let _ = span.set_parent(TraceContextPropagator::new().extract(&headers));
     }
 }

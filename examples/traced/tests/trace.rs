@@ -1,5 +1,5 @@
-//! What the example sends to a collector, and that no fault splits a trace.
-#![allow(clippy::unwrap_used)]
+//! Tests the spans that the example exports, and that no fault splits a trace.
+#![allow(clippy::unwrap_used, reason = "test code")]
 
 use opentelemetry::trace::TracerProvider;
 use serde_json::Value;
@@ -11,8 +11,9 @@ use tracing_subscriber::{layer::SubscriberExt, util::SubscriberInitExt};
 async fn the_caller_both_workers_and_the_child_are_one_trace() {
     let received: Arc<Mutex<Vec<Value>>> = Arc::default();
     let kept = received.clone();
-    let take = move |body: String| async move { kept.lock().unwrap().push(serde_json::from_str(&body).unwrap()) };
-    let collector = axum::Router::new().route("/v1/traces", axum::routing::post(take));
+    let collect_batch =
+        move |body: String| async move { kept.lock().unwrap().push(serde_json::from_str(&body).unwrap()) };
+    let collector = axum::Router::new().route("/v1/traces", axum::routing::post(collect_batch));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(async { axum::serve(listener, collector).await });
@@ -56,12 +57,12 @@ async fn the_caller_both_workers_and_the_child_are_one_trace() {
     let trace = log.lines().last().unwrap().strip_prefix("sent trace ").unwrap();
     assert!(spans.iter().all(|span| span["traceId"] == trace));
 
-    let line = log.lines().find(|line| line.contains("the stock is there")).unwrap();
+    let line = log.lines().find(|line| line.contains("the article is in stock")).unwrap();
     assert!(["run{run=", "key=\"order-17\"", ":0:check_stock\""].iter().all(|field| line.contains(field)), "{line}");
 }
 
 #[test]
-fn a_run_without_a_traced_caller_and_its_child_keep_one_trace_whatever_goes_wrong() {
+fn an_untraced_run_and_its_child_share_a_trace_despite_faults() {
     let provider = opentelemetry_sdk::trace::SdkTracerProvider::builder().build();
     tracing_subscriber::registry().with(tracing_opentelemetry::layer().with_tracer(provider.tracer("test"))).init();
     typed_sagas::trace::set_propagator(traced::propagator::OpenTelemetry).unwrap();
