@@ -1,7 +1,6 @@
-//! Charges that say what they are worth: one is held, two are in doubt, and the large one needs two people.
-#![allow(missing_docs)]
+//! Charges with amounts: one is held, two are in doubt, and the larger of those needs a second person.
 
-use book_snippets::{Gateway, GatewayError, Told, person, settings, until};
+use book_snippets::{Act, Gateway, GatewayError, operator, settings, wait_for_state};
 use std::error::Error;
 use std::sync::Arc;
 use typed_sagas::{
@@ -24,13 +23,12 @@ use typed_sagas::{
     link = "https://bank.example/payments?key={key}"
 )]
 pub async fn charge(cx: &StepCx<Gateway>, cents: u64) -> Result<u64, GatewayError> {
-    let _ = cents; // a real gateway is told how much
-    cx.env().apply("charge", cx.key()).await
+    cx.env().post("charge", cx.key(), &format!("{cents} cents")).await
 }
 // ANCHOR_END: step
 
 pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("refund", cx.effect_key()).await
+    cx.env().revert("refund", cx.effect_key()).await
 }
 
 #[saga(version = 1, owner = "payments")]
@@ -44,33 +42,31 @@ pub async fn order(cx: &mut Saga, cents: u64) -> Result<(), StepError<GatewayErr
 async fn main() -> Result<(), Box<dyn Error>> {
     let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
     let engine = Engine::builder(store.clone(), gateway.clone()).saga::<order>().settings(settings()).start().await?;
-    let anna = person(&store, "anna", Role::Operator);
+    let anna = operator(&store, "anna", Role::Operator);
     let paid = engine.start(order(1_250)).await?;
-    until(&paid, State::Waiting).await?;
-    gateway.tell("charge", &[Told::LoseReply, Told::LoseReply]);
+    wait_for_state(&paid, State::Waiting).await?;
+    gateway.script("charge", &[Act::LoseReply, Act::LoseReply]);
     let (small, large) = (engine.start(order(100_000)).await?, engine.start(order(100_001)).await?);
-    until(&small, State::Review).await?;
-    until(&large, State::Review).await?;
+    wait_for_state(&small, State::Review).await?;
+    wait_for_state(&large, State::Review).await?;
 
     // ANCHOR: totals
-    let (saga, amounts) = anna.amounts(RunFilter::default()).await?.pop().ok_or("a saga has amounts")?;
+    let (saga, amounts) = anna.amounts(RunFilter::default()).await?.pop().ok_or("no saga has amounts")?;
     assert_eq!(format!("{saga}: {amounts}"), "order: 12.50 EUR held, 2000.01 EUR in doubt");
     // ANCHOR_END: totals
 
-    // ANCHOR: above
     let answer = anna.decide(small.run(), 1, Decision::Compensate, "1000.00 EUR: refund it", None).await?;
     assert!(matches!(answer, Answer::Done { .. }));
     let answer = anna.decide(large.run(), 1, Decision::Compensate, "1000.01 EUR: refund it", None).await?;
     assert!(matches!(answer, Answer::Proposed { .. }));
-    // ANCHOR_END: above
 
     let page = anna.run(paid.run(), false).await?;
-    let (_, facts) = anna.step_facts(paid.run(), &page.steps).await?.pop_first().ok_or("the charge has a link")?;
+    let (_, facts) = anna.step_facts(paid.run(), &page.steps).await?.pop_first().ok_or("the charge has no link")?;
     assert_eq!(facts.link, Some(format!("https://bank.example/payments?key={}%3A0%3Acharge", paid.run())));
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn amounts_are_totalled_and_large_ones_need_approval() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! A worker on a replicated PostgreSQL, and on two such clusters side by side, one of which loses its primary.
-#![allow(missing_docs)]
+//! Workers on a replicated PostgreSQL cluster, and on two shards of which one loses its primary.
 
 use book_snippets::{Gateway, GatewayError};
 use saga_cluster::Replicated;
@@ -16,13 +15,13 @@ use typed_sagas::{Client, Engine, PgOptions, Settings};
 
 use typed_sagas::{Made, RunOutcome, Saga, StepCx, StepError, UndoCx, saga, step};
 
-#[step(compensable(undo = give_back), idempotent(key))]
+#[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn give_back(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("give back", cx.effect_key()).await
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().revert("refund", cx.effect_key()).await
 }
 
 #[saga(version = 1, owner = "accounting")]
@@ -45,9 +44,9 @@ async fn one_cluster(url: &str, gateway: Gateway) -> Result<Engine<Gateway>, Box
     Ok(engine)
 }
 
-async fn two_clusters(text: &str, gateway: Gateway, first: &mut Replicated) -> Result<(), Box<dyn Error>> {
+async fn two_clusters(table_json: &str, gateway: Gateway, first: &mut Replicated) -> Result<(), Box<dyn Error>> {
     // ANCHOR: shards
-    let table = ShardTable::from_json(text)?;
+    let table = ShardTable::from_json(table_json)?;
     let stores = table.open(async |address| PgOptions::url(address).replicated().open().await).await?;
     let engines = stores
         .try_map(async |store| {
@@ -70,7 +69,7 @@ async fn two_clusters(text: &str, gateway: Gateway, first: &mut Replicated) -> R
     assert_eq!(newest.len(), 3);
     assert_eq!(operators.store().workers().await?.len(), 2);
 
-    // The other shard notices nothing.
+    // The other shard is not affected.
     first.servers[0].kill();
     let run = engines.start("initech", payment(500)).await?;
     assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
@@ -91,6 +90,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn a_failover_on_one_shard_spares_the_other() -> Result<(), Box<dyn Error>> {
     main()
 }

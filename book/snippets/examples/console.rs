@@ -1,5 +1,4 @@
-//! The console behind a login of your own, and the console that asks for a token itself.
-#![allow(missing_docs)]
+//! The console, mounted behind an application's login and served with tokens.
 
 use axum::Router;
 use axum::extract::Request;
@@ -16,18 +15,18 @@ use typed_sagas::{
 };
 
 // ANCHOR: mount
-/// Your application, with the console below `/ops`.
+/// Mounts the console at `/ops`.
 fn application(store: Arc<dyn OperatorStore>) -> Router {
     let console = Console::new(OperatorClient::new(store), |request| request.extensions.get::<Principal>().cloned());
     Router::new().nest("/ops", console.router()).layer(from_fn(your_login))
 }
 
-/// Whatever you have already: it leaves a `Principal` in the request of somebody who may look after runs.
+/// Your own login middleware. It adds a `Principal` to the requests of operators.
 async fn your_login(mut request: Request, next: Next) -> Response {
     if let Some(user) = your_user(&request) {
         let actor = Actor { id: user.to_owned(), name: user.to_owned(), kind: ActorKind::Person };
-        let who = Principal { actor, role: Role::Operator, payloads: false, origin: "our intranet".to_owned() };
-        request.extensions_mut().insert(who);
+        let principal = Principal { actor, role: Role::Operator, payloads: false, origin: "our intranet".to_owned() };
+        request.extensions_mut().insert(principal);
     }
     next.run(request).await
 }
@@ -38,7 +37,7 @@ fn your_user(request: &Request) -> Option<&'static str> {
 }
 
 // ANCHOR: serve
-/// The console alone. `people` is the text of a file that says who has which token.
+/// Serves the console by itself. `people` is the content of the token file.
 async fn serve(store: Arc<dyn OperatorStore>, people: &str, listener: TcpListener) -> Result<(), Box<dyn Error>> {
     let served = Served::new(OperatorClient::new(store), People::read(people)?);
     served.serve(listener, async { drop(tokio::signal::ctrl_c().await) }).await?;
@@ -47,7 +46,7 @@ async fn serve(store: Arc<dyn OperatorStore>, people: &str, listener: TcpListene
 // ANCHOR_END: serve
 
 // ANCHOR: people
-/// A line of that file. The token goes to Anna; the file has only its digest.
+/// Returns a token for Anna, and a token file that contains only its digest.
 fn people() -> (String, String) {
     let (token, digest) = fresh_token();
     let people = format!(
@@ -67,8 +66,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let app = application(store.clone());
     let anna = Request::get("/ops/questions").header("x-anna", "yes").body(Body::empty())?;
     assert_eq!(app.clone().oneshot(anna).await?.status(), StatusCode::OK);
-    let nobody = Request::get("/ops/questions").body(Body::empty())?;
-    assert_eq!(app.oneshot(nobody).await?.status(), StatusCode::UNAUTHORIZED);
+    let anonymous = Request::get("/ops/questions").body(Body::empty())?;
+    assert_eq!(app.oneshot(anonymous).await?.status(), StatusCode::UNAUTHORIZED);
 
     let (_, people) = people();
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -80,6 +79,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn the_console_requires_a_login() -> Result<(), Box<dyn Error>> {
     main()
 }

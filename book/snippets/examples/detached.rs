@@ -1,5 +1,4 @@
-//! The book's chapter on runs that go on by themselves: a message after an undo, and a reminder that outlives its booking.
-#![allow(missing_docs)]
+//! Detached runs: an apology after an undo, and a reminder that outlives its booking.
 
 use book_snippets::{Gateway, GatewayError};
 use typed_sagas::{
@@ -7,7 +6,7 @@ use typed_sagas::{
 };
 
 // ANCHOR: sagas
-#[saga(version = 1, owner = "travel desk", after_undo = |why| apology(traveller, why))]
+#[saga(version = 1, owner = "travel", after_undo = |reason| apology(traveller, reason))]
 pub async fn booking(cx: &mut Saga, traveller: String, departure: Timestamp) -> Result<u64, StepError<GatewayError>> {
     let seat = reserve_seat(cx).await?;
     let ticket = issue_ticket(cx, seat).await?;
@@ -15,20 +14,20 @@ pub async fn booking(cx: &mut Saga, traveller: String, departure: Timestamp) -> 
     Ok(*ticket)
 }
 
-#[saga(version = 1, owner = "travel desk")]
+#[saga(version = 1, owner = "travel")]
 pub async fn reminder(cx: &mut Saga, traveller: String, departure: Timestamp) -> Result<(), StepError<GatewayError>> {
     sleep_until(cx, departure).await;
-    tell(cx, &traveller, "Your train leaves.").await?;
+    notify(cx, &traveller, "Your train leaves.").await?;
     Ok(())
 }
 
-#[saga(version = 1, owner = "travel desk")]
-pub async fn apology(cx: &mut Saga, traveller: String, why: UndoReason) -> Result<(), StepError<GatewayError>> {
-    let words = match why {
+#[saga(version = 1, owner = "travel")]
+pub async fn apology(cx: &mut Saga, traveller: String, reason: UndoReason) -> Result<(), StepError<GatewayError>> {
+    let message = match reason {
         UndoReason::Cancelled { .. } => "Your booking is cancelled.",
         _ => "We could not book your trip.",
     };
-    tell(cx, &traveller, words).await?;
+    notify(cx, &traveller, message).await?;
     Ok(())
 }
 // ANCHOR_END: sagas
@@ -39,7 +38,7 @@ pub async fn reserve_seat(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 pub async fn release_seat(cx: &UndoCx<Gateway>, _seat: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("release", cx.effect_key()).await
+    cx.env().revert("release", cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
@@ -48,45 +47,43 @@ pub async fn issue_ticket(cx: &StepCx<Gateway>, _seat: Done<reserve_seat>) -> Re
 }
 
 #[step(may_stay, idempotent(key))]
-pub async fn tell(cx: &StepCx<Gateway>, _traveller: &str, _words: &str) -> Result<u64, GatewayError> {
-    cx.env().apply("tell", cx.key()).await
+pub async fn notify(cx: &StepCx<Gateway>, _traveller: &str, _message: &str) -> Result<u64, GatewayError> {
+    cx.env().apply("notify", cx.key()).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::store::{Store, VirtualClock};
     use typed_sagas::{Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, time::days};
 
     #[tokio::test(start_paused = true)]
-    async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+    async fn an_apology_follows_an_undo_and_a_reminder_a_ticket() -> Result<(), Box<dyn std::error::Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let departure = store.now().await?.plus(days(1));
-        // ANCHOR: run
         let engine = Engine::builder(store, gateway.clone());
         let engine = engine.saga::<booking>().saga::<reminder>().saga::<apology>().start().await?;
 
-        gateway.tell("ticket", &[Told::Refuse]);
+        gateway.script("ticket", &[Act::Refuse]);
         let run = engine.start(booking("anna".to_owned(), departure)).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
         let apology = engine.find::<apology>(&format!("{}:after_undo:apology", run.run())).await?;
-        let apology = apology.ok_or("it has begun in the commit that ended the booking")?;
+        let apology = apology.ok_or("the apology did not start")?;
         assert_eq!(apology.outcome().await?, RunOutcome::Completed(()));
-        assert_eq!(gateway.sent(), ["reserve", "ticket", "release", "tell"]);
-        // ANCHOR_END: run
+        assert_eq!(gateway.sent(), ["reserve", "ticket", "release", "notify"]);
 
         let run = engine.start(booking("ben".to_owned(), departure)).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
         assert_eq!(gateway.sent()[4..], ["reserve", "ticket"]);
         let reminder = engine.find::<reminder>(&format!("{}:2:reminder", run.run())).await?;
-        assert_eq!(reminder.ok_or("it has begun")?.outcome().await?, RunOutcome::Completed(()));
+        assert_eq!(reminder.ok_or("the reminder did not start")?.outcome().await?, RunOutcome::Completed(()));
         Ok(())
     }
 
     #[test]
-    fn exactly_one_run_follows_whatever_goes_wrong() {
+    fn exactly_one_run_follows_under_faults() {
         let summary = explore(|| booking("anna".to_owned(), Timestamp(0)))
             .environment(|_| Gateway::default())
             .child::<reminder>()
@@ -100,6 +97,6 @@ mod tests {
                 }
             })
             .prove();
-        assert!(summary.ends.contains_key("cancelled, there: nothing; apology completed, there: tell"), "{summary}");
+        assert!(summary.ends.contains_key("cancelled, there: nothing; apology completed, there: notify"), "{summary}");
     }
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on endless sagas: a subscription that charges until the customer quits.
-#![allow(missing_docs)]
+//! An endless saga: a subscription that charges daily until the customer quits.
 
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
@@ -10,7 +9,7 @@ use typed_sagas::{Made, Saga, Signal, StepCx, StepError, UndoCx, again, saga, si
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub struct Quit;
 
-/// Ends with the number of days that were paid.
+/// Returns the number of days that were paid.
 #[saga(version = 1, owner = "billing", keeps(charge))]
 pub async fn subscription(cx: &mut Saga, customer: String, day: u32) -> Result<u32, StepError<GatewayError>> {
     charge(cx, &customer).await?;
@@ -26,12 +25,12 @@ pub async fn charge(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, Gatewa
 }
 
 pub async fn refund(cx: &UndoCx<Gateway>, _customer: &str, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("refund", cx.effect_key()).await
+    cx.env().revert("refund", cx.effect_key()).await
 }
 // ANCHOR_END: saga
 
 #[tokio::test(start_paused = true)]
-async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+async fn a_signal_reaches_the_current_turn() -> Result<(), Box<dyn std::error::Error>> {
     use typed_sagas::{Engine, MemoryStore, RunOutcome, store::VirtualClock, time::hours};
     let (store, gateway) = (MemoryStore::with_clock(VirtualClock::start()), Gateway::default());
     let engine = Engine::builder(std::sync::Arc::new(store), gateway.clone()).saga::<subscription>().start().await?;
@@ -47,7 +46,6 @@ async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
 
 #[test]
 fn no_fault_charges_a_turn_twice_or_undoes_an_earlier_one() {
-    // ANCHOR: simulated
     let summary = typed_sagas::simulate::explore(|| subscription("anna".to_owned(), 1))
         .environment(|_| Gateway::default())
         .output::<charge>(|| 7)
@@ -55,7 +53,6 @@ fn no_fault_charges_a_turn_twice_or_undoes_an_earlier_one() {
         .times(1)
         .turns(2)
         .prove();
-    // ANCHOR_END: simulated
     for second in ["completed, there: charge", "cancelled, there: nothing"] {
         assert!(summary.ends.contains_key(&format!("began again, there: charge; subscription {second}")), "{summary}");
     }

@@ -1,7 +1,6 @@
-//! Evidence by reference and by value: who must still be undone.
-#![allow(missing_docs)]
+//! Evidence by reference and by value, and how each affects an unwind.
 
-use book_snippets::{Gateway, GatewayError, watch};
+use book_snippets::{Gateway, GatewayError, run_scripted};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use typed_sagas::{Done, Found, Made, Saga, StepCx, StepError, UndoCx, decide::State, saga, step};
@@ -12,33 +11,35 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("release", cx.effect_key()).await
+    cx.env().revert("release", cx.effect_key()).await
 }
 
 // ANCHOR: needs
-/// Needs the reservation, which stays: `&Done<reserve>`.
-#[step(compensable(undo = tear_off), idempotent(key))]
+/// Borrows the evidence: the reservation can still be undone.
+#[step(compensable(undo = remove_label), idempotent(key))]
 pub async fn label(cx: &StepCx<Gateway>, slot: &Done<reserve>) -> Result<u64, GatewayError> {
-    let _number: u64 = **slot; // evidence holds the output
-    cx.env().apply("label", cx.key()).await
+    cx.env().post("label", cx.key(), &format!("slot {}", **slot)).await
 }
 // ANCHOR_END: needs
 
-pub async fn tear_off(cx: &UndoCx<Gateway>, _slot: &Done<reserve>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("tear_off", cx.effect_key()).await
+pub async fn remove_label(
+    cx: &UndoCx<Gateway>,
+    _slot: &Done<reserve>,
+    _made: Made<'_, u64>,
+) -> Result<(), GatewayError> {
+    cx.env().revert("remove_label", cx.effect_key()).await
 }
 
 // ANCHOR: consumes
-/// Consumes the reservation: `Done<reserve>`. Once this is confirmed, nobody has to give the slot back.
+/// Consumes the evidence: once this step completes, the reservation is no longer undone.
 #[step(verifiable(check = find_handover), may_stay, idempotent(key))]
 pub async fn hand_over(cx: &StepCx<Gateway>, slot: Done<reserve>) -> Result<u64, GatewayError> {
-    let _ = slot;
-    cx.env().apply("hand_over", cx.key()).await
+    cx.env().post("hand_over", cx.key(), &format!("slot {}", *slot)).await
 }
 // ANCHOR_END: consumes
 
 pub async fn find_handover(cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<Found<u64>, GatewayError> {
-    let number = cx.env().look("find").await?;
+    let number = cx.env().query("find").await?;
     Ok(if cx.env().has(cx.effect_key()) { Found::Applied(number) } else { Found::NotApplied })
 }
 
@@ -51,14 +52,14 @@ pub enum Refusal {
 }
 
 // ANCHOR: sagas
-#[saga(version = 1, owner = "me")]
-pub async fn needed(cx: &mut Saga) -> Result<(), Refusal> {
+#[saga(version = 1, owner = "support")]
+pub async fn borrowed(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx).await?;
     label(cx, &slot).await?;
-    Err(Refusal::ChangedOurMind) // unwinds: tear_off, then release
+    Err(Refusal::ChangedOurMind) // unwinds: remove_label, then release
 }
 
-#[saga(version = 1, owner = "me")]
+#[saga(version = 1, owner = "support")]
 pub async fn consumed(cx: &mut Saga) -> Result<(), Refusal> {
     let slot = reserve(cx).await?;
     hand_over(cx, slot).await?;
@@ -68,21 +69,19 @@ pub async fn consumed(cx: &mut Saga) -> Result<(), Refusal> {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    // ANCHOR: watched
-    let run = watch(needed(), &[]).await?;
+    let run = run_scripted(borrowed(), &[]).await?;
     assert_eq!(run.status.state, State::Refused);
-    assert_eq!(run.sent, ["reserve", "label", "tear_off", "release"]);
+    assert_eq!(run.sent, ["reserve", "label", "remove_label", "release"]);
     assert!(run.effects.is_empty());
 
-    let run = watch(consumed(), &[]).await?;
+    let run = run_scripted(consumed(), &[]).await?;
     assert_eq!(run.status.state, State::Refused);
     assert_eq!(run.sent, ["reserve", "hand_over"]);
-    assert_eq!(run.effects, ["reserve", "hand_over"]); // the handover is declared as one that may stay
-    // ANCHOR_END: watched
+    assert_eq!(run.effects, ["reserve", "hand_over"]); // the handover is `may_stay`
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn consumed_evidence_is_not_undone() -> Result<(), Box<dyn Error>> {
     main()
 }

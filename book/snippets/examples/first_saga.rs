@@ -1,88 +1,64 @@
-//! The book's first saga, run: approved, rejected, and with a reply that is lost.
-#![allow(missing_docs)]
+//! The tutorial's saga as a program, with tests for a rejection and a lost reply.
+#![allow(clippy::print_stdout, reason = "the tutorial's program prints its outcome")]
 
-use book_snippets::{Decision, Gateway, Publication, Refusal, Submission, Told, approval};
-// ANCHOR: imports
+use book_snippets::{Act, Decision, Gateway, Publication, Refusal, Submission, approval};
+
+// ANCHOR: main
 use std::{error::Error, sync::Arc};
 use typed_sagas::{Engine, MemoryStore, RunOutcome};
-// ANCHOR_END: imports
 
-// ANCHOR: engine
-async fn engine(gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn Error>> {
+async fn start_engine(gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn Error>> {
     let store = Arc::new(MemoryStore::new());
     Ok(Engine::builder(store, gateway.clone()).saga::<approval>().start().await?)
 }
-// ANCHOR_END: engine
 
-// ANCHOR: handler
-/// Serves one request. A client that gets no reply repeats it, and a person clicks twice.
-async fn submit(engine: &Engine<Gateway>, request: &str, title: String) -> Result<typed_sagas::RunId, Box<dyn Error>> {
-    let run = engine.start(approval(Submission { title })).key(request).await?;
-    Ok(run.run())
-}
-// ANCHOR_END: handler
+#[typed_sagas::main]
+async fn main() -> Result<(), Box<dyn Error>> {
+    let gateway = Gateway::default();
+    let engine = start_engine(&gateway).await?;
 
-async fn submitted_twice(engine: &Engine<Gateway>, gateway: &Gateway) -> Result<(), Box<dyn Error>> {
-    // ANCHOR: repeated
-    let first = submit(engine, "request-81", "On dunes".to_owned()).await?;
-    let again = submit(engine, "request-81", "On dunes".to_owned()).await?;
-    assert_eq!(first, again);
-    // ANCHOR_END: repeated
-    let run = engine.run::<approval>(first).await?;
-    run.send(Decision::Approve).await?;
-    let _ = run.outcome().await?;
-    assert_eq!(gateway.sent(), ["reserve", "publish"]);
-    Ok(())
-}
-
-// ANCHOR: approved
-async fn approved(engine: &Engine<Gateway>, gateway: &Gateway) -> Result<(), Box<dyn Error>> {
     let submission = Submission { title: "On tides".to_owned() };
-    let run = engine.start(approval(submission)).key("tides#1").await?;
+    let run = engine.start(approval(submission)).key("tides").await?;
     run.send(Decision::Approve).await?;
-    assert!(matches!(run.outcome().await?, RunOutcome::Completed(Publication(_))));
-    assert_eq!(gateway.sent(), ["reserve", "publish"]);
+
+    let outcome = run.outcome().await?;
+    println!("{outcome:?}");
+    assert_eq!(outcome, RunOutcome::Completed(Publication(2)));
+    assert_eq!(gateway.bodies(), ["On tides", "On tides in slot 1"]);
     Ok(())
 }
-// ANCHOR_END: approved
+// ANCHOR_END: main
 
-// ANCHOR: rejected
-async fn rejected(engine: &Engine<Gateway>, gateway: &Gateway) -> Result<(), Box<dyn Error>> {
+#[test]
+fn an_approved_submission_is_published() -> Result<(), Box<dyn Error>> {
+    main()
+}
+
+// ANCHOR: tests
+#[tokio::test]
+async fn a_rejection_releases_the_slot() -> Result<(), Box<dyn Error>> {
+    let gateway = Gateway::default();
+    let engine = start_engine(&gateway).await?;
     let run = engine.start(approval(Submission { title: "On ferns".to_owned() })).await?;
     run.send(Decision::Reject { reason: "needs sources".to_owned() }).await?;
-    let refusal = Refusal::Rejected("needs sources".to_owned());
-    assert_eq!(run.outcome().await?, RunOutcome::Refused(refusal));
+
+    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Rejected("needs sources".to_owned())));
     assert_eq!(gateway.sent(), ["reserve", "release"]);
     assert!(gateway.effects().is_empty());
     Ok(())
 }
-// ANCHOR_END: rejected
 
-// ANCHOR: lost
-async fn reply_lost(engine: &Engine<Gateway>, gateway: &Gateway) -> Result<(), Box<dyn Error>> {
-    gateway.tell("publish", &[Told::LoseReply]);
+#[tokio::test]
+async fn a_lost_reply_does_not_publish_twice() -> Result<(), Box<dyn Error>> {
+    let gateway = Gateway::default();
+    gateway.script("publish", &[Act::LoseReply]);
+    let engine = start_engine(&gateway).await?;
     let run = engine.start(approval(Submission { title: "On moths".to_owned() })).await?;
     run.send(Decision::Approve).await?;
+
     assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
-    assert_eq!(gateway.sent(), ["reserve", "publish", "publish"]); // the second one under the same key
-    assert_eq!(gateway.effects(), ["reserve", "publish"]); // and one publication
+    assert_eq!(gateway.sent(), ["reserve", "publish", "publish"]); // retried under the same key
+    assert_eq!(gateway.effects(), ["reserve", "publish"]);
     Ok(())
 }
-// ANCHOR_END: lost
-
-#[tokio::main]
-async fn main() -> Result<(), Box<dyn Error>> {
-    let gateway = Gateway::default();
-    approved(&engine(&gateway).await?, &gateway).await?;
-    let gateway = Gateway::default();
-    submitted_twice(&engine(&gateway).await?, &gateway).await?;
-    let gateway = Gateway::default();
-    rejected(&engine(&gateway).await?, &gateway).await?;
-    let gateway = Gateway::default();
-    reply_lost(&engine(&gateway).await?, &gateway).await
-}
-
-#[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
-    main()
-}
+// ANCHOR_END: tests

@@ -1,5 +1,4 @@
-//! The book's chapter on labels: orders that are found by their customer and their sum.
-#![allow(missing_docs)]
+//! Labels: finding orders by customer and amount.
 
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
@@ -40,7 +39,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+    async fn a_search_matches_all_label_conditions() -> Result<(), Box<dyn std::error::Error>> {
         let client = Client::new(Arc::new(MemoryStore::new()));
         for (key, cart) in
             [("small", cart("C-17", 900)), ("large", cart("C-17", 250_000)), ("other", cart("C-18", 250_000))]
@@ -56,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_gets_each_label_once_whoever_starts_it_and_whatever_goes_wrong() {
+    fn every_kind_of_start_stores_each_label_once() {
         let order = || {
             explore(|| order(cart("C-17", 900))).environment(|_| Gateway::default()).check("it has two labels", |end| {
                 std::iter::once(end).chain(&end.children).all(|end| end.run.labels.len() == 2)

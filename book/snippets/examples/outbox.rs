@@ -1,5 +1,4 @@
-//! The book's chapter on the outbox: an order that the kitchen hears of, and a payment service.
-#![allow(missing_docs)]
+//! The outbox and `Participant`: an order that is published to a kitchen, and a payment service.
 
 use serde::{Deserialize, Serialize};
 use std::error::Error;
@@ -19,7 +18,7 @@ use typed_sagas::{
 };
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum Shop {
+pub enum ShopError {
     #[failure(transient)]
     #[error("the database: {0}")]
     Database(String),
@@ -29,11 +28,11 @@ pub enum Shop {
 }
 
 // ANCHOR: error
-impl From<rusqlite::Error> for Shop {
-    fn from(error: rusqlite::Error) -> Shop {
+impl From<rusqlite::Error> for ShopError {
+    fn from(error: rusqlite::Error) -> ShopError {
         match Undeliverable::within(&error) {
-            Some(why) => Shop::Undeliverable(why.to_string()), // refused: to try again would not help
-            None => Shop::Database(error.to_string()),         // transient
+            Some(reason) => ShopError::Undeliverable(reason.to_string()), // refused: a retry would not help
+            None => ShopError::Database(error.to_string()),               // transient
         }
     }
 }
@@ -41,7 +40,7 @@ impl From<rusqlite::Error> for Shop {
 
 // ANCHOR: step
 #[step(transactional, irreversible)]
-pub async fn record(cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, dish: &str) -> Result<(), Shop> {
+pub async fn record(cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, dish: &str) -> Result<(), ShopError> {
     tx.execute("INSERT INTO orders (run, dish) VALUES (?1, ?2)", [&cx.run().to_string(), dish])?;
     tx.publish("kitchen", &cx.run().to_string(), dish)?;
     Ok(())
@@ -49,7 +48,7 @@ pub async fn record(cx: &StepCx<SqliteStore>, tx: &mut SqliteTransaction, dish: 
 // ANCHOR_END: step
 
 #[saga(version = 1, owner = "restaurant")]
-pub async fn order(cx: &mut Saga, dish: String) -> Result<(), StepError<Shop>> {
+pub async fn order(cx: &mut Saga, dish: String) -> Result<(), StepError<ShopError>> {
     record(cx, &dish).await?;
     Ok(())
 }
@@ -97,30 +96,33 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let store = SqliteStore::open(&path)?;
     rusqlite::Connection::open(&path)?.execute_batch("CREATE TABLE orders (run TEXT, dish TEXT)")?;
     let engine = Engine::builder(Arc::new(store.clone()), store.clone()).saga::<order>().start().await?;
-    let (sender, mut heard) = mpsc::channel(9);
+    let (sender, mut received) = mpsc::channel(9);
     // ANCHOR: relay
     let relay = Relay::start(store, Kitchen(sender), RelaySettings::default());
     // ANCHOR_END: relay
     let run = engine.start(order("soup".to_owned())).await?;
     assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
-    assert_eq!(tokio::time::timeout(Duration::from_secs(20), heard.recv()).await?, Some("soup".to_owned()));
+    assert_eq!(tokio::time::timeout(Duration::from_secs(20), received.recv()).await?, Some("soup".to_owned()));
     let empty = engine.start(order(String::new())).await?.outcome().await?;
-    let why = Shop::Undeliverable("the order is empty: name a dish".to_owned());
-    assert_eq!(empty, RunOutcome::Refused(StepError::Failed(why)));
+    let error = ShopError::Undeliverable("the order is empty: name a dish".to_owned());
+    assert_eq!(empty, RunOutcome::Refused(StepError::Failed(error)));
     relay.stop().await;
 
     let mut service = rusqlite::Connection::open_in_memory()?;
     Participant::install(&service)?;
     service.execute_batch("CREATE TABLE payments (key TEXT PRIMARY KEY, cents INTEGER)")?;
-    assert!(pay(&mut service, "a:0:pay", 500)? && pay(&mut service, "a:0:pay", 500)?, "once, and answered twice");
+    assert!(
+        pay(&mut service, "a:0:pay", 500)? && pay(&mut service, "a:0:pay", 500)?,
+        "a duplicate is accepted without a second payment"
+    );
     refund(&mut service, "a:0:pay")?;
     refund(&mut service, "b:0:pay")?;
-    assert!(!pay(&mut service, "b:0:pay", 500)?, "it arrives after its undo");
+    assert!(!pay(&mut service, "b:0:pay", 500)?, "a payment that arrives after its undo is refused");
     assert_eq!(service.query_row("SELECT count(*) FROM payments", [], |row| row.get::<_, u32>(0))?, 0);
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn messages_are_relayed_and_requests_deduplicated() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on starts in your own transaction: a submission's row and its run are one commit, on PostgreSQL and on SQLite.
-#![allow(missing_docs)]
+//! Starting and cancelling runs in the application's own transaction, on PostgreSQL and SQLite.
 
 use book_snippets::{Decision, Gateway, Submission, approval};
 use sqlx::PgPool;
@@ -8,10 +7,10 @@ use std::sync::Arc;
 use typed_sagas::sqlite::rusqlite::{Connection, TransactionBehavior};
 use typed_sagas::{CancelAnswer, Client, Engine, Handle, PgStore, RunOutcome, SqliteOptions, SqliteStore};
 
-type Outcome<T> = Result<T, Box<dyn Error>>;
+type AppResult<T> = Result<T, Box<dyn Error>>;
 
 // ANCHOR: postgres
-async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> Outcome<Handle<approval>> {
+async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> AppResult<Handle<approval>> {
     let mut tx = pool.begin().await?;
     sqlx::query("INSERT INTO submissions (title) VALUES ($1)").bind(title).execute(&mut *tx).await?;
     let submission = Submission { title: title.to_owned() };
@@ -21,7 +20,7 @@ async fn submit(client: &Client, store: &PgStore, pool: &PgPool, title: &str) ->
 // ANCHOR_END: postgres
 
 // ANCHOR: cancel
-async fn withdraw(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> Outcome<()> {
+async fn withdraw(client: &Client, store: &PgStore, pool: &PgPool, title: &str) -> AppResult<()> {
     let mut tx = pool.begin().await?;
     let run = client.find::<approval>(title).inside(store, &mut tx).await?.ok_or("no such submission")?;
     if run.cancel(&mut tx, "the author", "withdrawn").await? == CancelAnswer::Accepted {
@@ -37,7 +36,7 @@ fn submit_approved(
     store: &SqliteStore,
     db: &mut Connection,
     title: &str,
-) -> Outcome<Handle<approval>> {
+) -> AppResult<Handle<approval>> {
     let tx = db.transaction_with_behavior(TransactionBehavior::Immediate)?;
     tx.execute("INSERT INTO submissions (title) VALUES (?1)", [title])?;
     let run = client.start(approval(Submission { title: title.to_owned() })).key(title).inside(store, &tx)?;
@@ -49,7 +48,7 @@ fn submit_approved(
 const TABLE: &str = "CREATE TABLE submissions (title text PRIMARY KEY)";
 
 #[tokio::main]
-async fn main() -> Outcome<()> {
+async fn main() -> AppResult<()> {
     let cluster = saga_cluster::Cluster::start()?;
     let (store, pool) = (PgStore::open(&cluster.url()).await?, PgPool::connect(&cluster.url()).await?);
     sqlx::query(TABLE).execute(&pool).await?;
@@ -70,6 +69,6 @@ async fn main() -> Outcome<()> {
 }
 
 #[test]
-fn it_runs() -> Outcome<()> {
+fn a_row_and_its_run_commit_together() -> AppResult<()> {
     main()
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on parts: two sagas share a payment, and two steps share a retry policy.
-#![allow(missing_docs)]
+//! Two sagas that share a part, and two steps that share a retry policy.
 
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
@@ -18,7 +17,7 @@ pub enum Refusal {
 }
 
 // ANCHOR: part
-/// Holds the money. The customer has to confirm a large sum first.
+/// Holds the money. A large amount needs the confirmation of the customer.
 #[part]
 pub async fn secure_payment(cx: &mut Saga, cents: u64) -> Result<Done<hold>, Refusal> {
     if cents > 10_000 {
@@ -56,18 +55,18 @@ pub async fn capture(cx: &StepCx<Gateway>, _held: Done<hold>) -> Result<u64, Gat
 // ANCHOR_END: policy
 
 pub async fn void(cx: &UndoCx<Gateway>, _cents: u64, _held: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("void", cx.effect_key()).await
+    cx.env().revert("void", cx.effect_key()).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::{Engine, MemoryStore, RunOutcome, simulate::explore, store::VirtualClock};
 
     #[tokio::test(start_paused = true)]
-    async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+    async fn sagas_share_a_part_and_a_retry_policy() -> Result<(), Box<dyn std::error::Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let engine = Engine::builder(store, gateway.clone()).saga::<purchase>().saga::<rental>().start().await?;
         let run = engine.start(purchase(20_000)).await?;
@@ -79,14 +78,14 @@ mod tests {
         );
         assert_eq!(gateway.sent(), ["hold", "capture", "hold", "void"]);
 
-        gateway.tell("capture", &[Told::Busy; 9]);
+        gateway.script("capture", &[Act::Busy; 9]);
         assert!(matches!(engine.start(purchase(900)).await?.outcome().await?, RunOutcome::Refused(_)));
         assert_eq!(gateway.sent()[4..], ["hold", "capture", "capture", "capture", "void"]);
         Ok(())
     }
 
     #[test]
-    fn the_steps_of_a_part_are_undone_with_their_saga_whatever_goes_wrong() {
+    fn a_part_is_undone_with_its_saga_under_faults() {
         let rental = explore(|| rental(900, 50_000)).environment(|_| Gateway::default());
         let summary = rental.output::<hold>(|| 7).output::<capture>(|| 8).signal(Confirmed).times(1).prove();
         for end in ["completed, there: hold, hold, capture", "refused, there: nothing"] {

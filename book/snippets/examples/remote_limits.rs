@@ -1,5 +1,4 @@
-//! Two workers keep to one limit of a bank, and have one run at a time for each account.
-#![allow(missing_docs)]
+//! Two workers share a bank's rate limit, and run one deposit at a time for each account.
 
 use book_snippets::{GatewayError, settings};
 use std::error::Error;
@@ -11,25 +10,25 @@ use typed_sagas::{
     time::{millis, seconds},
 };
 
-/// Keeps balances, and counts the requests that it serves at once.
+/// A mock bank that records its peak number of concurrent requests.
 #[derive(Clone, Default)]
-pub struct Bank(Arc<Mutex<Books>>);
+pub struct Bank(Arc<Mutex<Ledger>>);
 
 #[derive(Default)]
-struct Books {
+struct Ledger {
     balances: [u64; 4],
-    serving: u32,
-    most_at_once: u32,
+    in_flight: u32,
+    peak: u32,
 }
 
 impl Bank {
     async fn serve<T>(&self, request: impl FnOnce(&mut [u64; 4]) -> T) -> Result<T, GatewayError> {
-        self.0.lock().await.serving += 1;
+        self.0.lock().await.in_flight += 1;
         tokio::time::sleep(millis(10)).await;
-        let mut books = self.0.lock().await;
-        books.most_at_once = books.most_at_once.max(books.serving);
-        books.serving -= 1;
-        Ok(request(&mut books.balances))
+        let mut ledger = self.0.lock().await;
+        ledger.peak = ledger.peak.max(ledger.in_flight);
+        ledger.in_flight -= 1;
+        Ok(request(&mut ledger.balances))
     }
 }
 
@@ -68,13 +67,13 @@ async fn main() -> Result<(), Box<dyn Error>> {
     for run in runs {
         assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
     }
-    let books = bank.0.lock().await;
-    assert_eq!(books.balances, [300; 4]);
-    assert!(books.most_at_once <= 2, "{} at once", books.most_at_once);
+    let ledger = bank.0.lock().await;
+    assert_eq!(ledger.balances, [300; 4]);
+    assert!(ledger.peak <= 2, "{} at once", ledger.peak);
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn limits_and_exclusive_keys_hold_across_workers() -> Result<(), Box<dyn Error>> {
     main()
 }

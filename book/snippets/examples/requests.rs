@@ -1,5 +1,4 @@
-//! The book's chapter on state and requests: a rental that shows where it is, and that a customer can extend.
-#![allow(missing_docs)]
+//! A rental that exposes its state and answers requests for an extension.
 
 use book_snippets::{Gateway, GatewayError};
 use serde::{Deserialize, Serialize};
@@ -13,7 +12,7 @@ pub enum Progress {
     Over,
 }
 
-/// Is answered with the number of all nights, or with the reason why not.
+/// The answer is the new total of nights, or an error message.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 #[signal(answer = Result<u32, String>)]
 pub struct Extend {
@@ -31,7 +30,7 @@ pub async fn rental(cx: &mut Saga, mut nights: u32) -> Result<u32, StepError<Gat
                 show_state::<Progress>(cx, Progress::Rented { nights }).await;
                 Ok(nights)
             }
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         };
         answer_request(cx, reply, answer).await;
     }
@@ -46,29 +45,29 @@ pub async fn book(cx: &StepCx<Gateway>, _nights: u32) -> Result<u64, GatewayErro
 }
 
 pub async fn cancel(cx: &UndoCx<Gateway>, _nights: u32, _booked: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("cancel", cx.effect_key()).await
+    cx.env().revert("cancel", cx.effect_key()).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::journal::CallState;
     use typed_sagas::{Client, Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, store::VirtualClock};
 
     #[tokio::test(start_paused = true)]
-    async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+    async fn a_repeated_request_gets_the_same_answer() -> Result<(), Box<dyn std::error::Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let _worker = Engine::builder(store.clone(), gateway.clone()).saga::<rental>().start().await?;
         let client = Client::new(store);
         // ANCHOR: run
         let run = client.start(rental(2)).await?;
         assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5));
-        assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5)); // the same answer, and no second booking
+        assert_eq!(run.ask_once("form 17", Extend { nights: 3 }).await?, Ok(5)); // no second booking
         assert_eq!(run.shown_state().await?, Some(Progress::Rented { nights: 5 }));
 
-        gateway.tell("book", &[Told::Refuse]);
+        gateway.script("book", &[Act::Refuse]);
         assert_eq!(run.ask(Extend { nights: 30 }).await?, Err("the gateway refused".to_owned()));
         // ANCHOR_END: run
         assert_eq!(run.outcome().await?, RunOutcome::Completed(5));
@@ -77,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn each_request_is_answered_once_whatever_goes_wrong() {
+    fn each_request_is_answered_once_under_faults() {
         let summary = explore(|| rental(2))
             .environment(|_| Gateway::default())
             .output::<book>(|| 7)
@@ -93,7 +92,7 @@ mod tests {
                     .run
                     .calls
                     .iter()
-                    .filter(|call| matches!(call, CallState::Value(told) if told.kind.starts_with("answer")));
+                    .filter(|call| matches!(call, CallState::Value(value) if value.kind.starts_with("answer")));
                 end.state != State::Completed || received.count() == answers.count()
             })
             .prove();

@@ -1,7 +1,6 @@
-//! An undo fails, a person is asked, and the person decides.
-#![allow(missing_docs)]
+//! A failed undo opens a review, the owner is notified, and an operator retries it.
 
-use book_snippets::{Gateway, GatewayError, Told, settings};
+use book_snippets::{Act, Gateway, GatewayError, settings};
 use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::Arc;
@@ -18,13 +17,13 @@ pub async fn reserve(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 pub async fn release(cx: &UndoCx<Gateway>, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("release", cx.effect_key()).await
+    cx.env().revert("release", cx.effect_key()).await
 }
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
-    #[error("nobody wants it any more")]
-    NotWanted,
+    #[error("the order was withdrawn")]
+    Withdrawn,
     #[error(transparent)]
     Gateway(#[from] StepError<GatewayError>),
 }
@@ -32,7 +31,7 @@ pub enum Refusal {
 #[saga(version = 1, owner = "editors")]
 pub async fn order(cx: &mut Saga) -> Result<(), Refusal> {
     reserve(cx).await?;
-    Err(Refusal::NotWanted)
+    Err(Refusal::Withdrawn)
 }
 
 // ANCHOR: notifier
@@ -42,7 +41,7 @@ struct Pager(tokio::sync::mpsc::UnboundedSender<String>);
 impl Notifier for Pager {
     async fn notify(&self, notice: &Notice) -> Result<(), NotifyError> {
         let text = format!("{}, {} of {}: {}", notice.owner, notice.review, notice.saga, notice.reason.name());
-        Ok(self.0.send(text)?) // after an error the engine tries again later
+        Ok(self.0.send(text)?) // the engine retries after an error
     }
 }
 // ANCHOR_END: notifier
@@ -50,41 +49,39 @@ impl Notifier for Pager {
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let gateway = Gateway::default();
-    gateway.tell("release", &[Told::Busy, Told::Busy]);
+    gateway.script("release", &[Act::Busy, Act::Busy]);
     let store = Arc::new(MemoryStore::new());
-    let (sender, mut told) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut pages) = tokio::sync::mpsc::unbounded_channel();
     let engine = Engine::builder(store, gateway.clone()).saga::<order>().settings(settings());
     // ANCHOR: notify
     let engine = engine.notify(Pager(sender)).start().await?;
     // ANCHOR_END: notify
     let run = engine.start(order()).await?;
 
-    // ANCHOR: asked
+    // ANCHOR: inspect
     let OutcomeOrReview::Review(status) = run.outcome_or_review().await? else {
-        return Err("a person is needed".into());
+        return Err("expected a review".into());
     };
     assert_eq!(status.why.as_deref(), Some("editors must decide: undo_failed: the gateway is busy"));
-    let review = engine.reviews(Page::first(10)).await?.pop().ok_or("a review is open")?;
+    let review = engine.reviews(Page::first(10)).await?.pop().ok_or("no review is open")?;
     assert_eq!((review.reason, review.step.as_deref()), (Reason::UndoFailed, Some("reserve")));
-    // Both causes: the last answer of the undo, and what the unwind began with.
+    // The review has both causes: the last error of the undo, and the reason for the unwind.
     assert_eq!(review.last.message, "the gateway is busy");
-    assert_eq!(review.first.ok_or("the unwind has a cause")?.message, "nobody wants it any more");
+    assert_eq!(review.first.ok_or("the unwind has no cause")?.message, "the order was withdrawn");
     assert_eq!(review.actions, [Action::Retry, Action::MarkUndone, Action::Escalate, Action::Abandon]);
-    // ANCHOR_END: asked
+    // ANCHOR_END: inspect
 
-    // ANCHOR: told
-    assert_eq!(told.recv().await.as_deref(), Some("editors, 1 of order: undo_failed"));
-    // ANCHOR_END: told
+    assert_eq!(pages.recv().await.as_deref(), Some("editors, 1 of order: undo_failed"));
 
-    // ANCHOR: decided
+    // ANCHOR: decide
     engine.decide(run.run(), review.review, Decision::Retry, "anna", "the gateway is up again").await?;
-    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::NotWanted));
+    assert_eq!(run.outcome().await?, RunOutcome::Refused(Refusal::Withdrawn));
     assert!(gateway.effects().is_empty());
-    // ANCHOR_END: decided
+    // ANCHOR_END: decide
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn a_failed_undo_opens_a_review() -> Result<(), Box<dyn Error>> {
     main()
 }

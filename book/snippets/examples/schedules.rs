@@ -1,5 +1,4 @@
-//! The book's chapter on schedules: each working day is settled at night.
-#![allow(missing_docs)]
+//! A schedule that settles each working day at night, and a delayed start.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -40,13 +39,13 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let later = engine.start(settle(first, "south".to_owned())).key("south-1").after(hours(2)).await?;
     // ANCHOR_END: later
     tokio::time::sleep(days(3)).await;
-    let run = engine.find::<settle>(&schedule.key(first.instant())).await?.ok_or("the time has no run")?;
+    let run = engine.find::<settle>(&schedule.key(first.instant())).await?.ok_or("the scheduled time has no run")?;
     assert_eq!(run.outcome().await?, RunOutcome::Completed(format!("north {}", &first.to_string()[..10])));
     assert!(matches!(later.outcome().await?, RunOutcome::Completed(_)));
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn scheduled_and_delayed_runs_complete() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on stores: a PostgreSQL server of one's own, and a saga on it.
-#![allow(missing_docs)]
+//! Opening a PostgreSQL store, by URL or with an existing pool.
 
 use book_snippets::{Decision, Gateway, Publication, Submission, approval};
 use std::error::Error;
@@ -12,7 +11,7 @@ async fn engine(url: &str, gateway: &Gateway) -> Result<Engine<Gateway>, Box<dyn
     Ok(Engine::builder(store, gateway.clone()).saga::<approval>().start().await?)
 }
 
-/// The same, with the pool that the application has, in a schema of its own.
+/// Opens a store with the application's pool, in a custom schema.
 async fn shared(pool: sqlx::PgPool) -> Result<PgStore, Box<dyn Error>> {
     Ok(PgOptions::pool(pool).schema("approvals").open().await?)
 }
@@ -30,6 +29,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn a_saga_runs_on_postgres() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! Many customers on one store: their keys are their own, and each gets its turn.
-#![allow(missing_docs)]
+//! Several tenants on one store, with separate keys and concurrency limits.
 
 use book_snippets::{Gateway, GatewayError};
 use std::error::Error;
@@ -9,14 +8,14 @@ use typed_sagas::{
     store::{MemoryStore, TenantLimits},
 };
 
-#[step(compensable(undo = give_back), idempotent(key))]
+#[step(compensable(undo = refund), idempotent(key))]
 pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
     assert!(["acme", "globex"].contains(&cx.tenant()));
     cx.env().apply("charge", cx.key()).await
 }
 
-pub async fn give_back(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("give back", cx.effect_key()).await
+pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _made: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().revert("refund", cx.effect_key()).await
 }
 
 #[saga(version = 1, owner = "accounting")]
@@ -44,13 +43,13 @@ async fn main() -> Result<(), Box<dyn Error>> {
     for run in [&acme, &globex] {
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
     }
-    let rests = engine.start(payment(1)).tenant("late payer").await?;
-    let why = rests.status().await?.why.unwrap_or_default();
+    let suspended = engine.start(payment(1)).tenant("late payer").await?;
+    let why = suspended.status().await?.why.unwrap_or_default();
     assert!(why.ends_with("late payer has as many runs under way as it may"), "{why}");
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn tenants_have_their_own_keys_and_limits() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on local steps: stock in the same SQLite file as the runs.
-#![allow(missing_docs)]
+//! Transactional steps: a stock table in the same SQLite file as the runs.
 
 use serde::{Deserialize, Serialize};
 use std::error::Error;
@@ -12,7 +11,7 @@ use typed_sagas::{
 };
 
 #[derive(Debug, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum Shop {
+pub enum ShopError {
     #[failure(refused)]
     #[error("sold out")]
     SoldOut,
@@ -21,9 +20,9 @@ pub enum Shop {
     Database(String),
 }
 
-impl From<rusqlite::Error> for Shop {
-    fn from(error: rusqlite::Error) -> Shop {
-        Shop::Database(error.to_string())
+impl From<rusqlite::Error> for ShopError {
+    fn from(error: rusqlite::Error) -> ShopError {
+        ShopError::Database(error.to_string())
     }
 }
 
@@ -34,10 +33,10 @@ pub async fn deduct(
     tx: &mut SqliteTransaction,
     article: &str,
     count: u32,
-) -> Result<u32, Shop> {
+) -> Result<u32, ShopError> {
     let deducted =
         tx.execute("UPDATE stock SET left = left - ?2 WHERE article = ?1 AND left >= ?2", params![article, count])?;
-    if deducted == 0 { Err(Shop::SoldOut) } else { Ok(count) }
+    if deducted == 0 { Err(ShopError::SoldOut) } else { Ok(count) }
 }
 
 pub async fn restock(
@@ -46,14 +45,14 @@ pub async fn restock(
     article: &str,
     _count: u32,
     made: &u32,
-) -> Result<(), Shop> {
+) -> Result<(), ShopError> {
     tx.execute("UPDATE stock SET left = left + ?2 WHERE article = ?1", params![article, made])?;
     Ok(())
 }
 // ANCHOR_END: steps
 
 #[saga(version = 1, owner = "warehouse")]
-pub async fn order(cx: &mut Saga, first: String, second: String) -> Result<u32, StepError<Shop>> {
+pub async fn order(cx: &mut Saga, first: String, second: String) -> Result<u32, StepError<ShopError>> {
     let first = deduct(cx, &first, 1).await?;
     let second = deduct(cx, &second, 1).await?;
     Ok(*first + *second)
@@ -80,12 +79,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let bought = engine.start(order("pen".to_owned(), "pen".to_owned())).await?;
     assert_eq!(bought.outcome().await?, RunOutcome::Completed(2));
     let sold_out = engine.start(order("pen".to_owned(), "ink".to_owned())).await?;
-    assert!(matches!(sold_out.outcome().await?, RunOutcome::Refused(StepError::Failed(Shop::SoldOut))));
-    assert_eq!(left()?, 1, "what the second order took is back");
+    assert!(matches!(sold_out.outcome().await?, RunOutcome::Refused(StepError::Failed(ShopError::SoldOut))));
+    assert_eq!(left()?, 1, "the second order was restocked");
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn a_failed_order_restores_the_stock() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,5 +1,4 @@
-//! The book's chapter on `undo_on_error!`: a trip by air fails half-way, and the saga books a train instead.
-#![allow(missing_docs)]
+//! `undo_on_error!`: a trip by air fails partway, and the saga books a train instead.
 
 use book_snippets::{Gateway, GatewayError};
 use typed_sagas::{Made, Saga, StepCx, StepError, UndoCx, part, saga, step, undo_on_error};
@@ -12,7 +11,7 @@ async fn by_air(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
     Ok(())
 }
 
-#[saga(version = 1, owner = "travel desk", parts(by_air))]
+#[saga(version = 1, owner = "travel", parts(by_air))]
 pub async fn trip(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
     if undo_on_error!(cx, { by_air(cx).await }).await.is_err() {
         book(cx, "night train").await?;
@@ -22,30 +21,28 @@ pub async fn trip(cx: &mut Saga) -> Result<(), StepError<GatewayError>> {
 // ANCHOR_END: saga
 
 #[step(compensable(undo = cancel), idempotent(key))]
-pub async fn book(cx: &StepCx<Gateway>, _what: &str) -> Result<u64, GatewayError> {
+pub async fn book(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError> {
     cx.env().apply("book", cx.key()).await
 }
 
-pub async fn cancel(cx: &UndoCx<Gateway>, _what: &str, _booked: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("cancel", cx.effect_key()).await
+pub async fn cancel(cx: &UndoCx<Gateway>, _item: &str, _booked: Made<'_, u64>) -> Result<(), GatewayError> {
+    cx.env().revert("cancel", cx.effect_key()).await
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::{Engine, MemoryStore, RunOutcome, store::VirtualClock};
 
     #[tokio::test(start_paused = true)]
-    async fn it_runs() -> Result<(), Box<dyn std::error::Error>> {
+    async fn a_failed_block_is_undone_before_the_fallback() -> Result<(), Box<dyn std::error::Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let engine = Engine::builder(store, gateway.clone()).saga::<trip>().start().await?;
-        // ANCHOR: run
-        gateway.tell("book", &[Told::Apply, Told::Refuse]); // the hotel is full
+        gateway.script("book", &[Act::Apply, Act::Refuse]); // the hotel is full
         assert_eq!(engine.start(trip()).await?.outcome().await?, RunOutcome::Completed(()));
         assert_eq!(gateway.sent(), ["book", "book", "cancel", "book"]); // the flight is cancelled first
-        // ANCHOR_END: run
         Ok(())
     }
 }

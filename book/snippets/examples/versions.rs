@@ -1,5 +1,4 @@
-//! A saga's body changes while a run of the old one is open.
-#![allow(missing_docs)]
+//! Changing a saga while a run of its old version is open.
 
 use book_snippets::{Gateway, GatewayError, settings};
 use serde::{Deserialize, Serialize};
@@ -20,7 +19,7 @@ pub async fn publish(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 
 #[step(read_only, idempotent)]
 pub async fn proofread(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
-    cx.env().look("proofread").await
+    cx.env().query("proofread").await
 }
 
 #[derive(Serialize, Deserialize, Signal)]
@@ -30,10 +29,10 @@ pub struct Go;
 #[error(transparent)]
 pub struct Refusal(#[from] StepError<GatewayError>);
 
-pub mod first {
+pub mod v1 {
     use super::*;
 
-    #[saga(version = 1, owner = "me")]
+    #[saga(version = 1, owner = "support")]
     pub async fn issue(cx: &mut Saga) -> Result<(), Refusal> {
         let _ = signal::<Go>(cx).within(days(1)).await;
         publish(cx).await?;
@@ -41,11 +40,10 @@ pub mod first {
     }
 }
 
-// ANCHOR: changed
 pub mod changed {
     use super::*;
 
-    #[saga(version = 1, owner = "me")] // the body is another one, the version is not
+    #[saga(version = 1, owner = "support")] // a new body under the old version
     pub async fn issue(cx: &mut Saga) -> Result<(), Refusal> {
         let _ = signal::<Go>(cx).within(days(1)).await;
         proofread(cx).await?;
@@ -53,12 +51,11 @@ pub mod changed {
         Ok(())
     }
 }
-// ANCHOR_END: changed
 
-pub mod second {
+pub mod v2 {
     use super::*;
 
-    #[saga(version = 2, owner = "me")]
+    #[saga(version = 2, owner = "support")]
     pub async fn issue(cx: &mut Saga) -> Result<(), Refusal> {
         let _ = signal::<Go>(cx).within(days(1)).await;
         proofread(cx).await?;
@@ -71,41 +68,37 @@ pub mod second {
 async fn main() -> Result<(), Box<dyn Error>> {
     let (store, gateway) = (Arc::new(MemoryStore::new()), Gateway::default());
     let engine = Engine::builder(store.clone(), gateway.clone()).settings(settings());
-    let engine = engine.saga::<first::issue>().start().await?;
-    let run = engine.start(first::issue()).await?;
+    let engine = engine.saga::<v1::issue>().start().await?;
+    let run = engine.start(v1::issue()).await?;
     while run.status().await?.state != State::Waiting {
         tokio::time::sleep(millis(5)).await;
     }
     assert!(engine.stop(millis(100)).await);
 
-    // ANCHOR: refused
     let refused = Engine::builder(store.clone(), gateway.clone()).saga::<changed::issue>().start().await;
     assert!(matches!(refused, Err(BuildError::ChangedDefinition { version: 1, open: 1, .. })));
-    // ANCHOR_END: refused
 
-    // ANCHOR: parked
     let newer = Engine::builder(store.clone(), gateway.clone()).settings(settings());
-    let newer = newer.saga::<second::issue>().start().await?;
+    let newer = newer.saga::<v2::issue>().start().await?;
     run.send(Go).await?;
     let why = run.status().await?.why.unwrap_or_default();
     assert!(why.starts_with("no running worker has issue v1 with fingerprint"), "{why}");
     assert!(newer.stop(millis(100)).await);
-    // ANCHOR_END: parked
 
-    // ANCHOR: beside
+    // ANCHOR: both
     let both = Engine::builder(store, gateway.clone()).settings(settings());
-    let both = both.saga::<first::issue>().saga::<second::issue>().start().await?;
-    let _ = both.run::<first::issue>(run.run()).await?.outcome().await?;
-    assert_eq!(gateway.sent(), ["publish"]); // the open run went on by the body that it began with
-    let run = both.start(second::issue()).await?;
+    let both = both.saga::<v1::issue>().saga::<v2::issue>().start().await?;
+    let _ = both.run::<v1::issue>(run.run()).await?.outcome().await?;
+    assert_eq!(gateway.sent(), ["publish"]); // the open run kept its original body
+    let run = both.start(v2::issue()).await?;
     run.send(Go).await?;
     let _ = run.outcome().await?;
     assert_eq!(gateway.sent(), ["publish", "proofread", "publish"]);
-    // ANCHOR_END: beside
+    // ANCHOR_END: both
     Ok(())
 }
 
 #[test]
-fn it_runs() -> Result<(), Box<dyn Error>> {
+fn an_open_run_keeps_its_version() -> Result<(), Box<dyn Error>> {
     main()
 }

@@ -1,4 +1,4 @@
-//! A gateway in memory that fails as it is told. It stands for the outside world and knows nothing of sagas.
+//! An in-memory stand-in for a remote service, with scripted failures. It does not depend on the engine.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -6,126 +6,138 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use typed_sagas::Failure;
 
 // ANCHOR: error
-/// Why a call of the gateway failed, and what that proves.
+/// A failed gateway call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum GatewayError {
-    /// It applied nothing; another attempt may help.
+    /// Nothing was applied, and a retry may succeed.
     #[failure(transient)]
     #[error("the gateway is busy")]
     Busy,
-    /// It refused, and would refuse again.
+    /// Nothing was applied, and a retry would be refused too.
     #[failure(refused, code = "no_slot", reference = request)]
     #[error("the gateway refused")]
     Refused {
-        /// The number under which the gateway knows the request.
+        /// The gateway's ID for the request.
         request: u64,
     },
-    /// The request was sent, and no reply came.
+    /// The request was sent, but no reply arrived.
     #[failure(unknown)]
     #[error("no reply from the gateway")]
     NoReply,
 }
 // ANCHOR_END: error
 
-/// What the gateway does with one call, instead of applying it and saying so.
+/// The scripted behaviour of the gateway for one request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Told {
-    /// Apply it and say so.
+pub enum Act {
+    /// Applies the request and replies.
     Apply,
-    /// Apply nothing, and say that it is busy.
+    /// Applies nothing and returns [`GatewayError::Busy`].
     Busy,
-    /// Apply nothing, and say no.
+    /// Applies nothing and returns [`GatewayError::Refused`].
     Refuse,
-    /// Apply nothing, and say nothing.
+    /// Applies nothing and returns [`GatewayError::NoReply`].
     LoseRequest,
-    /// Apply it, and say nothing.
+    /// Applies the request and returns [`GatewayError::NoReply`].
     LoseReply,
-    /// Apply it, and never come to an end.
+    /// Applies the request and never returns.
     Hang,
 }
 
-/// The gateway. Clones are the same one.
+/// A mock service that deduplicates requests by key. Clones share their state.
 #[derive(Debug, Clone, Default)]
-pub struct Gateway(Arc<Mutex<Inside>>);
+pub struct Gateway(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
-struct Inside {
-    told: HashMap<&'static str, VecDeque<Told>>,
+struct State {
+    scripts: HashMap<&'static str, VecDeque<Act>>,
     sent: Vec<&'static str>,
-    effects: BTreeMap<String, &'static str>,
+    effects: BTreeMap<String, Effect>,
+}
+
+#[derive(Debug)]
+struct Effect {
+    operation: &'static str,
+    request: u64,
+    body: String,
 }
 
 impl Gateway {
-    fn inside(&self) -> MutexGuard<'_, Inside> {
+    fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Tells it what to do with the next calls of an operation; those after them are applied.
-    pub fn tell(&self, operation: &'static str, told: &[Told]) {
-        self.inside().told.insert(operation, told.iter().copied().collect());
+    /// Scripts the next requests for an operation. Later requests succeed.
+    pub fn script(&self, operation: &'static str, acts: &[Act]) {
+        self.state().scripts.insert(operation, acts.iter().copied().collect());
     }
 
-    /// The operations that were sent so far, in order.
+    /// Returns the operations that were requested so far, in order.
     pub fn sent(&self) -> Vec<&'static str> {
-        self.inside().sent.clone()
+        self.state().sent.clone()
     }
 
-    /// The operations whose effects are there, in the order of their keys.
+    /// Returns the operations whose effects exist, ordered by key.
     pub fn effects(&self) -> Vec<&'static str> {
-        self.inside().effects.values().copied().collect()
+        self.state().effects.values().map(|effect| effect.operation).collect()
     }
 
-    /// Whether the effect with this key is there.
+    /// Returns the request bodies of the effects that exist, ordered by key.
+    pub fn bodies(&self) -> Vec<String> {
+        self.state().effects.values().map(|effect| effect.body.clone()).collect()
+    }
+
+    /// Returns whether an effect with this key exists.
     pub fn has(&self, key: &str) -> bool {
-        self.inside().effects.contains_key(key)
+        self.state().effects.contains_key(key)
     }
 
-    /// Makes an effect, once for each key.
-    ///
-    /// # Errors
-    /// As it was told.
+    /// Creates an effect, at most once for each key, and returns the ID of the request.
+    pub async fn post(&self, operation: &'static str, key: &str, body: &str) -> Result<u64, GatewayError> {
+        let create = |state: &mut State| {
+            let effect = Effect { operation, request: state.sent.len() as u64, body: body.to_owned() };
+            state.effects.entry(key.to_owned()).or_insert(effect);
+        };
+        self.call(operation, create).await
+    }
+
+    /// Calls [`post`](Self::post) with an empty body.
     pub async fn apply(&self, operation: &'static str, key: &str) -> Result<u64, GatewayError> {
-        let effect = |inside: &mut Inside| {
-            inside.effects.insert(key.to_owned(), operation);
-        };
-        self.call(operation, effect).await
+        self.post(operation, key, "").await
     }
 
-    /// Takes the effect with this key back; does nothing if it is not there.
-    ///
-    /// # Errors
-    /// As it was told.
-    pub async fn take_back(&self, operation: &'static str, key: &str) -> Result<(), GatewayError> {
-        let effect = |inside: &mut Inside| {
-            inside.effects.remove(key);
-        };
-        self.call(operation, effect).await.map(drop)
+    /// Removes the effect with this key, if it exists.
+    pub async fn revert(&self, operation: &'static str, key: &str) -> Result<(), GatewayError> {
+        self.call(operation, |state| drop(state.effects.remove(key))).await.map(drop)
     }
 
-    /// Looks something up.
-    ///
-    /// # Errors
-    /// As it was told.
-    pub async fn look(&self, operation: &'static str) -> Result<u64, GatewayError> {
+    /// Returns the ID of the request that created the effect with this key, if it exists.
+    pub async fn find(&self, operation: &'static str, key: &str) -> Result<Option<u64>, GatewayError> {
+        self.query(operation).await?;
+        Ok(self.state().effects.get(key).map(|effect| effect.request))
+    }
+
+    /// Sends a request that has no effect, and returns its ID.
+    pub async fn query(&self, operation: &'static str) -> Result<u64, GatewayError> {
         self.call(operation, |_| {}).await
     }
 
-    async fn call(&self, operation: &'static str, apply: impl FnOnce(&mut Inside)) -> Result<u64, GatewayError> {
-        let (told, request) = {
-            let mut inside = self.inside();
-            inside.sent.push(operation);
-            let told = inside.told.get_mut(operation).and_then(VecDeque::pop_front).unwrap_or(Told::Apply);
-            if matches!(told, Told::Apply | Told::LoseReply | Told::Hang) {
-                apply(&mut inside);
+    async fn call(&self, operation: &'static str, apply: impl FnOnce(&mut State)) -> Result<u64, GatewayError> {
+        let (act, request) = {
+            let mut state = self.state();
+            state.sent.push(operation);
+            let act = state.scripts.get_mut(operation).and_then(VecDeque::pop_front).unwrap_or(Act::Apply);
+            if matches!(act, Act::Apply | Act::LoseReply | Act::Hang) {
+                apply(&mut state);
             }
-            (told, inside.sent.len() as u64)
+            (act, state.sent.len() as u64)
         };
-        match told {
-            Told::Apply => Ok(request),
-            Told::Busy => Err(GatewayError::Busy),
-            Told::Refuse => Err(GatewayError::Refused { request }),
-            Told::LoseRequest | Told::LoseReply => Err(GatewayError::NoReply),
-            Told::Hang => std::future::pending().await,
+        match act {
+            Act::Apply => Ok(request),
+            Act::Busy => Err(GatewayError::Busy),
+            Act::Refuse => Err(GatewayError::Refused { request }),
+            Act::LoseRequest | Act::LoseReply => Err(GatewayError::NoReply),
+            Act::Hang => std::future::pending().await,
         }
     }
 }

@@ -1,112 +1,107 @@
-//! What the book's snippets share: the saga of its first chapters, a gateway that fails as it is told, and a way to watch a
-//! run. Shows how a saga is written; decides nothing of how one is run.
+//! Code that the book's snippets share: the tutorial's saga, a mock gateway, and test helpers.
 
 mod gateway;
-mod people;
-mod watch;
+mod harness;
+mod operators;
 
-pub use gateway::{Gateway, GatewayError, Told};
-pub use people::person;
-pub use watch::{Watched, settings, until, watch};
+pub use gateway::{Act, Gateway, GatewayError};
+pub use harness::{RunReport, run_scripted, settings, wait_for_state};
+pub use operators::operator;
 
 // ANCHOR: imports
 use serde::{Deserialize, Serialize};
 use typed_sagas::{Done, Found, Made, Saga, Signal, StepCx, StepError, UndoCx, saga, signal, step, time::days};
 // ANCHOR_END: imports
 
-// ANCHOR: words
-/// A text that somebody wants published.
+// ANCHOR: types
+/// An article that an author wants published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
-    /// Its title.
+    /// The headline.
     pub title: String,
 }
 
-/// A place at the publishing desk.
+/// The ID of a reserved slot in the publishing schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Slot(pub u64);
 
-/// A published text.
+/// The ID of a published article.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Publication(pub u64);
-
-/// What an editor decides.
-#[derive(Debug, Serialize, Deserialize, Signal)]
-pub enum Decision {
-    /// Publish it.
-    Approve,
-    /// Do not.
-    Reject {
-        /// Why not.
-        reason: String,
-    },
-}
-
-/// Why a submission was not published.
-#[derive(Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
-pub enum Refusal {
-    /// An editor said no.
-    #[error("rejected: {0}")]
-    Rejected(String),
-    /// No editor said anything.
-    #[error("nobody decided in time")]
-    Expired,
-    /// A step did not come about.
-    #[error(transparent)]
-    Gateway(#[from] StepError<GatewayError>),
-}
-// ANCHOR_END: words
+// ANCHOR_END: types
 
 // ANCHOR: reserve
-/// Takes a slot.
+/// Reserves a slot for the submission.
 #[step(compensable(undo = release_slot), idempotent(key))]
 pub async fn reserve_slot(cx: &StepCx<Gateway>, submission: &Submission) -> Result<Slot, GatewayError> {
-    let _ = submission; // a real gateway is told for what
-    Ok(Slot(cx.env().apply("reserve", cx.key()).await?))
+    let id = cx.env().post("reserve", cx.key(), &submission.title).await?;
+    Ok(Slot(id))
 }
 
-/// Gives the slot back. Safe when there is nothing to give back: `made` is `Made::Unknown` where the reply was lost.
-///
-/// # Errors
-/// Those of the gateway.
+/// Releases the slot. Succeeds even if nothing was reserved.
 pub async fn release_slot(
     cx: &UndoCx<Gateway>,
-    submission: &Submission,
-    made: Made<'_, Slot>,
+    _submission: &Submission,
+    _slot: Made<'_, Slot>,
 ) -> Result<(), GatewayError> {
-    let _ = (submission, made); // the effect is named by its key
-    cx.env().take_back("release", cx.effect_key()).await
+    cx.env().revert("release", cx.effect_key()).await
 }
 // ANCHOR_END: reserve
 
 // ANCHOR: publish
-/// Publishes: the pivot. It consumes the slot.
+/// Publishes the submission in its slot.
 #[step(irreversible, verifiable(check = find_publication), idempotent(key))]
 pub async fn publish(
     cx: &StepCx<Gateway>,
     slot: Done<reserve_slot>,
     submission: &Submission,
 ) -> Result<Publication, GatewayError> {
-    let _ = (slot, submission);
-    Ok(Publication(cx.env().apply("publish", cx.key()).await?))
+    let Slot(slot) = slot.into_inner();
+    let id = cx.env().post("publish", cx.key(), &format!("{} in slot {slot}", submission.title)).await?;
+    Ok(Publication(id))
 }
 
-/// Looks up whether it is published.
-///
-/// # Errors
-/// Those of the gateway.
+/// Asks the gateway whether the submission was published.
 pub async fn find_publication(
     cx: &StepCx<Gateway>,
     _slot: Done<reserve_slot>,
     _submission: &Submission,
 ) -> Result<Found<Publication>, GatewayError> {
-    let number = cx.env().look("find").await?;
-    Ok(if cx.env().has(cx.effect_key()) { Found::Applied(Publication(number)) } else { Found::NotApplied })
+    Ok(match cx.env().find("find", cx.effect_key()).await? {
+        Some(id) => Found::Applied(Publication(id)),
+        None => Found::NotApplied,
+    })
 }
 // ANCHOR_END: publish
 
 // ANCHOR: saga
-/// Reserve, wait for an editor, publish.
+/// An editor's decision.
+#[derive(Debug, Serialize, Deserialize, Signal)]
+pub enum Decision {
+    /// Publish the submission.
+    Approve,
+    /// Return it to its author.
+    Reject {
+        /// The explanation for the author.
+        reason: String,
+    },
+}
+
+/// The reason why a submission was not published.
+#[derive(Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
+pub enum Refusal {
+    /// An editor rejected it.
+    #[error("rejected: {0}")]
+    Rejected(String),
+    /// No editor decided in time.
+    #[error("nobody decided in time")]
+    Expired,
+    /// A step failed.
+    #[error(transparent)]
+    Gateway(#[from] StepError<GatewayError>),
+}
+
+/// Reserves a slot, waits for an editor, and publishes.
 #[saga(version = 1, owner = "editors", deadline = "7d")]
 pub async fn approval(cx: &mut Saga, submission: Submission) -> Result<Publication, Refusal> {
     let slot = reserve_slot(cx, &submission).await?;

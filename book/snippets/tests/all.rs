@@ -1,10 +1,10 @@
-//! The tests of the book's snippets, in one binary: each further binary would compile and link the shared code again.
+//! All tests of the snippets in one binary, so that the shared code is linked once.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
 pub mod compiler_chapter;
 pub mod conformance;
 pub mod examples;
-pub mod production;
+pub mod metrics;
 pub mod proving;
 pub mod readme;
 pub mod recipes;

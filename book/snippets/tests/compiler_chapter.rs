@@ -1,4 +1,4 @@
-//! The chapter on what the compiler says is complete: it shows every case that does not compile, once, with its message.
+//! Checks that the compiler catalogue shows every compile-fail case once, with its message.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -29,17 +29,17 @@ fn every_case_is_shown_once_with_its_message() {
         .filter(|(times, _)| *times != 1)
         .map(|(times, name)| (name, times))
         .collect();
-    assert!(wrong.is_empty(), "not shown exactly once below book/src/compiler: {wrong:?}");
+    assert!(wrong.is_empty(), "not shown exactly once in book/src/compiler: {wrong:?}");
 }
 
 #[test]
-fn every_rule_has_words_of_its_own() {
+fn every_section_explains_its_rule_before_the_code() {
     for path in files(book().join("compiler")) {
         let text = std::fs::read_to_string(&path).unwrap();
         for section in text.split("\n## ").skip(1) {
             let title = section.lines().next().unwrap();
-            let words = section.lines().skip(1).find(|line| !line.trim().is_empty()).unwrap_or("```");
-            assert!(!words.starts_with("```"), "{}: `{title}` shows code before it says anything", path.display());
+            let first_line = section.lines().skip(1).find(|line| !line.trim().is_empty()).unwrap_or("```");
+            assert!(!first_line.starts_with("```"), "{}: `{title}` shows code before its explanation", path.display());
         }
     }
 }

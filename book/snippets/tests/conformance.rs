@@ -1,4 +1,4 @@
-//! The suite that every store must pass, as the author of a store runs it; here with the memory store.
+//! The conformance suite as the author of a store runs it, here on the memory store.
 
 // ANCHOR: suite
 use typed_sagas::{

@@ -1,16 +1,21 @@
-//! The programs that the book shows, as one: each has a test that runs it, so what the book shows has happened. Built by themselves, each would bring the
-//! library once more.
+//! The book's example programs, each with a test that runs it. They share one binary to save build time.
 
 #[path = "../examples/amounts.rs"]
 pub mod amounts;
-#[path = "../examples/beside.rs"]
-pub mod beside;
+#[path = "../examples/answers.rs"]
+pub mod answers;
+#[path = "../examples/blobs.rs"]
+pub mod blobs;
+#[path = "../examples/branches.rs"]
+pub mod branches;
 #[path = "../examples/children.rs"]
 pub mod children;
 #[path = "../examples/cluster.rs"]
 pub mod cluster;
 #[path = "../examples/console.rs"]
 pub mod console;
+#[path = "../examples/continues.rs"]
+pub mod continues;
 #[path = "../examples/contract.rs"]
 pub mod contract;
 #[path = "../examples/detached.rs"]
@@ -21,18 +26,10 @@ pub mod endless;
 pub mod errors;
 #[path = "../examples/evidence.rs"]
 pub mod evidence;
-#[path = "../examples/first_of.rs"]
-pub mod first_of;
 #[path = "../examples/first_saga.rs"]
 pub mod first_saga;
-#[path = "../examples/going_back.rs"]
-pub mod going_back;
 #[path = "../examples/labels.rs"]
 pub mod labels;
-#[path = "../examples/large.rs"]
-pub mod large;
-#[path = "../examples/old_runs.rs"]
-pub mod old_runs;
 #[path = "../examples/outbox.rs"]
 pub mod outbox;
 #[path = "../examples/outcomes.rs"]
@@ -43,22 +40,30 @@ pub mod own_transaction;
 pub mod parts;
 #[path = "../examples/payloads.rs"]
 pub mod payloads;
-#[path = "../examples/people.rs"]
-pub mod people;
+#[path = "../examples/races.rs"]
+pub mod races;
 #[path = "../examples/remote_limits.rs"]
 pub mod remote_limits;
 #[path = "../examples/requests.rs"]
 pub mod requests;
 #[path = "../examples/reviews.rs"]
 pub mod reviews;
+#[path = "../examples/rewind.rs"]
+pub mod rewind;
 #[path = "../examples/schedules.rs"]
 pub mod schedules;
+#[path = "../examples/service.rs"]
+pub mod service;
 #[path = "../examples/stopping.rs"]
 pub mod stopping;
 #[path = "../examples/stores.rs"]
 pub mod stores;
+#[path = "../examples/stuck_run.rs"]
+pub mod stuck_run;
 #[path = "../examples/tenants.rs"]
 pub mod tenants;
+#[path = "../examples/testing.rs"]
+pub mod testing;
 #[path = "../examples/transactional.rs"]
 pub mod transactional;
 #[path = "../examples/undo_on_error.rs"]

@@ -1,29 +1,29 @@
-//! The book's chapter on proving a saga: what it shows, run.
+//! The simulator tests that the book shows.
 
-// ANCHOR: walk
+// ANCHOR: approval
 use book_snippets::{Decision, Gateway, Publication, Slot, Submission, approval, publish, reserve_slot};
 use typed_sagas::{decide::State, simulate::explore};
 
 #[test]
-fn an_approval_accounts_for_every_effect_whatever_goes_wrong() {
+fn an_approval_leaves_nothing_behind_under_faults() {
     let submission = || Submission { title: "On sagas".to_owned() };
-    let walked = explore(move || approval(submission()))
+    let explored = explore(move || approval(submission()))
         .environment(|_| Gateway::default())
         .output::<reserve_slot>(|| Slot(4))
         .output::<publish>(|| Publication(9))
         .signal(Decision::Approve)
         .signal(Decision::Reject { reason: "too short".to_owned() })
-        .check("who is not published holds no slot", |end| {
+        .check("an unpublished submission holds no slot", |end| {
             !matches!(end.state, State::Refused | State::Cancelled) || end.world.keys().is_empty()
         })
         .everything()
         .faults(1)
         .run();
-    let summary = walked.unwrap_or_else(|found| panic!("{found}"));
+    let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
     assert!(summary.schedules > 1_000 && summary.ends.len() > 4, "{summary}");
     assert!(summary.skipped.is_empty(), "{summary}");
 }
-// ANCHOR_END: walk
+// ANCHOR_END: approval
 
 mod one_line {
     use typed_sagas::{Made, PlainFailure, Saga, StepCx, UndoCx, saga, simulate::explore, step};
@@ -37,7 +37,7 @@ mod one_line {
         Ok(())
     }
 
-    #[saga(version = 1, owner = "travel desk")]
+    #[saga(version = 1, owner = "travel")]
     async fn trip(cx: &mut Saga, city: String) -> Result<u32, PlainFailure> {
         let seat = reserve_seat(cx, &city).await?;
         reserve_seat(cx, "home").await?;

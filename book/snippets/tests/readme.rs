@@ -1,20 +1,20 @@
-//! The README's two commands, and the picture of the approval example: each is what the page says.
+//! Checks the README's two commands and the diagram of the approval example.
 
 use approval_example::workflow::approval;
 use typed_sagas::SagaType;
 
 #[test]
-fn the_picture_is_the_machine_of_the_saga() {
-    let page = include_str!("../../src/approval.md");
-    let (_, picture) = page.split_once("```mermaid\n").unwrap();
-    let (picture, rest) = picture.split_once("```\n").unwrap();
-    assert_eq!(picture, approval::DEFINITION.to_string());
-    assert!(!rest.contains("```mermaid"), "one picture");
+fn the_diagram_matches_the_definition() {
+    let page = include_str!("../../src/recipes.md");
+    let (_, diagram) = page.split_once("```mermaid\n").unwrap();
+    let (diagram, rest) = diagram.split_once("```\n").unwrap();
+    assert_eq!(diagram, approval::DEFINITION.to_string());
+    assert!(!rest.contains("```mermaid"), "one diagram");
 }
 
-/// `cargo xtask test` runs them; that they are these two is what the README promises.
+/// The README promises that these two commands work, and `cargo xtask test` runs them.
 #[test]
-fn there_are_exactly_two_commands() {
+fn the_readme_has_exactly_two_commands() {
     let readme = include_str!("../../../README.md");
     let (_, commands) = readme.split_once("```sh\n").unwrap();
     let (commands, rest) = commands.split_once("```\n").unwrap();

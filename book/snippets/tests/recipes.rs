@@ -1,4 +1,4 @@
-//! The recipes of the book, each with the tests that run it and explore it.
+//! The book's recipes, each with tests that run and simulate it.
 
 #[path = "../examples/recipes/agent.rs"]
 pub mod agent;
@@ -8,8 +8,6 @@ pub mod dunning;
 pub mod lock;
 #[path = "../examples/recipes/shipments.rs"]
 pub mod shipments;
-#[path = "../examples/recipes/simulated.rs"]
-pub mod simulated;
 #[path = "../examples/recipes/subscription.rs"]
 pub mod subscription;
 #[path = "../examples/recipes/until.rs"]

@@ -55,10 +55,10 @@ pub async fn agent(cx: &mut Saga, task: String) -> Result<Outcome, StepError<Gat
     Ok(Outcome::GaveUp { history })
 }
 
-/// Calls the model. This script stands in for it.
+/// Calls the model. Here a script replaces it.
 #[step(read_only, idempotent, timeout = "2m")]
 pub async fn think(cx: &StepCx<Gateway>, history: &[String]) -> Result<Action, GatewayError> {
-    cx.env().look("think").await?;
+    cx.env().query("think").await?;
     Ok(match history {
         [] | [_] => Action::LookUp { order: 17 },
         [_, _] => Action::Refund { cents: 4_000 },
@@ -68,7 +68,7 @@ pub async fn think(cx: &StepCx<Gateway>, history: &[String]) -> Result<Action, G
 
 #[step(read_only, idempotent)]
 pub async fn look_up(cx: &StepCx<Gateway>, order: u64) -> Result<String, GatewayError> {
-    cx.env().look("look up").await?;
+    cx.env().query("look up").await?;
     Ok(format!("order {order} was lost in transit"))
 }
 
@@ -88,14 +88,12 @@ mod tests {
     async fn a_refund_needs_the_approval_of_its_round() -> Result<(), Box<dyn Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let engine = Engine::builder(store, gateway.clone()).saga::<agent>().start().await?;
-        // ANCHOR: run
         let run = engine.start(agent("Where is my lamp?".to_owned())).await?;
         run.send(Approval { round: 1, approved: true }).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed(Outcome::Answered("refunded".to_owned())));
         assert_eq!(gateway.sent(), ["think", "look up", "think", "refund", "think"]);
-        // ANCHOR_END: run
 
-        let run = engine.start(agent("Where is my desk?".to_owned())).await?;
+        let run = engine.start(agent("Where is my table?".to_owned())).await?;
         run.send(Approval { round: 0, approved: true }).await?;
         let answer = Outcome::Answered("the refund was not approved".to_owned());
         assert_eq!(run.outcome().await?, RunOutcome::Completed(answer));

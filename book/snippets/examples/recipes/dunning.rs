@@ -1,4 +1,4 @@
-//! A subscription whose customer does not pay: letters with growing pauses, and an end.
+//! Dunning: payment reminders at growing intervals, then the end of the subscription.
 
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
@@ -18,15 +18,15 @@ pub enum Ended {
 }
 
 #[saga(version = 1, owner = "billing")]
-pub async fn subscription(cx: &mut Saga, customer: String, first_pause: Duration) -> Result<String, Ended> {
+pub async fn subscription(cx: &mut Saga, customer: String, first_interval: Duration) -> Result<String, Ended> {
     open_access(cx, &customer).await?;
-    let mut pause = first_pause;
+    let mut interval = first_interval;
     for letter in ["invoice", "reminder", "last warning"] {
-        let _ = write(cx, &customer, letter).await; // if it cannot be sent, the next one may arrive
-        if let Some(Paid) = signal::<Paid>(cx).within(pause).await {
+        let _ = write(cx, &customer, letter).await; // a failed letter does not end the run
+        if let Some(Paid) = signal::<Paid>(cx).within(interval).await {
             return Ok(format!("paid after the {letter}"));
         }
-        pause *= 2;
+        interval *= 2;
     }
     Err(Ended::Unpaid) // undoes `open_access`
 }
@@ -37,7 +37,7 @@ pub async fn open_access(cx: &StepCx<Gateway>, _customer: &str) -> Result<u64, G
 }
 
 pub async fn close_access(cx: &UndoCx<Gateway>, _customer: &str, _opened: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("close access", cx.effect_key()).await
+    cx.env().revert("close access", cx.effect_key()).await
 }
 
 /// `verifiable` alone: a letter is never undone, but it can be looked up.
@@ -47,7 +47,7 @@ pub async fn write(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Resu
 }
 
 pub async fn find_letter(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -> Result<Found<u64>, GatewayError> {
-    let letter = cx.env().look("find letter").await?;
+    let letter = cx.env().query("find letter").await?;
     Ok(if cx.env().has(cx.effect_key()) { Found::Applied(letter) } else { Found::NotApplied })
 }
 // ANCHOR_END: saga
@@ -55,7 +55,7 @@ pub async fn find_letter(cx: &StepCx<Gateway>, _customer: &str, _letter: &str) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::{Told, settings};
+    use book_snippets::{Act, settings};
     use std::{error::Error, sync::Arc};
     use typed_sagas::{
         Engine, RunOutcome,
@@ -66,11 +66,10 @@ mod tests {
     };
 
     #[tokio::test]
-    async fn who_does_not_pay_loses_access() -> Result<(), Box<dyn Error>> {
+    async fn a_customer_who_does_not_pay_loses_access() -> Result<(), Box<dyn Error>> {
         let gateway = Gateway::default();
         let engine = Engine::builder(Arc::new(MemoryStore::new()), gateway.clone());
         let engine = engine.saga::<subscription>().settings(settings()).start().await?;
-        // ANCHOR: run
         let run = engine.start(subscription("anna".to_owned(), days(14))).key("anna/2026-05").await?;
         run.send_once("payment 4711", Paid).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed("paid after the invoice".to_owned()));
@@ -79,9 +78,8 @@ mod tests {
         let run = engine.start(subscription("ben".to_owned(), millis(10))).key("ben/2026-05").await?;
         assert_eq!(run.outcome().await?, RunOutcome::Refused(Ended::Unpaid));
         assert_eq!(gateway.sent()[2..], ["open access", "letter", "letter", "letter", "close access"]);
-        // ANCHOR_END: run
 
-        gateway.tell("letter", &[Told::Refuse]);
+        gateway.script("letter", &[Act::Refuse]);
         let run = engine.start(subscription("cleo".to_owned(), millis(200))).await?;
         while gateway.sent().len() < 10 {
             tokio::time::sleep(millis(5)).await;
@@ -96,7 +94,7 @@ mod tests {
         let explored = explore(|| subscription("anna".to_owned(), minutes(1)))
             .environment(|_| Gateway::default())
             .signal(Paid)
-            .check("whoever has paid has access", |end| {
+            .check("only paying customers have access", |end| {
                 let open = end.world.keys().iter().any(|key| key.ends_with(":open_access"));
                 open == (end.state == State::Completed) || end.state == State::Review
             })

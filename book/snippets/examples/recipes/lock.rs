@@ -21,7 +21,7 @@ pub async fn lock(cx: &StepCx<Gateway>, _database: &str) -> Result<String, Gatew
 
 /// Releases the lock if the run is undone.
 pub async fn release(cx: &UndoCx<Gateway>, _database: &str, _token: Made<'_, String>) -> Result<(), GatewayError> {
-    cx.env().take_back("unlock", cx.effect_key()).await
+    cx.env().revert("unlock", cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key), timeout = "10m")]
@@ -32,14 +32,14 @@ pub async fn migrate(cx: &StepCx<Gateway>, _held: &Done<lock>) -> Result<u64, Ga
 /// Releases the lock after the work.
 #[step(irreversible, idempotent, retriable)]
 pub async fn unlock(cx: &StepCx<Gateway>, held: Done<lock>) -> Result<(), GatewayError> {
-    cx.env().take_back("unlock", &held).await
+    cx.env().revert("unlock", &held).await
 }
 // ANCHOR_END: saga
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::{error::Error, sync::Arc};
     use typed_sagas::{Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, store::VirtualClock};
 
@@ -47,16 +47,14 @@ mod tests {
     async fn the_lock_is_released_after_success_and_after_failure() -> Result<(), Box<dyn Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let engine = Engine::builder(store, gateway.clone()).saga::<migration>().start().await?;
-        // ANCHOR: run
         let run = engine.start(migration("orders".to_owned())).await?;
         assert_eq!(run.outcome().await?, RunOutcome::Completed(()));
         assert_eq!(gateway.sent(), ["lock", "migrate", "unlock"]);
 
-        gateway.tell("migrate", &[Told::Refuse]);
+        gateway.script("migrate", &[Act::Refuse]);
         let run = engine.start(migration("invoices".to_owned())).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Refused(_)));
         assert_eq!(gateway.effects(), ["migrate"]); // neither run holds its lock
-        // ANCHOR_END: run
         Ok(())
     }
 

@@ -40,7 +40,7 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
 }
 
 pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("refund", cx.effect_key()).await
+    cx.env().revert("refund", cx.effect_key()).await
 }
 
 /// Pays back a share of the charge. It is `retriable`, because another parcel may have left already.
@@ -55,7 +55,7 @@ pub async fn buy_label(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, Gateway
 }
 
 pub async fn void_label(cx: &UndoCx<Gateway>, _item: &str, _label: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("void label", cx.effect_key()).await
+    cx.env().revert("void label", cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
@@ -80,7 +80,7 @@ pub async fn ship(cx: &StepCx<Gateway>, _item: &str) -> Result<u64, GatewayError
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::{error::Error, sync::Arc};
     use typed_sagas::{Engine, MemoryStore, RunOutcome, decide::State, simulate::explore, store::VirtualClock};
 
@@ -92,20 +92,18 @@ mod tests {
     async fn a_refused_parcel_is_credited() -> Result<(), Box<dyn Error>> {
         let (store, gateway) = (Arc::new(MemoryStore::with_clock(VirtualClock::start())), Gateway::default());
         let engine = Engine::builder(store, gateway.clone()).saga::<order>().saga::<shipment>().start().await?;
-        // ANCHOR: run
-        gateway.tell("dispatch", &[Told::Apply, Told::Refuse]);
-        let run = engine.start(order(vec![parcel("lamp", 4_000), parcel("desk", 25_000)])).await?;
+        gateway.script("dispatch", &[Act::Apply, Act::Refuse]);
+        let run = engine.start(order(vec![parcel("lamp", 4_000), parcel("table", 25_000)])).await?;
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(shipped) if shipped.contains(&false)));
         let mut effects = gateway.effects();
         effects.sort_unstable();
         assert_eq!(effects, ["charge", "credit", "dispatch", "label"]); // the second label is voided
-        // ANCHOR_END: run
         Ok(())
     }
 
     #[test]
     fn each_paid_parcel_is_shipped_or_credited() {
-        let summary = explore(|| order(vec![parcel("lamp", 4_000), parcel("desk", 25_000)]))
+        let summary = explore(|| order(vec![parcel("lamp", 4_000), parcel("table", 25_000)]))
             .environment(|_| Gateway::default())
             .child::<shipment>()
             .check("each paid parcel is shipped or credited", |end| {

@@ -1,5 +1,4 @@
 //! A monthly subscription: a card or a transfer pays, the plan can change, and the customer can quit.
-#![allow(missing_docs)]
 
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
@@ -29,7 +28,7 @@ enum Next {
     Renew,
 }
 
-/// Ends with the number of months that were paid.
+/// Returns the number of months that were paid.
 #[saga(version = 1, owner = "billing", parts(pay), keeps(charge))]
 pub async fn subscription(cx: &mut Saga, month: u32, mut cents: u64) -> Result<u32, Unpaid> {
     let renewal = now(cx).await.plus(days(30));
@@ -84,19 +83,19 @@ pub async fn charge(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayErr
 }
 
 pub async fn refund(cx: &UndoCx<Gateway>, _cents: u64, _charged: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("refund", cx.effect_key()).await
+    cx.env().revert("refund", cx.effect_key()).await
 }
 
 #[step(read_only, idempotent)]
 pub async fn check_plan(cx: &StepCx<Gateway>, _cents: u64) -> Result<u64, GatewayError> {
-    cx.env().look("check plan").await
+    cx.env().query("check plan").await
 }
 // ANCHOR_END: saga
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use book_snippets::Told;
+    use book_snippets::Act;
     use std::sync::Arc;
     use typed_sagas::{Engine, MemoryStore, RunOutcome, Settings, simulate::explore, store::VirtualClock, time::hours};
 
@@ -108,7 +107,7 @@ mod tests {
         let engine = Engine::builder(store, gateway.clone()).saga::<subscription>().settings(settings).start().await?;
         let run = engine.start(subscription(1, 900)).key("anna").await?;
         assert!(run.ask(ChangePlan(1_500)).await?);
-        gateway.tell("charge", &[Told::Refuse]);
+        gateway.script("charge", &[Act::Refuse]);
         tokio::time::sleep(hours(1)).await;
         let why = run.status().await?.why;
         assert_eq!(why.as_deref(), Some("waits for the signal ChangePlan; other branches wait for a time, Quit"));
@@ -121,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn no_month_is_paid_twice_whatever_goes_wrong() {
+    fn no_month_is_paid_twice_under_faults() {
         let explored = explore(|| subscription(1, 900)).environment(|_| Gateway::default()).output::<charge>(|| 7);
         let summary = explored
             .signal(ChangePlan(1))

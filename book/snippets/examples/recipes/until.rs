@@ -1,4 +1,4 @@
-//! Waits that end at an instant: an offer that is good until a date, and a statement at the end of the month.
+//! Waits that end at a fixed time: an offer with an expiry date, and a monthly statement.
 
 // ANCHOR: offer
 use book_snippets::{Gateway, GatewayError};
@@ -31,7 +31,7 @@ pub async fn hold_price(cx: &StepCx<Gateway>) -> Result<u64, GatewayError> {
 }
 
 pub async fn free_price(cx: &UndoCx<Gateway>, _held: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("free price", cx.effect_key()).await
+    cx.env().revert("free price", cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
@@ -48,7 +48,7 @@ pub async fn statement(cx: &mut Saga) -> Result<u64, StepError<GatewayError>> {
     Ok(send_statement(cx).await?.into_inner())
 }
 
-/// The next first day of a month, 00:00 UTC.
+/// Returns the start of the next month, in UTC.
 fn end_of_month(from: Timestamp) -> Timestamp {
     let midnight = Timestamp(from.0 - from.0.rem_euclid(86_400_000_000)); // microseconds
     let mut next = (1..=31).map(|day| midnight.plus(days(day)));
@@ -75,7 +75,7 @@ mod tests {
     };
 
     // ANCHOR: waits
-    async fn until_it_waits<S: SagaType>(run: &Handle<S>) -> Result<(), Box<dyn Error>> {
+    async fn wait_until_idle<S: SagaType>(run: &Handle<S>) -> Result<(), Box<dyn Error>> {
         while run.status().await?.state != State::Waiting {
             tokio::time::sleep(millis(5)).await;
         }
@@ -110,13 +110,13 @@ mod tests {
         let engine = engine.settings(settings()).start().await?;
 
         let run = engine.start(statement()).await?;
-        until_it_waits(&run).await?;
+        wait_until_idle(&run).await?;
         clock.set("2026-02-01T00:00:00.000000Z".parse().unwrap());
         assert!(matches!(run.outcome().await?, RunOutcome::Completed(_)));
         // ANCHOR_END: clock
 
         let run = engine.start(offer(at("2026-02-14T00:00:00.000000Z"))).await?;
-        until_it_waits(&run).await?;
+        wait_until_idle(&run).await?;
         clock.set(at("2026-02-13T23:59:59.000000Z"));
         tokio::time::sleep(millis(50)).await;
         assert_eq!(run.status().await?.state, State::Waiting, "a second too early");
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_price_is_held_or_free_whatever_goes_wrong() {
+    fn an_offer_keeps_the_invariants_under_faults() {
         let explored = explore(|| offer(at("2026-01-01T03:00:00.000000Z")))
             .environment(|_| Gateway::default())
             .signal(Accepted)
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_is_sent_or_not_whatever_goes_wrong() {
+    fn a_statement_keeps_the_invariants_under_faults() {
         let explored = explore(statement).environment(|_| Gateway::default()).faults(1).run();
         let summary = explored.unwrap_or_else(|finding| panic!("{finding}"));
         assert!(summary.schedules > 10 && summary.ends.len() > 1, "{summary}");

@@ -1,4 +1,4 @@
-//! Several people must approve a purchase. One "no" ends it; who does not answer is reminded twice.
+//! A purchase that several people must approve. One rejection ends it, and silent approvers get two reminders.
 
 // ANCHOR: saga
 use book_snippets::{Gateway, GatewayError};
@@ -27,7 +27,7 @@ pub async fn purchase(
     cx: &mut Saga,
     euros: u32,
     approvers: BTreeSet<String>,
-    pause: Duration,
+    timeout: Duration,
 ) -> Result<u64, NotApproved> {
     let budget = hold_budget(cx, euros).await?;
     let mut missing = approvers;
@@ -37,7 +37,7 @@ pub async fn purchase(
             ask(cx, approver).await?;
         }
         for _ in 0..missing.len() {
-            match signal::<Vote>(cx).within(pause).await {
+            match signal::<Vote>(cx).within(timeout).await {
                 Some(Vote { by, agrees: true }) => drop(missing.remove(&by)),
                 Some(Vote { by, .. }) => return Err(NotApproved::Rejected(by)),
                 None => break,
@@ -56,9 +56,9 @@ pub async fn ask(cx: &StepCx<Gateway>, _approver: &str) -> Result<u64, GatewayEr
     cx.env().apply("ask", cx.key()).await
 }
 
-/// Takes it off the list again.
+/// Removes it from the list.
 pub async fn withdraw(cx: &UndoCx<Gateway>, _approver: &str, _asked: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("withdraw", cx.effect_key()).await
+    cx.env().revert("withdraw", cx.effect_key()).await
 }
 
 #[step(compensable(undo = free_budget), idempotent(key))]
@@ -67,7 +67,7 @@ pub async fn hold_budget(cx: &StepCx<Gateway>, _euros: u32) -> Result<u64, Gatew
 }
 
 pub async fn free_budget(cx: &UndoCx<Gateway>, _euros: u32, _held: Made<'_, u64>) -> Result<(), GatewayError> {
-    cx.env().take_back("free budget", cx.effect_key()).await
+    cx.env().revert("free budget", cx.effect_key()).await
 }
 
 #[step(irreversible, idempotent(key))]
@@ -89,7 +89,6 @@ mod tests {
         time::{days, millis, minutes},
     };
 
-    // ANCHOR: words
     fn people(names: &[&str]) -> BTreeSet<String> {
         names.iter().map(|name| (*name).to_owned()).collect()
     }
@@ -97,7 +96,6 @@ mod tests {
     fn vote(by: &str, agrees: bool) -> Vote {
         Vote { by: by.to_owned(), agrees }
     }
-    // ANCHOR_END: words
 
     #[tokio::test]
     async fn all_must_agree() -> Result<(), Box<dyn Error>> {
@@ -112,9 +110,9 @@ mod tests {
         assert_eq!(gateway.effects(), ["hold budget", "ask", "ask", "order"]);
 
         let run = engine.start(purchase(900, people(&["anna", "ben"]), days(3))).await?;
-        run.send_once("ben", vote("ben", false)).await?; // the run does not wait for anna any more
+        run.send_once("ben", vote("ben", false)).await?; // the run stops waiting for anna
         assert_eq!(run.outcome().await?, RunOutcome::Refused(NotApproved::Rejected("ben".to_owned())));
-        assert_eq!(gateway.effects().len(), 4); // nothing is left of the second run
+        assert_eq!(gateway.effects().len(), 4); // the second run left nothing behind
         // ANCHOR_END: run
 
         let before = gateway.sent().len();
@@ -141,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_left_of_a_purchase_that_is_not_ordered() {
+    fn a_failed_purchase_leaves_nothing_behind() {
         let explored = explore(|| purchase(900, people(&["anna"]), minutes(1)))
             .environment(|_| Gateway::default())
             .signal(vote("anna", true))
