@@ -1,141 +1,141 @@
-//! Which chore was asked for. Decides the words of the command line; knows nothing of what a chore does.
+//! Command-line parsing.
 
-use crate::bench::{Kind, Options};
 use crate::bodies;
+use crate::compile_bench::{Kind, Options};
 use crate::fuzz;
 use crate::metamorphic;
 use crate::suite;
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
 
-/// What `cargo xtask --help` prints.
+/// The output of `cargo xtask --help`.
 pub(crate) const USAGE: &str = "\
-usage: cargo xtask <chore>
+usage: cargo xtask <task>
 
-  test [..]              format, lints, documentation, all tests, compat, the main job and the book, as CI does
-      --full             also storm, default features, without tls, install, fuzz, mutants, bodies and metamorphic
-      --quick            only format, lints and the fast tests
-      -p CRATE           only the lints, tests and examples of this crate
-      --from STAGE       begin with this stage, for example after another one was mended
-  fuzz [..]              let libFuzzer look for bytes that break a promise; what it finds is kept in the target folder
-      --seconds N        for each target (default 60)
-      --only TARGET      only this one
-      --keep             then write what reached new code to fuzz/corpus, minimised
-  mutants                break the core on purpose, and see that the simulator finds each fault
-  bodies [..]            simulate random code: small bodies that may break the order of their steps, and families of sagas
-      --count N          the number of small bodies (default 300)
-      --families N       the number of families (default 100)
-      --walks N          the number of random schedules of each family (default 100)
-      --seed N           the seed of the bodies, and the number of the first family (default 22)
-      --library DIR      compile the small bodies with the library of another checkout; needs --families 0
-  metamorphic [..]       move code into parts and respell it, and check that the compiler's verdicts stay the same
-      --seed N           the seed of the generated bodies and of the regions that are moved (default 1)
-  cluster [..]           break clusters of Patroni and etcd under load, and look for lost entries: about half an hour
-      --only CASE        only this case; may be given more than once
-      --rounds N         each case so often (default: 10 for the five fail-overs, 1 for the others)
-      --jobs N           so many clusters at a time (default 3)
-  conformance [..]       say what works on a server that speaks PostgreSQL's protocol; it creates and drops schemas of its own
+  test [..]              run the checks of CI: format, dependencies, lints, docs, tests, compat, the example and the book
+      --full             also run the slow stages: storm, upgrade, install, fuzz, mutants, bodies and others
+      --quick            run only format, lints and the fast tests
+      -p CRATE           run only format and this crate's lints, tests and doctests
+      --from STAGE       start at this stage, for example after fixing a failure
+  fuzz [..]              run the libFuzzer targets; new inputs are saved in the target folder
+      --seconds N        time per target (default 60)
+      --only TARGET      run only this target
+      --keep             then add the inputs that reached new code to fuzz/corpus, and minimise it
+  mutants                inject known bugs into the library, and check that the simulator finds each one
+  bodies [..]            simulate random code: small bodies that may violate step order, and families of sagas
+      --count N          number of small bodies (default 300)
+      --families N       number of families (default 100)
+      --walks N          random schedules per family (default 100)
+      --seed N           seed of the bodies, and number of the first family (default 22)
+      --library DIR      compile the small bodies against another checkout; requires --families 0
+  metamorphic [..]       rewrite sagas into equivalent forms, and check that the compiler's verdicts stay the same
+      --seed N           seed of the generated bodies and of the choice of rewrites (default 1)
+  cluster [..]           inject faults into Patroni clusters under load, and look for lost entries (about 30 minutes)
+      --only CASE        run only this case; may be repeated
+      --rounds N         rounds per case (default: 10 for the five failovers, 1 for the others)
+      --jobs N           number of concurrent clusters (default 3)
+  conformance [..]       run the conformance suite on a PostgreSQL-compatible server; creates and drops its own schemas
       --postgres URL     the server (default: SAGA_STORE)
       --durable-storage  accept fsync = off, as on Neon
-      --only WORDS       only the cases with these words in their names
-  compat                 build and run what was written for earlier releases, and look for their public items
-  book                   write the snippets of the book and the README anew, from the files that they are from
-  install-check          install the library outside of the checkout, from packages and from git, and run the README's program
-  bless                  record the goldens anew (trybuild and expansions); read the diff before you commit it
-  bench compile [..]     what #[step] and #[saga] cost `cargo check`, beside the same plain async fns
-      --rounds N         rounds, each over all crates in another order (default 5)
-      --sagas N          sagas in the large crates (default 100)
-      --only KIND        measure only `plain`, `steps` or `sagas`; may be given more than once
-      --assert           exit 1 if a goal is missed
-  bench speed [..]       sagas per second beside the bare databases; with --peers beside DBOS and Restate, too
-  bench scale [..]       long sagas, many runs and workers, memory, a restart with thousands of runs under way
-  bench cluster [..]     what a synchronous standby costs, and two shards beside one
-  bench lists [..]       lists, filters and counts with many runs in the store; `bench lists --help` has the options of all four";
+      --only TEXT        run only the cases whose names contain this text
+  compat                 check that the public items, programs and stored runs of earlier releases still work
+  book                   update the code snippets in the book and the README from their source files
+  install-check          install the library outside the checkout, from packages and from git, and run the README's program
+  bless                  update the goldens (compiler messages and macro expansions); review the diff before committing
+  bench compile [..]     measure what #[step] and #[saga] add to `cargo check`, compared with plain async fns
+      --rounds N         number of rounds; each checks all crates in random order (default 5)
+      --sagas N          sagas per large crate (default 100)
+      --only KIND        measure only `reference`, `plain`, `steps` or `sagas`; may be repeated
+      --assert           exit with status 1 if a goal is missed
+  bench speed [..]       measure sagas per second against the bare databases; with --peers, also against DBOS and Restate
+  bench scale [..]       measure long sagas, many runs and workers, memory use, and a restart with thousands of open runs
+  bench cluster [..]     measure the cost of a synchronous standby, and two shards against one
+  bench lists [..]       measure lists, filters and counts on a large store; `bench lists --help` lists the options of all four";
 
-/// A chore with its options.
+/// A task and its options.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Chore {
+pub(crate) enum Task {
     /// Print the usage.
     Help,
     /// Check the workspace.
-    Test(suite::Part),
-    /// Fuzz.
+    Test(suite::Scope),
+    /// Run the fuzz targets.
     Fuzz(fuzz::Options),
-    /// Break the core on purpose.
+    /// Check that the simulator finds injected bugs.
     Mutants,
-    /// Look for bodies that compile and are wrong.
+    /// Search generated sagas for bugs.
     Bodies(bodies::Options),
-    /// Compare the verdicts on sagas with those on their rewrites.
+    /// Compare the compiler's verdicts on sagas and on equivalent rewrites.
     Metamorphic { seed: u64 },
-    /// Break replicated clusters; these are the words for whoever does it.
+    /// Inject faults into replicated clusters. The arguments are forwarded.
     Cluster(Vec<OsString>),
-    /// Play the conformance suite on a server; these are the words for whoever does it.
+    /// Run the conformance suite on a server. The arguments are forwarded.
     Conformance(Vec<OsString>),
-    /// Check what was written for earlier releases.
+    /// Check compatibility with earlier releases.
     Compat,
-    /// Write the snippets of the book anew.
+    /// Update the book's code snippets.
     Book,
-    /// Install the library as a stranger would.
+    /// Install the library as a new user would.
     InstallCheck,
-    /// Record the goldens anew.
+    /// Update the goldens.
     Bless,
-    /// Measure what the macros cost the compiler.
+    /// Measure the macros' compile time.
     BenchCompile(Options),
-    /// Measure something that runs; these are the words for whoever does it.
+    /// Run a benchmark of `saga-benches`. The arguments are forwarded.
     Bench(Vec<OsString>),
 }
 
-/// Reads the command line.
-pub(crate) fn parse(mut parser: Parser) -> Result<Chore, lexopt::Error> {
-    let Some(first) = parser.next()? else { return Err("no chore given".into()) };
-    let chore = match first {
-        Arg::Short('h') | Arg::Long("help") => Chore::Help,
-        Arg::Value(word) if word == "help" => Chore::Help,
-        Arg::Value(word) if word == "test" => return testing(parser),
-        Arg::Value(word) if word == "fuzz" => return fuzzing(parser),
-        Arg::Value(word) if word == "mutants" => Chore::Mutants,
-        Arg::Value(word) if word == "bodies" => return bodies(parser),
-        Arg::Value(word) if word == "metamorphic" => return metamorphic(parser),
-        Arg::Value(word) if word == "cluster" => passed_on(&mut parser, Chore::Cluster)?,
-        Arg::Value(word) if word == "conformance" => passed_on(&mut parser, Chore::Conformance)?,
-        Arg::Value(word) if word == "compat" => Chore::Compat,
-        Arg::Value(word) if word == "book" => Chore::Book,
-        Arg::Value(word) if word == "install-check" => Chore::InstallCheck,
-        Arg::Value(word) if word == "bless" => Chore::Bless,
-        Arg::Value(word) if word == "bench" => return bench(parser),
+/// Parses the command line.
+pub(crate) fn parse(mut parser: Parser) -> Result<Task, lexopt::Error> {
+    let Some(first) = parser.next()? else { return Err("a task is required".into()) };
+    let task = match first {
+        Arg::Short('h') | Arg::Long("help") => Task::Help,
+        Arg::Value(name) if name == "help" => Task::Help,
+        Arg::Value(name) if name == "test" => return parse_test(parser),
+        Arg::Value(name) if name == "fuzz" => return parse_fuzz(parser),
+        Arg::Value(name) if name == "mutants" => Task::Mutants,
+        Arg::Value(name) if name == "bodies" => return parse_bodies(parser),
+        Arg::Value(name) if name == "metamorphic" => return parse_metamorphic(parser),
+        Arg::Value(name) if name == "cluster" => forward(&mut parser, Task::Cluster)?,
+        Arg::Value(name) if name == "conformance" => forward(&mut parser, Task::Conformance)?,
+        Arg::Value(name) if name == "compat" => Task::Compat,
+        Arg::Value(name) if name == "book" => Task::Book,
+        Arg::Value(name) if name == "install-check" => Task::InstallCheck,
+        Arg::Value(name) if name == "bless" => Task::Bless,
+        Arg::Value(name) if name == "bench" => return parse_bench(parser),
         other => return Err(other.unexpected()),
     };
     match parser.next()? {
-        None => Ok(chore),
+        None => Ok(task),
         Some(extra) => Err(extra.unexpected()),
     }
 }
 
-/// A chore whose program reads the rest by itself.
-fn passed_on(parser: &mut Parser, chore: fn(Vec<OsString>) -> Chore) -> Result<Chore, lexopt::Error> {
-    let words: Vec<OsString> = parser.raw_args()?.collect();
-    Ok(if words.iter().any(|word| word == "--help" || word == "-h") { Chore::Help } else { chore(words) })
+/// Collects the remaining arguments for a task whose own program parses them.
+fn forward(parser: &mut Parser, task: fn(Vec<OsString>) -> Task) -> Result<Task, lexopt::Error> {
+    let arguments: Vec<OsString> = parser.raw_args()?.collect();
+    Ok(if arguments.iter().any(|name| name == "--help" || name == "-h") { Task::Help } else { task(arguments) })
 }
 
-fn testing(mut parser: Parser) -> Result<Chore, lexopt::Error> {
-    let mut part = suite::Part::All { full: false, from: None };
+fn parse_test(mut parser: Parser) -> Result<Task, lexopt::Error> {
+    let mut scope = suite::Scope::All { full: false, from: None };
     while let Some(argument) = parser.next()? {
-        part = match (argument, part) {
-            (Arg::Long("quick"), suite::Part::All { full: false, from: None }) => suite::Part::Quick,
-            (Arg::Short('p') | Arg::Long("package"), suite::Part::All { full: false, from: None }) => {
-                suite::Part::Package(parser.value()?.string()?)
+        scope = match (argument, scope) {
+            (Arg::Long("quick"), suite::Scope::All { full: false, from: None }) => suite::Scope::Quick,
+            (Arg::Short('p') | Arg::Long("package"), suite::Scope::All { full: false, from: None }) => {
+                suite::Scope::Package(parser.value()?.string()?)
             }
-            (Arg::Long("full"), suite::Part::All { full: false, from }) => suite::Part::All { full: true, from },
-            (Arg::Long("from"), suite::Part::All { full, from: None }) => {
-                suite::Part::All { full, from: Some(parser.value()?.string()?) }
+            (Arg::Long("full"), suite::Scope::All { full: false, from }) => suite::Scope::All { full: true, from },
+            (Arg::Long("from"), suite::Scope::All { full, from: None }) => {
+                suite::Scope::All { full, from: Some(parser.value()?.string()?) }
             }
             (other, _) => return Err(other.unexpected()),
         };
     }
-    Ok(Chore::Test(part))
+    Ok(Task::Test(scope))
 }
 
-fn fuzzing(mut parser: Parser) -> Result<Chore, lexopt::Error> {
+fn parse_fuzz(mut parser: Parser) -> Result<Task, lexopt::Error> {
     let mut options = fuzz::Options::default();
     while let Some(argument) = parser.next()? {
         match argument {
@@ -146,12 +146,12 @@ fn fuzzing(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         }
     }
     if options.seconds == 0 {
-        return Err("0 seconds would be without end".into());
+        return Err("--seconds must be at least 1".into());
     }
-    Ok(Chore::Fuzz(options))
+    Ok(Task::Fuzz(options))
 }
 
-fn bodies(mut parser: Parser) -> Result<Chore, lexopt::Error> {
+fn parse_bodies(mut parser: Parser) -> Result<Task, lexopt::Error> {
     let mut options = bodies::Options::default();
     while let Some(argument) = parser.next()? {
         match argument {
@@ -160,17 +160,17 @@ fn bodies(mut parser: Parser) -> Result<Chore, lexopt::Error> {
             Arg::Long("families") => options.families = parser.value()?.parse()?,
             Arg::Long("walks") => options.walks = parser.value()?.parse()?,
             Arg::Long("library") => {
-                // It is meant as whoever wrote it stands.
+                // The path is relative to the caller's directory, but cargo will run elsewhere.
                 let library = std::path::absolute(parser.value()?).map_err(|error| error.to_string())?;
                 options.library = Some(library);
             }
             other => return Err(other.unexpected()),
         }
     }
-    Ok(Chore::Bodies(options))
+    Ok(Task::Bodies(options))
 }
 
-fn metamorphic(mut parser: Parser) -> Result<Chore, lexopt::Error> {
+fn parse_metamorphic(mut parser: Parser) -> Result<Task, lexopt::Error> {
     let mut seed = metamorphic::DEFAULT_SEED;
     while let Some(argument) = parser.next()? {
         match argument {
@@ -178,20 +178,16 @@ fn metamorphic(mut parser: Parser) -> Result<Chore, lexopt::Error> {
             other => return Err(other.unexpected()),
         }
     }
-    Ok(Chore::Metamorphic { seed })
+    Ok(Task::Metamorphic { seed })
 }
 
-fn bench(mut parser: Parser) -> Result<Chore, lexopt::Error> {
+fn parse_bench(mut parser: Parser) -> Result<Task, lexopt::Error> {
     match parser.next()? {
-        Some(Arg::Value(word)) if word == "compile" => {}
-        Some(Arg::Value(word)) if ["speed", "scale", "cluster", "lists"].iter().any(|known| word == *known) => {
-            return Ok(Chore::Bench(std::iter::once(word).chain(parser.raw_args()?).collect()));
+        Some(Arg::Value(name)) if name == "compile" => {}
+        Some(Arg::Value(name)) if ["speed", "scale", "cluster", "lists"].iter().any(|known| name == *known) => {
+            return Ok(Task::Bench(std::iter::once(name).chain(parser.raw_args()?).collect()));
         }
-        _ => {
-            return Err(
-                "say what is to be measured: `bench compile`, `bench speed`, `bench scale`, `bench cluster` or `bench lists`".into()
-            );
-        }
+        _ => return Err("expected a benchmark: `compile`, `speed`, `scale`, `cluster` or `lists`".into()),
     }
     let mut options = Options::default();
     let mut only = Vec::new();
@@ -208,66 +204,67 @@ fn bench(mut parser: Parser) -> Result<Chore, lexopt::Error> {
         options.kinds = only;
     }
     if options.rounds == 0 || options.sagas < 2 {
-        return Err("at least 1 round and 2 sagas are needed for a marginal cost".into());
+        return Err("a marginal cost requires at least 1 round and 2 sagas".into());
     }
     let all = Kind::ALL.iter().all(|kind| options.kinds.contains(kind));
     if options.assert && !all {
-        return Err("--assert compares all kinds: leave --only out".into());
+        return Err("--assert compares all kinds, so it cannot be combined with --only".into());
     }
-    Ok(Chore::BenchCompile(options))
+    Ok(Task::BenchCompile(options))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn parsed(words: &[&str]) -> Result<Chore, String> {
-        parse(Parser::from_args(words)).map_err(|error| error.to_string())
+    fn parsed(arguments: &[&str]) -> Result<Task, String> {
+        parse(Parser::from_args(arguments)).map_err(|error| error.to_string())
     }
 
     #[test]
-    fn chores_are_read_and_leftover_words_are_refused() {
-        assert_eq!(parsed(&["test"]), Ok(Chore::Test(suite::Part::All { full: false, from: None })));
-        assert_eq!(parsed(&["test", "--quick"]), Ok(Chore::Test(suite::Part::Quick)));
-        assert_eq!(parsed(&["test", "-p", "xtask"]), Ok(Chore::Test(suite::Part::Package("xtask".to_owned()))));
+    fn parses_tasks_and_rejects_extra_arguments() {
+        assert_eq!(parsed(&["test"]), Ok(Task::Test(suite::Scope::All { full: false, from: None })));
+        assert_eq!(parsed(&["test", "--quick"]), Ok(Task::Test(suite::Scope::Quick)));
+        assert_eq!(parsed(&["test", "-p", "xtask"]), Ok(Task::Test(suite::Scope::Package("xtask".to_owned()))));
         let from = Some("compat".to_owned());
-        let from_compat = |full| Ok(Chore::Test(suite::Part::All { full, from: from.clone() }));
+        let from_compat = |full| Ok(Task::Test(suite::Scope::All { full, from: from.clone() }));
         assert_eq!(parsed(&["test", "--from", "compat"]), from_compat(false));
         assert_eq!(parsed(&["test", "--from", "compat", "--full"]), from_compat(true));
-        assert_eq!(parsed(&["test", "--full"]), Ok(Chore::Test(suite::Part::All { full: true, from: None })));
+        assert_eq!(parsed(&["test", "--full"]), Ok(Task::Test(suite::Scope::All { full: true, from: None })));
         assert!(parsed(&["test", "--full", "--quick"]).is_err() && parsed(&["test", "--quick", "--full"]).is_err());
-        assert_eq!(parsed(&["mutants"]), Ok(Chore::Mutants));
+        assert_eq!(parsed(&["mutants"]), Ok(Task::Mutants));
         let options = bodies::Options { count: 7, ..bodies::Options::default() };
-        assert_eq!(parsed(&["bodies", "--count", "7"]), Ok(Chore::Bodies(options)));
-        assert_eq!(parsed(&["metamorphic", "--seed", "7"]), Ok(Chore::Metamorphic { seed: 7 }));
-        assert_eq!(parsed(&["compat"]), Ok(Chore::Compat));
-        assert_eq!(parsed(&["bless"]), Ok(Chore::Bless));
-        for wrong in [&[][..], &["tests"], &["test", "--fast"], &["test", "--quick", "x"], &["bless", "x"], &["bench"]]
+        assert_eq!(parsed(&["bodies", "--count", "7"]), Ok(Task::Bodies(options)));
+        assert_eq!(parsed(&["metamorphic", "--seed", "7"]), Ok(Task::Metamorphic { seed: 7 }));
+        assert_eq!(parsed(&["compat"]), Ok(Task::Compat));
+        assert_eq!(parsed(&["bless"]), Ok(Task::Bless));
+        for invalid in
+            [&[][..], &["tests"], &["test", "--fast"], &["test", "--quick", "x"], &["bless", "x"], &["bench"]]
         {
-            assert!(parsed(wrong).is_err(), "{wrong:?} was accepted");
+            assert!(parsed(invalid).is_err(), "{invalid:?} was accepted");
         }
     }
 
     #[test]
-    fn a_fuzzer_always_has_an_end() {
-        let Ok(Chore::Fuzz(options)) = parsed(&["fuzz", "--seconds", "5", "--only", "decide", "--keep"]) else {
-            panic!("not read");
+    fn fuzzing_requires_a_positive_time_limit() {
+        let Ok(Task::Fuzz(options)) = parsed(&["fuzz", "--seconds", "5", "--only", "decide", "--keep"]) else {
+            panic!("expected the fuzz task");
         };
         assert_eq!((options.seconds, options.only.as_deref(), options.keep), (5, Some("decide"), true));
-        for wrong in [&["fuzz", "--seconds", "0"][..], &["fuzz", "--seconds", "long"], &["fuzz", "decide"]] {
-            assert!(parsed(wrong).is_err(), "{wrong:?} was accepted");
+        for invalid in [&["fuzz", "--seconds", "0"][..], &["fuzz", "--seconds", "long"], &["fuzz", "decide"]] {
+            assert!(parsed(invalid).is_err(), "{invalid:?} was accepted");
         }
     }
 
     #[test]
-    fn a_benchmark_that_cannot_compare_does_not_assert() {
-        let Ok(Chore::BenchCompile(options)) = parsed(&["bench", "compile", "--rounds", "3", "--only", "plain"]) else {
-            panic!("not read");
+    fn compile_benchmark_rejects_options_that_prevent_a_comparison() {
+        let Ok(Task::BenchCompile(options)) = parsed(&["bench", "compile", "--rounds", "3", "--only", "plain"]) else {
+            panic!("expected the compile benchmark");
         };
         assert_eq!((options.rounds, options.kinds), (3, vec![Kind::Plain]));
-        for wrong in ["--only plain --assert", "--rounds 0", "--sagas 1", "--only fast"] {
-            let words: Vec<&str> = ["bench", "compile"].into_iter().chain(wrong.split(' ')).collect();
-            assert!(parsed(&words).is_err(), "{wrong} was accepted");
+        for invalid in ["--only plain --assert", "--rounds 0", "--sagas 1", "--only fast"] {
+            let arguments: Vec<&str> = ["bench", "compile"].into_iter().chain(invalid.split(' ')).collect();
+            assert!(parsed(&arguments).is_err(), "{invalid} was accepted");
         }
     }
 }

@@ -1,6 +1,7 @@
-//! Runs the builds of later stages while the tests wait for leases and servers.
+//! Background builds for later stages, which run while the tests wait for leases and servers.
 //!
-//! These builds only fill cargo's caches. Each stage still runs its own build, which does what is left and reports the errors.
+//! These builds only warm cargo's caches. Each stage still runs its own build, which finishes the work and reports any
+//! errors.
 
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -8,14 +9,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// Commands that run one after the other at the lowest priority, until they are cancelled or this is dropped.
+/// Commands that run in sequence at the lowest priority, until they are cancelled or this value is dropped.
 pub(crate) struct Background {
     first_wanted: Arc<AtomicUsize>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Background {
-    /// Each command comes with the index of the stage that it builds for.
+    /// Starts the commands. Each is paired with the index of the stage that it builds for.
     pub(crate) fn start(commands: Vec<(usize, Command)>) -> Background {
         let first_wanted = Arc::new(AtomicUsize::new(0));
         let shared = first_wanted.clone();
@@ -27,7 +28,7 @@ impl Background {
         Background { first_wanted, thread: Some(thread) }
     }
 
-    /// Cancels the commands of this stage and of the earlier ones.
+    /// Cancels the commands of this stage and of all earlier stages.
     pub(crate) fn cancel_through(&self, stage: usize) {
         self.first_wanted.store(stage + 1, Ordering::Relaxed);
     }
@@ -44,13 +45,13 @@ fn run(command: &Command, is_wanted: impl Fn() -> bool) {
     let Some(Ok(mut child)) = is_wanted().then(|| with_lowest_priority(command).spawn()) else { return };
     while matches!(child.try_wait(), Ok(None)) {
         if !is_wanted() {
-            return end(child);
+            return kill(child);
         }
         std::thread::sleep(Duration::from_millis(100));
     }
 }
 
-/// Tests have deadlines, so a build may take only the processor time that they leave.
+/// Wraps a command in `nice`. Tests have deadlines, so a build may use only idle CPU time.
 fn with_lowest_priority(command: &Command) -> Command {
     let mut nice = Command::new("nice");
     nice.args(["-n", "19"]).arg(command.get_program()).args(command.get_args());
@@ -69,8 +70,9 @@ fn with_lowest_priority(command: &Command) -> Command {
     nice
 }
 
-/// Ends the whole process group: a compiler that outlived its cargo would write the same files as the stage's own build.
-fn end(mut child: Child) {
+/// Kills the whole process group. A compiler that outlived its cargo would write the same files as the stage's own
+/// build.
+fn kill(mut child: Child) {
     let _ = Command::new("sh").args(["-c", &format!("kill -s KILL -- -{}", child.id())]).status();
     let _ = child.wait();
 }
@@ -81,12 +83,12 @@ mod tests {
     use std::time::Instant;
 
     #[test]
-    fn a_command_that_still_runs_is_ended() {
+    fn drop_kills_a_running_command() {
         let mut sleep = Command::new("sleep");
         sleep.arg("120");
-        let began = Instant::now();
+        let started = Instant::now();
         drop(Background::start(vec![(0, sleep)]));
-        assert!(began.elapsed() < Duration::from_secs(100));
+        assert!(started.elapsed() < Duration::from_secs(100));
     }
 
     #[test]

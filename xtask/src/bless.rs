@@ -1,26 +1,26 @@
-//! Records the goldens anew: trybuild's words of the compiler, and expansions. Decides nothing about their content.
+//! Updates the goldens: compiler messages, macro expansions and the book's list of faults.
 
-use crate::Outcome;
-use crate::stage::succeed;
+use crate::Result;
+use crate::stage::run_command;
 use crate::tools;
 use crate::workspace::Workspace;
 use std::process::Command;
 
-/// The tests that own goldens: what the compiler says, what the macros emit, and the book's list of faults.
-const OWNERS: &str = "package(saga-tests) | package(saga-macros) | test(the_book_shows_this_list)";
+/// A nextest filter for the tests that have goldens.
+const GOLDEN_TESTS: &str = "package(saga-tests) | package(saga-macros) | test(the_book_shows_this_list)";
 
-/// Records, then runs the same tests again without recording: a golden that does not reproduce itself is no golden.
-pub(crate) fn run(workspace: &Workspace) -> Outcome<()> {
+/// Records the goldens, then runs the same tests again to verify that the output is reproducible.
+pub(crate) fn run(workspace: &Workspace) -> Result<()> {
     tools::nextest(workspace)?;
-    let arguments = ["nextest", "run", "--workspace", "--all-features", "-E", OWNERS];
+    let arguments = ["nextest", "run", "--workspace", "--all-features", "-E", GOLDEN_TESTS];
     let mut record = workspace.cargo(&arguments);
     record.env("TRYBUILD", "overwrite").env("UPDATE_GOLDENS", "1");
-    succeed(record)?;
-    let mut prove = workspace.cargo(&arguments);
-    prove.env_remove("TRYBUILD").env_remove("UPDATE_GOLDENS");
-    succeed(prove)?;
-    println!("\nrecorded; read what changed before you commit it:");
+    run_command(record)?;
+    let mut verify = workspace.cargo(&arguments);
+    verify.env_remove("TRYBUILD").env_remove("UPDATE_GOLDENS");
+    run_command(verify)?;
+    println!("\nthe goldens are updated; review the changes before you commit them:");
     let mut changed = Command::new("git");
     changed.current_dir(&workspace.root).args(["status", "--short"]);
-    succeed(changed)
+    run_command(changed)
 }

@@ -1,26 +1,27 @@
 //! Compiles, lints and documents each crate of the workspace in one build.
 //!
-//! `cargo clippy` and `cargo doc` cannot use the results of `cargo build`, so each would process every dependency again. Instead, cargo
-//! starts this program in place of rustc for the members of the workspace. It passes the arguments to clippy, which is a complete compiler,
-//! and then to rustdoc. Every warning is an error.
+//! `cargo clippy` and `cargo doc` cannot reuse the results of `cargo build`, so each would process every dependency
+//! again. Instead, this program acts as cargo's rustc wrapper for workspace members. It passes the arguments to clippy,
+//! which is a complete compiler, and then to rustdoc. Every warning is an error.
 
-use crate::Outcome;
-use crate::stage::succeed;
+use crate::Result;
+use crate::stage::run_command;
 use crate::workspace::{SHORT, Workspace, metadata, packages, targets};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::OnceLock;
 
-/// The programs of earlier releases, from the root of the workspace.
+/// The folder with the programs of earlier releases, relative to the workspace root.
 pub(crate) const FROZEN_PROGRAMS: &str = "tests/compat";
 
 /// The program that lists the public items of a crate.
 pub(crate) const ITEMS_TOOL: &str = "saga-items";
 
-/// The folder for rustdoc's JSON, beside the one for the compiler's output.
+/// The folder for rustdoc's JSON, a sibling of the compiler's output folder.
 const DOCUMENTATION: &str = "doc";
 
-/// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the model of ownership.
+/// The crates in which the tests spend most of their time: the engine with its simulator, the stores, and the model of
+/// ownership.
 const HOT_CRATES: &[&str] = &[
     "saga_model",
     "saga_store",
@@ -32,16 +33,17 @@ const HOT_CRATES: &[&str] = &[
     "ownership",
 ];
 
-/// Inlines small functions and keeps variables in registers, with the fast code generator of a debug build. That halves the time of a
-/// simulation, for a ninth of the compile time that `opt-level = 1` adds. The names are LLVM's, and may change with the toolchain.
+/// Inlines small functions and keeps variables in registers, with the fast code generator of a debug build. That halves
+/// the time of a simulation, for a ninth of the compile time that `opt-level = 1` adds. The names are LLVM's, and may
+/// change with the toolchain.
 const LIGHT_OPTIMIZATION: &[&str] = &[
     "-Cpasses=function(sroa,instsimplify,simplifycfg) cgscc(inline,function(sroa,early-cse,simplifycfg)) globaldce",
     "-Cllvm-args=-inline-threshold=40",
 ];
 
-/// A cargo command that uses this program as the compiler.
-pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Outcome<Command> {
-    static WRAPPER: OnceLock<Outcome<PathBuf>> = OnceLock::new();
+/// Returns a cargo command that uses this program as the compiler.
+pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Result<Command> {
+    static WRAPPER: OnceLock<Result<PathBuf>> = OnceLock::new();
     let wrapper = WRAPPER.get_or_init(|| copy_of_this_program(workspace)).clone()?;
     let mut command = workspace.cargo(arguments);
     // An environment variable would also reach the tests that start cargo themselves.
@@ -50,29 +52,30 @@ pub(crate) fn cargo(workspace: &Workspace, arguments: &[&str]) -> Outcome<Comman
 }
 
 /// Builds every target with every feature.
-pub(crate) fn build(workspace: &Workspace) -> Outcome<()> {
+pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     let mut build = cargo(workspace, &["build", "--profile", "test", "--workspace", "--all-features"])?;
     // `--all-targets` would also build each target with `test = false` a second time, as a benchmark.
     build.args(["--lib", "--tests", "--examples", "--keep-going", "--bin", ITEMS_TOOL]);
     // The test build of a program already compiles, lints and documents it.
     let metadata = metadata(&workspace.root, &["--no-deps"])?;
-    let untested = packages(&metadata).flat_map(targets).filter(|it| it["kind"][0] == "bin" && it["test"] == false);
+    let untested =
+        packages(&metadata).flat_map(targets).filter(|target| target["kind"][0] == "bin" && target["test"] == false);
     build.args(untested.filter_map(|program| program["name"].as_str()).flat_map(|name| ["--bin", name]));
-    succeed(build)
+    run_command(build)
 }
 
 /// Documents the libraries, unless [`build`] has done so. Returns the folder with one JSON file for each.
-pub(crate) fn documentation(workspace: &Workspace) -> Outcome<PathBuf> {
+pub(crate) fn documentation(workspace: &Workspace) -> Result<PathBuf> {
     if workspace.incremental {
-        succeed(cargo(workspace, &["check", "--workspace", "--all-features", "--lib", "--examples"])?)?;
+        run_command(cargo(workspace, &["check", "--workspace", "--all-features", "--lib", "--examples"])?)?;
     } else {
         build(workspace)?;
     }
     Ok(workspace.target.join("debug").join(DOCUMENTATION))
 }
 
-/// The build replaces the original while it runs.
-fn copy_of_this_program(workspace: &Workspace) -> Outcome<PathBuf> {
+/// Copies this executable, because the build replaces the original while it runs.
+fn copy_of_this_program(workspace: &Workspace) -> Result<PathBuf> {
     let copy = workspace.tools().join("compiler").with_extension(std::env::consts::EXE_EXTENSION);
     let copied =
         std::fs::create_dir_all(workspace.tools()).and_then(|()| std::fs::copy(std::env::current_exe()?, &copy));
@@ -89,9 +92,10 @@ pub(crate) fn run_if_started_by_cargo() -> Option<ExitCode> {
     Some(if tools(&rustc, &arguments).into_iter().all(succeeds) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The commands that take the place of rustc with these arguments.
+/// Returns the commands that replace this invocation of rustc.
 fn tools(rustc: &Path, arguments: &[String]) -> Vec<Command> {
-    // A frozen program may use deprecated names, and a newer compiler may warn of more. Neither is a break.
+    // A frozen program may use deprecated names, and a newer compiler may have new warnings. Neither is a breaking
+    // change.
     if arguments.iter().any(|argument| Path::new(argument).starts_with(FROZEN_PROGRAMS)) {
         let mut plain = Command::new(rustc);
         plain.args(arguments).arg("--cap-lints=allow");
@@ -117,21 +121,22 @@ fn succeeds(mut tool: Command) -> bool {
     status.is_ok_and(|status| status.success())
 }
 
-/// Whether the arguments build a crate that users install. Cargo names its root file from the root of the workspace.
+/// Returns whether the arguments build a published crate. Cargo passes its root file relative to the workspace root.
 fn is_published(arguments: &[String]) -> bool {
     let root = arguments.iter().find(|argument| argument.ends_with(".rs"));
     root.is_some_and(|root| root.starts_with("saga-") || root.starts_with("typed-sagas"))
 }
 
-/// Whether the arguments build one of [`HOT_CRATES`]. The unit tests of a library are too short to repay the optimization.
+/// Returns whether the arguments build one of [`HOT_CRATES`]. A library's unit tests are too short to benefit from
+/// optimization.
 fn is_hot(arguments: &[String]) -> bool {
     let is_unit_test = arguments.iter().any(|argument| argument == "--test")
         && arguments.iter().any(|argument| argument.ends_with("lib.rs"));
     !is_unit_test && arguments.windows(2).any(|pair| pair[0] == "--crate-name" && HOT_CRATES.contains(&&*pair[1]))
 }
 
-/// Turns the arguments of rustc into those of rustdoc. `None` for build scripts, cargo's questions about the compiler, and
-/// tests other than the unit tests of a program.
+/// Converts rustc's arguments into rustdoc's. Returns `None` for build scripts, cargo's compiler probes, and
+/// tests other than the unit tests of a binary.
 fn rustdoc_arguments(arguments: &[String]) -> Option<Vec<String>> {
     let position = |option: &str| arguments.iter().position(|argument| argument == option);
     let value = |option: &str| arguments.get(position(option)? + 1);
@@ -178,8 +183,12 @@ mod tests {
 
     #[test]
     fn the_crates_at_the_top_of_the_workspace_are_published() {
-        let is = |root: &str| is_published(&["--crate-name", "saga_a", root].map(str::to_owned));
-        assert!(is("saga-core/src/lib.rs") && is("typed-sagas/src/lib.rs") && !is("tests/crash/src/lib.rs"));
+        let published = |root: &str| is_published(&["--crate-name", "saga_a", root].map(str::to_owned));
+        assert!(
+            published("saga-core/src/lib.rs")
+                && published("typed-sagas/src/lib.rs")
+                && !published("tests/crash/src/lib.rs")
+        );
     }
 
     #[test]
@@ -204,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn tests_build_scripts_and_questions_are_not_documented() {
+    fn tests_build_scripts_and_probes_are_not_documented() {
         for line in [
             "--crate-name a lib.rs --crate-type lib --test --out-dir t/deps",
             "--crate-name a tests/a/main.rs --test --out-dir t/deps",

@@ -1,29 +1,29 @@
-//! The two checks of databases that are too long for `cargo xtask test --full`, or need somebody's server. Each has a program of its own.
+//! Database checks that take too long for `cargo xtask test --full`, or that need an external server.
 
-use crate::stage::succeed;
+use crate::stage::run_command;
 use crate::workspace::Workspace;
-use crate::{Outcome, tools};
+use crate::{Result, tools};
 use std::ffi::OsString;
 
-pub(crate) fn cluster(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
+pub(crate) fn cluster(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
     tools::patroni()?;
-    succeed(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
-    if !words.iter().any(|word| word.to_string_lossy().starts_with("--only")) {
+    run_command(workspace.cargo(&["build", "--locked", "--package", "saga-crash", "--bins"]))?;
+    if !arguments.iter().any(|argument| argument.to_string_lossy().starts_with("--only")) {
         let restore = ["test", "--locked", "--package", "saga-crash", "--test", "all", "restore_cluster::"];
         let mut test = workspace.cargo(&restore);
         test.args(["--", "--ignored"]);
-        succeed(test)?;
+        run_command(test)?;
     }
-    run(workspace, &["--package", "saga-crash", "--bin", "cluster-faults"], words)
+    run(workspace, &["--package", "saga-crash", "--bin", "cluster-faults"], arguments)
 }
 
-pub(crate) fn conformance(workspace: &Workspace, words: &[OsString]) -> Outcome<()> {
-    run(workspace, &["--package", "saga-conformance"], words)
+pub(crate) fn conformance(workspace: &Workspace, arguments: &[OsString]) -> Result<()> {
+    run(workspace, &["--package", "saga-conformance"], arguments)
 }
 
-/// No message repeats the words: they may have a password.
-fn run(workspace: &Workspace, program: &[&str], words: &[OsString]) -> Outcome<()> {
+/// Runs a check's program. The arguments are never printed, because they may contain a password.
+fn run(workspace: &Workspace, program: &[&str], arguments: &[OsString]) -> Result<()> {
     let mut command = workspace.cargo(&["run", "--quiet", "--locked"]);
-    let status = command.args(program).arg("--").args(words).status().map_err(|error| format!("cargo: {error}"))?;
+    let status = command.args(program).arg("--").args(arguments).status().map_err(|error| format!("cargo: {error}"))?;
     if status.success() { Ok(()) } else { Err("the check failed".to_owned()) }
 }

@@ -1,6 +1,6 @@
 //! What the workspace may depend on: sources and licences. Decides from `cargo metadata` alone.
 
-use crate::Outcome;
+use crate::Result;
 use crate::workspace::{Workspace, metadata, packages};
 use serde_json::Value;
 
@@ -25,8 +25,8 @@ const LICENCES: &[&str] = &[
 const SOURCE: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 /// Checks every package that is built for this machine.
-pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
-    let host = host(workspace)?;
+pub(crate) fn check(workspace: &Workspace) -> Result<()> {
+    let host = workspace.host()?;
     let metadata = metadata(&workspace.root, &["--all-features", "--filter-platform", &host])?;
     let count = packages(&metadata).count();
     if count <= workspace.members.len() {
@@ -98,14 +98,6 @@ fn one(words: &[&str], at: &mut usize) -> bool {
         return LICENCES.contains(&format!("{word} WITH {exception}").as_str());
     }
     LICENCES.contains(word)
-}
-
-pub(crate) fn host(workspace: &Workspace) -> Outcome<String> {
-    let output = workspace.cargo(&["--version", "--verbose"]).output();
-    let output = output.map_err(|error| format!("cargo cannot be started: {error}"))?;
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let host = text.lines().find_map(|line| line.strip_prefix("host: "));
-    host.map(str::to_owned).ok_or_else(|| "`cargo --version --verbose` names no host".to_owned())
 }
 
 #[cfg(test)]

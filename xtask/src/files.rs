@@ -1,15 +1,15 @@
-//! Text files, whole. Decides only the words for one that cannot be read or written.
+//! File I/O with the path in its error messages.
 
-use crate::Outcome;
+use crate::Result;
 use std::fs;
 use std::path::Path;
 
-/// What a file holds.
-pub(crate) fn read(file: &Path) -> Outcome<String> {
-    fs::read_to_string(file).map_err(|error| format!("{} cannot be read: {error}", file.display()))
+/// Reads a text file.
+pub(crate) fn read(file: &Path) -> Result<String> {
+    fs::read_to_string(file).map_err(|error| format!("cannot read {}: {error}", file.display()))
 }
 
-/// Writes a file in a folder that is there.
-pub(crate) fn write(file: &Path, text: &str) -> Outcome<()> {
-    fs::write(file, text).map_err(|error| format!("{} cannot be written: {error}", file.display()))
+/// Writes a text file. Its folder must exist.
+pub(crate) fn write(file: &Path, text: &str) -> Result<()> {
+    fs::write(file, text).map_err(|error| format!("cannot write {}: {error}", file.display()))
 }

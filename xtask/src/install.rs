@@ -1,13 +1,13 @@
-//! Whether the library can be installed outside of its checkout: as packages, and from a git address. Decides what a stranger does then: run the
-//! README's program, and look at its runs with the `saga` command.
+//! The installation check. It installs the library outside the checkout, from packages and from git, and then acts as a
+//! new user: it runs the README's program and lists the runs with the `saga` command.
 
-use crate::Outcome;
-use crate::stage::{shown, succeed};
+use crate::Result;
+use crate::stage::{command_line, run_command};
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The packages that are meant for users, each behind those that it needs.
+/// The published packages, in publishing order: each comes after its dependencies.
 const PACKAGES: &[&str] = &[
     "saga-macros",
     "saga-model",
@@ -27,10 +27,10 @@ const PACKAGES: &[&str] = &[
     "typed-sagas",
 ];
 
-/// What each package brings beside its code.
-const PAPERS: &[&str] = &["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
+/// The files that every package must contain besides its code.
+const REQUIRED_FILES: &[&str] = &["README.md", "LICENSE-MIT", "LICENSE-APACHE"];
 
-/// Which installations are tried. Each builds the library anew.
+/// The combinations to try. Each one rebuilds the library.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Installations {
     /// The program and the command, each from both sources.
@@ -39,71 +39,71 @@ pub(crate) enum Installations {
     OneFromEachSource,
 }
 
-/// Builds the packages, and tries them and the repository as a stranger would.
-pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Outcome<()> {
+/// Builds the packages, and tries them and the git repository as a new user would.
+pub(crate) fn check(workspace: &Workspace, installations: Installations) -> Result<()> {
     let readme = std::fs::read_to_string(workspace.root.join("README.md")).map_err(|error| error.to_string())?;
     let program = block(&readme, "```rust\n").ok_or("README.md shows no Rust program")?;
-    let prints = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
-    let place = Place::new(workspace)?;
-    let packages = packages(workspace, &place)?;
-    let from_packages = From {
+    let expected = block(&readme, "```text\n").ok_or("README.md does not show what its program prints")?;
+    let sandbox = Sandbox::new(workspace)?;
+    let packages = packages(workspace, &sandbox)?;
+    let from_packages = Source {
         name: "packages",
         dependency: format!("\"{}\"", packages.version),
-        settings: Some(packages.patches()?),
+        config: Some(packages.patches()?),
         command: vec!["--path".into(), packages.folder("saga-cli").display().to_string()],
     };
-    let address = format!("file://{}", repository(workspace, &place)?.display());
-    let from_git = From {
+    let address = format!("file://{}", repository(workspace, &sandbox)?.display());
+    let from_git = Source {
         name: "git",
         dependency: format!("{{ git = \"{address}\" }}"),
-        settings: None,
+        config: None,
         command: vec!["--git".into(), address, "--locked".into(), "saga-cli".into()],
     };
-    place.tried(&from_packages, &from_git, program, prints)?;
+    sandbox.try_sources(&from_packages, &from_git, program, expected)?;
     if installations == Installations::All {
-        place.tried(&from_git, &from_packages, program, prints)?;
+        sandbox.try_sources(&from_git, &from_packages, program, expected)?;
     }
-    std::fs::remove_dir_all(&place.folder).map_err(|error| format!("{}: {error}", place.folder.display()))
+    std::fs::remove_dir_all(&sandbox.folder).map_err(|error| format!("{}: {error}", sandbox.folder.display()))
 }
 
-/// One way to get the library.
-struct From {
+/// A source from which the library can be installed.
+struct Source {
     name: &'static str,
-    /// Behind `typed-sagas = `.
+    /// The value of `typed-sagas` under `[dependencies]`.
     dependency: String,
-    /// A file for cargo that says where the packages are, since no registry has them.
-    settings: Option<PathBuf>,
-    /// How `cargo install` is told where the command is.
+    /// A cargo configuration file that points to the local packages, which no registry has.
+    config: Option<PathBuf>,
+    /// The arguments with which `cargo install` finds the `saga` command.
     command: Vec<String>,
 }
 
-/// A folder outside of the checkout. It is removed when the check has passed; until then it can be looked at.
-struct Place<'a> {
+/// A temporary folder outside the checkout. It is kept for inspection if the check fails.
+struct Sandbox<'a> {
     folder: PathBuf,
     workspace: &'a Workspace,
 }
 
-impl Place<'_> {
-    fn new(workspace: &Workspace) -> Outcome<Place<'_>> {
+impl Sandbox<'_> {
+    fn new(workspace: &Workspace) -> Result<Sandbox<'_>> {
         let folder = std::env::temp_dir().join(format!("typed-sagas-install-{}", std::process::id()));
         std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-        Ok(Place { folder, workspace })
+        Ok(Sandbox { folder, workspace })
     }
 
-    fn cargo(&self, folder: &Path, from: &From, arguments: &[&str]) -> Command {
+    fn cargo(&self, folder: &Path, from: &Source, arguments: &[&str]) -> Command {
         let mut cargo = self.workspace.cargo(arguments);
         cargo.current_dir(folder);
-        from.settings.iter().for_each(|file| {
+        from.config.iter().for_each(|file| {
             cargo.arg("--config").arg(file);
         });
-        // The folder and the profile of the other stages: cargo reuses each dependency that has the same version and features.
+        // Share the target folder and profile of the other stages, so that cargo can reuse their dependencies.
         cargo.env("CARGO_TARGET_DIR", &self.workspace.target);
         cargo.arg("--config").arg(self.workspace.root.join(".cargo/config.toml"));
         cargo
     }
 
-    /// Runs the README's program and the command.
-    fn tried(&self, library: &From, command: &From, program: &str, prints: &str) -> Outcome<()> {
+    /// Runs the README's program, then installs the `saga` command and lists the runs with it.
+    fn try_sources(&self, library: &Source, command: &Source, program: &str, expected: &str) -> Result<()> {
         println!("  the program from {}, the command from {}", library.name, command.name);
         let project = self.folder.join(library.name);
         let write = |path: &str, text: &str| {
@@ -115,26 +115,26 @@ impl Place<'_> {
         let manifest = "[package]\nname = \"trips\"\nedition = \"2024\"\n\n[dependencies]\ntyped-sagas = ";
         write("Cargo.toml", &format!("{manifest}{}\n", library.dependency))?;
         write("src/main.rs", program)?;
-        let said = output(self.cargo(&project, library, &["run", "--quiet"]))?;
-        if masked(&said) != masked(prints) {
-            return Err(format!("the README's program printed\n{said}\nand the README says\n{prints}"));
+        let printed = output(self.cargo(&project, library, &["run", "--quiet"]))?;
+        if masked(&printed) != masked(expected) {
+            return Err(format!("the README's program printed\n{printed}\nbut the README shows\n{expected}"));
         }
         let root = self.folder.join(format!("{}-command", command.name));
         let mut install = self.cargo(&self.folder, command, &["install", "--quiet", "--debug"]);
         install.arg("--root").arg(&root).args(&command.command);
-        succeed(install)?;
+        run_command(install)?;
         let mut list = Command::new(root.join("bin/saga"));
         list.current_dir(&project).args(["--store", "trips.db", "--as", "check", "run", "list", "--state", "refused"]);
-        let said = output(list)?;
-        if said.contains("trip") {
+        let printed = output(list)?;
+        if printed.contains("trip") {
             Ok(())
         } else {
-            Err(format!("`saga run list` does not show the refused trip:\n{said}"))
+            Err(format!("`saga run list` does not show the refused trip:\n{printed}"))
         }
     }
 }
 
-/// The packages, unpacked.
+/// The unpacked packages.
 struct Packages {
     folder: PathBuf,
     version: String,
@@ -145,8 +145,8 @@ impl Packages {
         self.folder.join(format!("{name}-{}", self.version))
     }
 
-    /// Writes down what a registry would know.
-    fn patches(&self) -> Outcome<PathBuf> {
+    /// Writes a cargo configuration that patches crates.io with these packages, and returns its path.
+    fn patches(&self) -> Result<PathBuf> {
         let patch = |name: &&str| format!("{name}.path = '{}'\n", self.folder(name).display());
         let file = self.folder.join("packages.toml");
         std::fs::write(&file, format!("[patch.crates-io]\n{}", PACKAGES.iter().map(patch).collect::<String>()))
@@ -155,59 +155,63 @@ impl Packages {
     }
 }
 
-fn packages(workspace: &Workspace, place: &Place<'_>) -> Outcome<Packages> {
+fn packages(workspace: &Workspace, sandbox: &Sandbox<'_>) -> Result<Packages> {
     let mut package = workspace.cargo(&["package", "--quiet", "--no-verify", "--allow-dirty"]);
     package.args(PACKAGES.iter().flat_map(|name| ["--package", name]));
-    succeed(package)?;
-    let packages = Packages { folder: place.folder.join("unpacked"), version: env!("CARGO_PKG_VERSION").to_owned() };
+    run_command(package)?;
+    let packages = Packages { folder: sandbox.folder.join("unpacked"), version: env!("CARGO_PKG_VERSION").to_owned() };
     std::fs::create_dir_all(&packages.folder).map_err(|error| error.to_string())?;
     for name in PACKAGES {
         let file = workspace.target.join(format!("package/{name}-{}.crate", packages.version));
         let mut unpack = Command::new("tar");
         unpack.arg("-xzf").arg(&file).arg("-C").arg(&packages.folder);
-        succeed(unpack)?;
-        let missing = PAPERS.iter().find(|paper| !packages.folder(name).join(paper).is_file());
-        if let Some(paper) = missing {
-            return Err(format!("the package {name} has no {paper}"));
+        run_command(unpack)?;
+        let missing = REQUIRED_FILES.iter().find(|required| !packages.folder(name).join(required).is_file());
+        if let Some(required) = missing {
+            return Err(format!("the package {name} has no {required}"));
         }
     }
     Ok(packages)
 }
 
-/// A repository with the files as they are now. The checkout itself may have no history that can be cloned, or changes that are not committed.
-fn repository(workspace: &Workspace, place: &Place<'_>) -> Outcome<PathBuf> {
-    let repository = place.folder.join("repository");
+/// Commits the working tree to a new repository. The checkout itself may have uncommitted changes, or no history to
+/// clone.
+fn repository(workspace: &Workspace, sandbox: &Sandbox<'_>) -> Result<PathBuf> {
+    let repository = sandbox.folder.join("repository");
     let git = |arguments: &[&str]| {
         let mut git = Command::new("git");
         git.current_dir(&workspace.root).arg("--git-dir").arg(&repository).args(arguments);
-        succeed(git)
+        run_command(git)
     };
     git(&["init", "--quiet", "--bare"])?;
     git(&["--work-tree", ".", "add", "--all"])?;
     let author = ["-c", "user.name=install-check", "-c", "user.email=install-check@localhost"];
-    git(&[&author[..], &["--work-tree", ".", "commit", "--quiet", "--message", "As it is"]].concat())?;
+    git(&[&author[..], &["--work-tree", ".", "commit", "--quiet", "--message", "Snapshot"]].concat())?;
     Ok(repository)
 }
 
-/// What a command printed, if it succeeded.
-fn output(mut command: Command) -> Outcome<String> {
-    let shown = shown(&command);
-    println!("  $ {shown}");
-    let output = command.stderr(Stdio::inherit()).output().map_err(|error| format!("`{shown}`: {error}"))?;
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    if output.status.success() { Ok(said) } else { Err(format!("`{shown}` ended with {}:\n{said}", output.status)) }
+/// Runs a command, and returns its standard output if it succeeds.
+fn output(mut command: Command) -> Result<String> {
+    let line = command_line(&command);
+    println!("  $ {line}");
+    let output = command.stderr(Stdio::inherit()).output().map_err(|error| format!("`{line}`: {error}"))?;
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    if output.status.success() {
+        Ok(printed)
+    } else {
+        Err(format!("`{line}` ended with {}:\n{printed}", output.status))
+    }
 }
 
-/// The first block that begins like this.
+/// Returns the contents of the first code block that opens with `fence`.
 fn block<'a>(page: &'a str, fence: &str) -> Option<&'a str> {
     let (_, rest) = page.split_once(fence)?;
     rest.split_once("\n```").map(|(block, _)| block)
 }
 
-/// Without the identities of runs, which are new each time.
+/// Masks run IDs, which differ in every execution.
 fn masked(text: &str) -> String {
-    let is_run =
-        |text: &str| text.len() >= 4 && text.chars().all(|mark| mark.is_ascii_hexdigit() || "-…".contains(mark));
+    let is_run = |text: &str| text.len() >= 4 && text.chars().all(|c| c.is_ascii_hexdigit() || "-…".contains(c));
     let word = |word: &str| match word.split_once(':') {
         Some((run, step)) if is_run(run) => format!("…:{step}"),
         _ => word.to_owned(),
@@ -224,7 +228,7 @@ mod tests {
     use super::{block, masked};
 
     #[test]
-    fn only_the_identities_of_runs_are_masked() {
+    fn masks_only_run_ids() {
         let printed =
             "charge 80 euros, key 01a28b8b-d600-73c2-9211-9095e4b9722e:1:charge\nRefused(Failed(\"no: it is full\"))\n";
         assert_eq!(masked(printed), masked("charge 80 euros, key 01a2…:1:charge\nRefused(Failed(\"no: it is full\"))"));

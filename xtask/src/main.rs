@@ -1,20 +1,20 @@
-//! `cargo xtask ..`: the chores of this workspace. Decides only which chore was asked for; each lives in a module of its own.
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a program speaks through its output")]
+//! `cargo xtask`: the development tasks of this workspace. Each task has its own module.
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line program")]
 
 mod arguments;
 mod background;
-mod bench;
 mod bless;
 mod bodies;
 mod book;
 mod compat;
+mod compile_bench;
 mod compiler;
+#[cfg(test)]
+mod conventions;
 mod databases;
 mod dependencies;
 mod files;
 mod fuzz;
-#[cfg(test)]
-mod house;
 mod install;
 mod junit;
 mod metamorphic;
@@ -25,57 +25,57 @@ mod suite;
 mod tools;
 mod workspace;
 
-use arguments::Chore;
+use arguments::Task;
 use std::process::ExitCode;
 use workspace::Workspace;
 
-/// Why a chore could not be finished, in words for the person at the terminal.
-type Outcome<T> = Result<T, String>;
+/// The result of a task. The error is a message for the terminal.
+type Result<T, E = String> = std::result::Result<T, E>;
 
 fn main() -> ExitCode {
     if let Some(code) = compiler::run_if_started_by_cargo() {
         return code;
     }
-    let chore = match arguments::parse(lexopt::Parser::from_env()) {
-        Ok(chore) => chore,
-        Err(mistake) => {
-            eprintln!("xtask: {mistake}\n\n{}", arguments::USAGE);
+    let task = match arguments::parse(lexopt::Parser::from_env()) {
+        Ok(task) => task,
+        Err(error) => {
+            eprintln!("xtask: {error}\n\n{}", arguments::USAGE);
             return ExitCode::from(2);
         }
     };
-    match perform(&chore) {
+    match run_task(&task) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("xtask: {why}");
+        Err(message) => {
+            eprintln!("xtask: {message}");
             ExitCode::FAILURE
         }
     }
 }
 
-fn perform(chore: &Chore) -> Outcome<()> {
-    match chore {
-        Chore::Help => {
+fn run_task(task: &Task) -> Result<()> {
+    match task {
+        Task::Help => {
             println!("{}", arguments::USAGE);
             Ok(())
         }
-        Chore::Test(part) => suite::run(Workspace::find()?, part),
-        Chore::Fuzz(options) => fuzz::run(&Workspace::find()?, options),
-        Chore::Bodies(options) => bodies::check(&Workspace::find()?, options).map(drop),
-        Chore::Metamorphic { seed } => metamorphic::check(&Workspace::find()?, *seed),
-        Chore::Mutants => mutants::check(&Workspace::find()?).map(drop),
-        Chore::Cluster(words) => databases::cluster(&Workspace::find()?, words),
-        Chore::Conformance(words) => databases::conformance(&Workspace::find()?, words),
-        Chore::Compat => compat::run(&Workspace { incremental: true, ..Workspace::find()? }),
-        Chore::Book => book::write(&Workspace::find()?),
-        Chore::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
-        Chore::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
-        Chore::BenchCompile(options) => bench::run(&Workspace::find()?, options),
-        Chore::Bench(words) => {
+        Task::Test(part) => suite::run(Workspace::find()?, part),
+        Task::Fuzz(options) => fuzz::run(&Workspace::find()?, options),
+        Task::Bodies(options) => bodies::check(&Workspace::find()?, options).map(drop),
+        Task::Metamorphic { seed } => metamorphic::check(&Workspace::find()?, *seed),
+        Task::Mutants => mutants::check(&Workspace::find()?).map(drop),
+        Task::Cluster(forwarded) => databases::cluster(&Workspace::find()?, forwarded),
+        Task::Conformance(forwarded) => databases::conformance(&Workspace::find()?, forwarded),
+        Task::Compat => compat::run(&Workspace { incremental: true, ..Workspace::find()? }),
+        Task::Book => book::write(&Workspace::find()?),
+        Task::InstallCheck => install::check(&Workspace::find()?, install::Installations::All),
+        Task::Bless => bless::run(&Workspace { incremental: true, ..Workspace::find()? }),
+        Task::BenchCompile(options) => compile_bench::run(&Workspace::find()?, options),
+        Task::Bench(forwarded) => {
             let workspace = Workspace::find()?;
-            let mut measuring =
+            let mut command =
                 workspace.cargo(&["run", "--quiet", "--release", "--locked", "--package", "saga-benches", "--"]);
-            measuring.args(words);
-            stage::succeed(measuring)
+            command.args(forwarded);
+            stage::run_command(command)
         }
     }
 }

@@ -1,14 +1,14 @@
-//! Gives the tests a temporary folder in memory, where the machine has one that is large enough.
+//! A temporary folder in memory for the tests, if the machine has enough shared memory.
 //!
-//! The tests create hundreds of databases, and on a disk they spend much of their time in `fsync`. They kill processes, not the
-//! machine, so they find the same files afterwards.
+//! The tests create hundreds of databases, and on a disk they spend much of their time in `fsync`. They kill processes,
+//! not the machine, so files in memory survive their crashes.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const SHARED_MEMORY: &str = "/dev/shm";
 
-/// Containers often have only 64 MiB there.
+/// The required free space. Containers often have only 64 MiB of shared memory.
 const REQUIRED_KIB: u64 = 4 * 1024 * 1024;
 
 /// A folder that is removed when this is dropped.

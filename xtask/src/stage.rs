@@ -1,8 +1,6 @@
-//! A check that consists of stages: runs them in order, stops at the first failure, says what to do, counts.
-//!
-//! Decides how progress and results are shown. Knows no stage by name.
+//! Runs the stages of a check in order, stops at the first failure, and prints a summary.
 
-use crate::Outcome;
+use crate::Result;
 use crate::background::Background;
 use crate::workspace::Workspace;
 use std::fmt;
@@ -13,37 +11,34 @@ use std::time::{Duration, Instant};
 /// One stage of a check.
 #[derive(Clone, Copy)]
 pub(crate) struct Stage {
-    /// Its name: one word where possible.
+    /// The name in the output and for `--from`.
     pub(crate) name: &'static str,
-    /// What it makes sure of.
-    pub(crate) about: &'static str,
-    /// What to do when it fails.
+    /// The property that the stage verifies.
+    pub(crate) description: &'static str,
+    /// The advice that is printed if the stage fails.
     pub(crate) remedy: &'static str,
-    /// Its part in the background builds.
     pub(crate) overlap: Overlap,
-    /// Does the work.
     pub(crate) run: fn(&Workspace) -> Result<Count, Failed>,
 }
 
 /// How a stage overlaps with others.
 #[derive(Clone, Copy)]
 pub(crate) enum Overlap {
-    /// Not at all.
+    /// The stage runs alone.
     None,
-    /// It leaves the processors idle at times, so the background builds start with it.
-    Waits,
-    /// These commands build for it in the background. They must not overwrite a program that an earlier stage runs.
+    /// The stage often leaves the CPUs idle, so the background builds start with it.
+    Idle,
+    /// These commands prebuild for the stage in the background. They must not overwrite a program that an earlier stage
+    /// runs.
     Prebuild(fn(&Workspace) -> Vec<Command>),
-    /// It uses one processor, so it runs at the same time as the stage before it. It must not print.
-    Beside,
+    /// The stage uses one CPU, so it runs concurrently with the previous stage. It must not print.
+    Concurrent,
 }
 
-/// How many checks of a stage passed and failed. A stage that is no test run counts as one check.
+/// The numbers of passed and failed checks. A stage that runs no tests counts as one check.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Count {
-    /// Passed.
     pub(crate) passed: u64,
-    /// Failed.
     pub(crate) failed: u64,
 }
 
@@ -51,7 +46,7 @@ impl Count {
     /// A stage that passed as a whole.
     pub(crate) const ONE: Count = Count { passed: 1, failed: 0 };
 
-    /// Both together.
+    /// Returns the sum of both counts.
     pub(crate) fn plus(self, other: Count) -> Count {
         Count { passed: self.passed + other.passed, failed: self.failed + other.failed }
     }
@@ -63,48 +58,48 @@ impl fmt::Display for Count {
     }
 }
 
-/// A stage that failed: why, and how many of its checks did what.
+/// The failure of a stage.
 #[derive(Debug)]
 pub(crate) struct Failed {
-    /// For the person at the terminal.
-    pub(crate) why: String,
-    /// Counts; a failure with none counts as one.
+    /// The message for the terminal.
+    pub(crate) message: String,
+    /// The checks of the stage. At least one is counted as failed.
     pub(crate) count: Count,
 }
 
 impl From<String> for Failed {
-    fn from(why: String) -> Failed {
-        Failed { why, count: Count { passed: 0, failed: 1 } }
+    fn from(message: String) -> Failed {
+        Failed { message, count: Count { passed: 0, failed: 1 } }
     }
 }
 
-/// Runs the stages in order. The last line that is printed is `N passed, N failed`.
-pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]) -> Outcome<()> {
+/// Runs the stages in order. The last line of output is `N passed, N failed`.
+pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], skipped: &[&str]) -> Result<()> {
     let mut total = Count::default();
     let mut summary = Vec::new();
     let mut failure = None;
     let mut background: Option<Background> = None;
-    let began = Instant::now();
+    let check_started = Instant::now();
     let mut finished_early = None;
     for (index, stage) in stages.iter().enumerate() {
         match (&background, &stage.overlap) {
             // On a busy machine, waiting for a build of the lowest priority could take very long.
             (Some(background), _) => background.cancel_through(index),
-            (None, Overlap::Waits) => background = Some(Background::start(prebuilds(workspace, stages, index + 1))),
+            (None, Overlap::Idle) => background = Some(Background::start(prebuilds(workspace, stages, index + 1))),
             (None, _) => {}
         }
-        println!("\n[{}/{}] {}: {}", index + 1, stages.len(), stage.name, stage.about);
+        println!("\n[{}/{}] {}: {}", index + 1, stages.len(), stage.name, stage.description);
         let started = Instant::now();
         let result = finished_early.take().unwrap_or_else(|| {
-            let beside = stages.get(index + 1).filter(|next| matches!(next.overlap, Overlap::Beside));
+            let concurrent = stages.get(index + 1).filter(|next| matches!(next.overlap, Overlap::Concurrent));
             std::thread::scope(|scope| {
-                let other = beside.map(|next| scope.spawn(|| (next.run)(workspace)));
+                let other = concurrent.map(|next| scope.spawn(|| (next.run)(workspace)));
                 let result = (stage.run)(workspace);
                 finished_early = other.map(|other| other.join().unwrap_or_else(|panic| resume_unwind(panic)));
                 result
             })
         });
-        let took = minutes(started.elapsed());
+        let took = format_duration(started.elapsed());
         println!("  {} took {took}", stage.name);
         match result {
             Ok(count) => {
@@ -116,21 +111,21 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
                 total = total.plus(failed.count);
                 summary.push(format!("  FAILED  {:<16} {took:>11}  {}", stage.name, failed.count));
                 summary.extend(stages[index + 1..].iter().map(|later| format!("  not run {}", later.name)));
-                failure = Some((stage, failed.why));
+                failure = Some((stage, failed.message));
                 break;
             }
         }
     }
-    println!("\nstages (one that is no test run counts as one check):");
+    println!("\nstages (a stage without tests counts as one check):");
     for line in &summary {
         println!("{line}");
     }
-    println!("          {:<16} {:>11}", "total", minutes(began.elapsed()));
-    if !left_out.is_empty() {
-        println!("  left out: {} (`cargo xtask test --full` runs everything)", left_out.join(", "));
+    println!("          {:<16} {:>11}", "total", format_duration(check_started.elapsed()));
+    if !skipped.is_empty() {
+        println!("  skipped: {} (`cargo xtask test --full` runs everything)", skipped.join(", "));
     }
-    if let Some((stage, why)) = &failure {
-        println!("\n{} failed: {why}\nwhat to do: {}", stage.name, stage.remedy);
+    if let Some((stage, message)) = &failure {
+        println!("\n{} failed: {message}\nwhat to do: {}", stage.name, stage.remedy);
     }
     println!("\n{total}");
     match failure {
@@ -139,7 +134,7 @@ pub(crate) fn run_all(workspace: &Workspace, stages: &[Stage], left_out: &[&str]
     }
 }
 
-/// The background builds of the stages from `first` on, each with the index of its stage.
+/// Returns the background builds of the stages from `first` on, each with the index of its stage.
 fn prebuilds(workspace: &Workspace, stages: &[Stage], first: usize) -> Vec<(usize, Command)> {
     let mut all = Vec::new();
     for (index, stage) in stages.iter().enumerate().skip(first) {
@@ -150,22 +145,22 @@ fn prebuilds(workspace: &Workspace, stages: &[Stage], first: usize) -> Vec<(usiz
     all
 }
 
-/// Runs a command with its output on the terminal; its failure is an error that names it.
-pub(crate) fn succeed(mut command: Command) -> Outcome<()> {
-    let shown = shown(&command);
-    println!("  $ {shown}");
-    let status = command.status().map_err(|error| format!("`{shown}` cannot be started: {error}"))?;
-    if status.success() { Ok(()) } else { Err(format!("`{shown}` ended with {status}")) }
+/// Prints and runs a command, with its output on the terminal. Returns an error if it fails.
+pub(crate) fn run_command(mut command: Command) -> Result<()> {
+    let line = command_line(&command);
+    println!("  $ {line}");
+    let status = command.status().map_err(|error| format!("cannot start `{line}`: {error}"))?;
+    if status.success() { Ok(()) } else { Err(format!("`{line}` ended with {status}")) }
 }
 
-/// A command as one would type it.
-pub(crate) fn shown(command: &Command) -> String {
+/// Formats a command as it would be typed.
+pub(crate) fn command_line(command: &Command) -> String {
     let program = std::path::Path::new(command.get_program()).file_name().unwrap_or(command.get_program());
-    let words = std::iter::once(program).chain(command.get_args());
-    words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
+    let parts = std::iter::once(program).chain(command.get_args());
+    parts.map(|part| part.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
-fn minutes(duration: Duration) -> String {
+fn format_duration(duration: Duration) -> String {
     format!("{} min {:02} s", duration.as_secs() / 60, duration.as_secs() % 60)
 }
 
@@ -186,7 +181,7 @@ mod tests {
     }
 
     fn stage(run: fn(&Workspace) -> Result<Count, Failed>) -> Stage {
-        Stage { name: "a stage", about: "about", remedy: "remedy", overlap: Overlap::None, run }
+        Stage { name: "a stage", description: "about", remedy: "remedy", overlap: Overlap::None, run }
     }
 
     #[test]
@@ -198,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stage_beside_another_runs_at_the_same_time_and_can_fail_the_check() {
+    fn a_concurrent_stage_overlaps_the_previous_one_and_can_fail() {
         static STARTED: AtomicUsize = AtomicUsize::new(0);
         let first = stage(|_| {
             let deadline = Instant::now() + Duration::from_secs(60);
@@ -211,7 +206,7 @@ mod tests {
             STARTED.fetch_add(1, Ordering::SeqCst);
             Err(String::from("why").into())
         });
-        let second = Stage { name: "second", overlap: Overlap::Beside, ..fails };
+        let second = Stage { name: "second", overlap: Overlap::Concurrent, ..fails };
         assert_eq!(run_all(&workspace(), &[first, second], &[]), Err("stage `second` failed".to_owned()));
         assert_eq!(STARTED.load(Ordering::SeqCst), 1);
     }

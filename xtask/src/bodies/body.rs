@@ -1,14 +1,14 @@
-//! Writes one saga body by chance: steps, bindings, blocks, loops, early ends and branches, as somebody could write them.
+//! Generates a random saga body from steps, bindings, blocks, loops, early returns and branches.
 //!
-//! Decides what is likely. Types fit mostly, so that the compiler judges the order and not the spelling; it sorts out the rest.
+//! Most bodies are well-typed, so that the order rules decide whether they compile. The others are discarded.
 
 use std::fmt::Write as _;
 
-/// SplitMix64: small, and the same everywhere.
+/// SplitMix64, a small generator that produces the same sequence on every platform.
 #[derive(Debug)]
-pub(super) struct Chance(pub(super) u64);
+pub(super) struct Rng(pub(super) u64);
 
-impl Chance {
+impl Rng {
     fn below(&mut self, count: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -22,42 +22,48 @@ impl Chance {
     }
 }
 
-/// What a variable holds.
+/// The kind of value in a variable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Holds {
+enum ValueKind {
     /// The result of a step.
     Result,
-    /// One that the saga was started with.
-    Given,
-    /// What `.ok()` makes of a result.
-    Maybe,
+    /// A `Result` that does not come from a step, such as the saga's input.
+    Input,
+    /// The result of a step, converted with `.ok()`.
+    Option,
     /// The evidence of a reservation.
     Slot,
     Flag,
 }
 
-/// Few names, so that they are bound again and again; the first one is an input's.
+/// Variable names. There are few, so that shadowing is common. The first is also the name of an input.
 const NAMES: [&str; 3] = ["a", "b", "slot"];
 
-/// A body on its way.
+/// A body under construction.
 struct Writer<'a> {
-    chance: &'a mut Chance,
+    rng: &'a mut Rng,
     text: String,
     depth: usize,
-    scope: Vec<(&'static str, Holds)>,
-    /// How many statements may still be written.
-    left: usize,
-    /// The loop around this place, if there is one: whether it has an end of its own.
-    inside: Option<bool>,
+    scope: Vec<(&'static str, ValueKind)>,
+    /// The number of statements that may still be added.
+    remaining: usize,
+    /// `None` outside a loop. Inside one, whether the loop is bounded, so that `continue` cannot make it endless.
+    in_bounded_loop: Option<bool>,
 }
 
-/// The module of one saga.
-pub(super) fn write(chance: &mut Chance) -> String {
-    let mut writer =
-        Writer { chance, text: String::new(), depth: 1, scope: vec![(NAMES[0], Holds::Given)], left: 8, inside: None };
-    match writer.chance.below(8) {
-        0..3 => writer.about_one_name(),
-        3 => writer.about_an_undo(),
+/// Returns the source of a module with one random saga.
+pub(super) fn write(rng: &mut Rng) -> String {
+    let mut writer = Writer {
+        rng,
+        text: String::new(),
+        depth: 1,
+        scope: vec![(NAMES[0], ValueKind::Input)],
+        remaining: 8,
+        in_bounded_loop: None,
+    };
+    match writer.rng.below(8) {
+        0..3 => writer.shadowing_scenario(),
+        3 => writer.undo_scenario(),
         _ => writer.statements(),
     }
     let tail = writer.tail();
@@ -76,9 +82,9 @@ impl Writer<'_> {
         let _ = writeln!(self.text, "{indent}{line}");
     }
 
-    /// What is between the braces gets a scope of its own.
-    fn block(&mut self, head: &str, end: &str, write: impl FnOnce(&mut Self)) {
-        self.line(head);
+    /// Writes a block with its own variable scope.
+    fn block(&mut self, opening: &str, end: &str, write: impl FnOnce(&mut Self)) {
+        self.line(opening);
         let outside = self.scope.len();
         self.depth += 1;
         write(self);
@@ -88,39 +94,39 @@ impl Writer<'_> {
     }
 
     fn statements(&mut self) {
-        let count = 1 + self.chance.below(4);
+        let count = 1 + self.rng.below(4);
         for _ in 0..count {
-            if self.left == 0 {
+            if self.remaining == 0 {
                 return;
             }
-            self.left -= 1;
+            self.remaining -= 1;
             self.statement();
         }
     }
 
-    /// One name is bound to one thing after another, in blocks and branches; in the end, something is published if it is `Ok`.
-    fn about_one_name(&mut self) {
-        let name = self.chance.pick(&NAMES);
+    /// Rebinds one name several times, in blocks and branches, and finally publishes if it is `Ok`.
+    fn shadowing_scenario(&mut self) {
+        let name = self.rng.pick(&NAMES);
         if !self.scope.iter().any(|(known, _)| *known == name) {
             self.line(&format!("let {name}: Result<u64, u64> = Ok(1);"));
         }
         self.bindings(name);
-        let ask = self.chance.pick(&["if NAME.is_ok() {", "if let Ok(_) = &NAME {", "if !NAME.is_err() {"]);
-        self.block(&ask.replace("NAME", name), "}", |writer| writer.line("publish_any(cx).await?;"));
+        let condition = self.rng.pick(&["if NAME.is_ok() {", "if let Ok(_) = &NAME {", "if !NAME.is_err() {"]);
+        self.block(&condition.replace("NAME", name), "}", |writer| writer.line("publish_any(cx).await?;"));
     }
 
-    /// Something is reserved, given back in one place or another, perhaps reserved once more, and published.
-    fn about_an_undo(&mut self) {
+    /// Reserves, undoes the reservation in a random construct, sometimes reserves again, and publishes.
+    fn undo_scenario(&mut self) {
         self.line("let slot = reserve(cx).await?;");
-        self.somewhere("undo(cx, slot).await?;");
-        if self.chance.below(2) == 0 {
-            self.somewhere("reserve(cx).await?;");
+        self.in_random_construct("undo(cx, slot).await?;");
+        if self.rng.below(2) == 0 {
+            self.in_random_construct("reserve(cx).await?;");
         }
         self.line("publish_any(cx).await?;");
     }
 
-    fn somewhere(&mut self, line: &str) {
-        let place = self.chance.pick(&[
+    fn in_random_construct(&mut self, line: &str) {
+        let template = self.rng.pick(&[
             "LINE",
             "if flag { LINE }",
             "{ LINE }",
@@ -130,13 +136,13 @@ impl Writer<'_> {
             "saga_core::join!(cx, { look(cx).await?; Ok(()) }, { LINE Ok(()) }).await?;",
             "saga_core::all!(cx, _each in [1] => { LINE Ok(()) }).await?;",
         ]);
-        self.line(&place.replace("LINE", line));
+        self.line(&template.replace("LINE", line));
     }
 
     fn bindings(&mut self, name: &'static str) {
-        for _ in 0..1 + self.chance.below(3) {
-            let step = self.chance.pick(&["reserve(cx)", "reserve(cx)", "look(cx)"]);
-            match self.chance.below(17) {
+        for _ in 0..1 + self.rng.below(3) {
+            let step = self.rng.pick(&["reserve(cx)", "reserve(cx)", "look(cx)"]);
+            match self.rng.below(17) {
                 0..3 => self.line(&format!("let {name} = {step}.await;")),
                 3 => self.line(&format!("let {name}: Result<u64, u64> = if flag {{ Ok(1) }} else {{ Err(2) }};")),
                 4 => self.line(&format!("let {name}; {name} = if flag {{ Ok::<u64, u64>(1) }} else {{ Err(2) }};")),
@@ -152,15 +158,15 @@ impl Writer<'_> {
         }
     }
 
-    /// A pattern binds the name to a result that no step gave, and something is published if that is `Ok`.
+    /// Binds the name in a pattern to a result that no step returned, and publishes if that result is `Ok`.
     fn pattern(&mut self, name: &str) {
-        let (given, ask) = ("Some(Ok::<u64, u64>(1))", format!("{name}.is_ok()"));
-        let publish = format!("if {ask} {{ publish_any(cx).await?; return Ok(()); }}");
-        let line = match self.chance.below(6) {
+        let (given, condition) = ("Some(Ok::<u64, u64>(1))", format!("{name}.is_ok()"));
+        let publish = format!("if {condition} {{ publish_any(cx).await?; return Ok(()); }}");
+        let line = match self.rng.below(6) {
             0 => format!("if let Some({name}) = {given} {{ {publish} }}"),
-            1 => format!("if let Some({name}) = {given} && {ask} {{ publish_any(cx).await?; return Ok(()); }}"),
+            1 => format!("if let Some({name}) = {given} && {condition} {{ publish_any(cx).await?; return Ok(()); }}"),
             2 => format!(
-                "match {given} {{ Some({name}) if {ask} => {{ publish_any(cx).await?; return Ok(()); }} _ => {{}} }}"
+                "match {given} {{ Some({name}) if {condition} => {{ publish_any(cx).await?; return Ok(()); }} _ => {{}} }}"
             ),
             3 => format!("while let Some({name}) = {given} {{ {publish} break; }}"),
             4 => format!("for {name} in {given} {{ {publish} }}"),
@@ -169,26 +175,26 @@ impl Writer<'_> {
         self.line(&line);
     }
 
-    /// A variable that holds this, as it is seen here.
-    fn variable(&mut self, wanted: &[Holds]) -> Option<(&'static str, Holds)> {
-        let seen: Vec<(&'static str, Holds)> = NAMES
+    /// Picks a visible variable that holds one of these kinds of value.
+    fn variable(&mut self, wanted: &[ValueKind]) -> Option<(&'static str, ValueKind)> {
+        let seen: Vec<(&'static str, ValueKind)> = NAMES
             .iter()
             .filter_map(|name| self.scope.iter().rev().find(|(known, _)| known == name).copied())
-            .filter(|(_, holds)| wanted.contains(holds))
+            .filter(|(_, kind)| wanted.contains(kind))
             .collect();
-        (!seen.is_empty()).then(|| self.chance.pick(&seen))
+        (!seen.is_empty()).then(|| self.rng.pick(&seen))
     }
 
-    fn bind(&mut self, holds: Holds) -> &'static str {
-        let name = self.chance.pick(&NAMES);
-        self.scope.push((name, holds));
+    fn bind(&mut self, kind: ValueKind) -> &'static str {
+        let name = self.rng.pick(&NAMES);
+        self.scope.push((name, kind));
         name
     }
 
-    /// The call of a step, and whether it is a reservation.
+    /// Returns a step call, and whether it is a reservation.
     fn step(&mut self) -> (String, bool) {
-        let slot = self.variable(&[Holds::Slot]);
-        match (self.chance.below(11), slot) {
+        let slot = self.variable(&[ValueKind::Slot]);
+        match (self.rng.below(11), slot) {
             (0..3, _) => ("reserve(cx)".to_owned(), true),
             (3, Some((slot, _))) => (format!("label(cx, &{slot})"), false),
             (4, Some((slot, _))) => (format!("publish_reserved(cx, {slot})"), false),
@@ -201,72 +207,72 @@ impl Writer<'_> {
 
     fn statement(&mut self) {
         let (step, reserves) = self.step();
-        let result = self.variable(&[Holds::Result]);
-        match (self.chance.below(26), result) {
+        let result = self.variable(&[ValueKind::Result]);
+        match (self.rng.below(26), result) {
             (0..3, _) if reserves => {
-                let name = self.bind(Holds::Slot);
+                let name = self.bind(ValueKind::Slot);
                 self.line(&format!("let {name} = {step}.await?;"));
             }
             (0..3, _) => self.line(&format!("{step}.await?;")),
             (3..6, _) => {
-                let name = self.bind(Holds::Result);
+                let name = self.bind(ValueKind::Result);
                 self.line(&format!("let {name} = {step}.await;"));
             }
             (6, _) => {
-                let name = self.bind(Holds::Maybe);
+                let name = self.bind(ValueKind::Option);
                 self.line(&format!("let {name} = {step}.await.ok();"));
             }
             (7, _) => self.line(&format!("let _ = {step}.await;")),
             (8, Some((result, _))) => self.line(&format!("{result}?;")),
             (9, Some((result, _))) => {
-                let method = self.chance.pick(&["is_ok", "is_err"]);
-                let name = self.bind(Holds::Flag);
+                let method = self.rng.pick(&["is_ok", "is_err"]);
+                let name = self.bind(ValueKind::Flag);
                 self.line(&format!("let {name} = {result}.{method}();"));
             }
             (10, _) => {
-                let name = self.bind(Holds::Result);
+                let name = self.bind(ValueKind::Result);
                 self.line(&format!("let {name};"));
                 self.line(&format!("{name} = {step}.await;"));
             }
             (11, Some(_)) => {
-                // Bound again, to something else.
-                let name = self.bind(Holds::Given);
+                // Shadows the name with a result that no step returned.
+                let name = self.bind(ValueKind::Input);
                 self.line(&format!("let {name}: Result<u64, u64> = if flag {{ Ok(1) }} else {{ Err(2) }};"));
             }
             (12, _) => {
                 let end = self.end();
-                let name = self.bind(Holds::Slot);
+                let name = self.bind(ValueKind::Slot);
                 self.line(&format!("let Ok({name}) = reserve(cx).await else {{ {end} }};"));
             }
-            (13, _) => match self.variable(&[Holds::Slot]) {
+            (13, _) => match self.variable(&[ValueKind::Slot]) {
                 Some((slot, _)) => self.line(&format!("undo(cx, {slot}).await?;")),
                 None => self.line(&format!("{step}.await?;")),
             },
-            (14 | 15, _) => self.repeated(),
+            (14 | 15, _) => self.loop_statement(),
             (16, _) => self.block("{", "}", Self::statements),
-            (17, _) => self.labelled(),
-            (18 | 19, _) => self.choice(&step),
-            (20 | 21, _) => self.side_by_side(),
-            _ => self.branch(),
+            (17, _) => self.labelled_block(),
+            (18 | 19, _) => self.match_statement(&step),
+            (20 | 21, _) => self.join(),
+            _ => self.if_statement(),
         }
     }
 
     fn end(&mut self) -> &'static str {
         let ends = ["return Ok(())", "return Err(Refusal::No)", "break", "continue"];
-        let known = match self.inside {
+        let known = match self.in_bounded_loop {
             None => 2,
             Some(false) => 3,
             Some(true) => 4,
         };
-        ends[self.chance.below(known)]
+        ends[self.rng.below(known)]
     }
 
     fn condition(&mut self) -> String {
         let (step, _) = self.step();
-        let result = self.variable(&[Holds::Result, Holds::Given]);
-        let flag = self.variable(&[Holds::Flag]);
-        let maybe = self.variable(&[Holds::Maybe]);
-        match (self.chance.below(14), result, flag, maybe) {
+        let result = self.variable(&[ValueKind::Result, ValueKind::Input]);
+        let flag = self.variable(&[ValueKind::Flag]);
+        let maybe = self.variable(&[ValueKind::Option]);
+        match (self.rng.below(14), result, flag, maybe) {
             (0 | 1 | 12 | 13, Some((name, _)), _, _) => format!("{name}.is_ok()"),
             (2, Some((name, _)), _, _) => format!("{name}.is_err()"),
             (3, Some((name, _)), _, _) => format!("let Err(_) = &{name}"),
@@ -281,10 +287,10 @@ impl Writer<'_> {
         }
     }
 
-    fn branch(&mut self) {
+    fn if_statement(&mut self) {
         let condition = self.condition();
-        let ends = self.chance.below(3) == 0;
-        let publishes = self.chance.below(2) == 0;
+        let ends = self.rng.below(3) == 0;
+        let publishes = self.rng.below(2) == 0;
         self.block(&format!("if {condition} {{"), "}", |writer| {
             if publishes {
                 writer.line("publish_any(cx).await?;");
@@ -295,8 +301,8 @@ impl Writer<'_> {
                 writer.line(&format!("{end};"));
             }
         });
-        if self.chance.below(2) == 0 {
-            // Behind the brace of the branch.
+        if self.rng.below(2) == 0 {
+            // Continue on the line of the closing brace.
             self.text.truncate(self.text.trim_end().len());
             self.text.push_str(" else {\n");
             let outside = self.scope.len();
@@ -308,9 +314,9 @@ impl Writer<'_> {
         }
     }
 
-    fn choice(&mut self, step: &str) {
-        let result = self.variable(&[Holds::Result]);
-        let (value, ok, err) = match (self.chance.below(3), result) {
+    fn match_statement(&mut self, step: &str) {
+        let result = self.variable(&[ValueKind::Result]);
+        let (value, ok, err) = match (self.rng.below(3), result) {
             (0, Some((name, _))) => (format!("&{name}"), "Ok(_)", "Err(_)"),
             (1, _) => (format!("({step}.await, flag)"), "(Ok(_), _)", "(Err(_), _)"),
             _ => (format!("{step}.await"), "Ok(_)", "Err(_)"),
@@ -318,7 +324,7 @@ impl Writer<'_> {
         self.block(&format!("match {value} {{"), "}", |writer| {
             writer.block(&format!("{ok} => {{"), "}", Self::statements);
             writer.block(&format!("{err} => {{"), "}", |writer| {
-                if writer.chance.below(2) == 0 {
+                if writer.rng.below(2) == 0 {
                     let end = writer.end();
                     writer.line(&format!("{end};"));
                 } else {
@@ -328,43 +334,43 @@ impl Writer<'_> {
         });
     }
 
-    fn repeated(&mut self) {
-        let head = self.chance.pick(&["for _ in 0..2 {", "loop {"]);
-        let outer = self.inside.replace(head != "loop {");
-        self.block(head, "}", |writer| {
+    fn loop_statement(&mut self) {
+        let opening = self.rng.pick(&["for _ in 0..2 {", "loop {"]);
+        let outer = self.in_bounded_loop.replace(opening != "loop {");
+        self.block(opening, "}", |writer| {
             writer.statements();
-            if head == "loop {" {
+            if opening == "loop {" {
                 writer.line("break;");
             }
         });
-        self.inside = outer;
+        self.in_bounded_loop = outer;
     }
 
-    /// What is in a branch leaves only that.
-    fn side_by_side(&mut self) {
-        let outer = self.inside.take();
-        for head in ["saga_core::join!(cx, {", "}, {"] {
-            self.block(head, "Ok(())", Self::statements);
+    /// Writes a `join!`. Its branches cannot `break` or `continue` an enclosing loop.
+    fn join(&mut self) {
+        let outer = self.in_bounded_loop.take();
+        for opening in ["saga_core::join!(cx, {", "}, {"] {
+            self.block(opening, "Ok(())", Self::statements);
         }
         self.line("}).await?;");
-        self.inside = outer;
+        self.in_bounded_loop = outer;
     }
 
-    fn labelled(&mut self) {
+    fn labelled_block(&mut self) {
         let condition = self.condition();
-        let outer = self.inside.take();
+        let outer = self.in_bounded_loop.take();
         self.block("'out: {", "}", |writer| {
             writer.statements();
             writer.line(&format!("if {condition} {{ break 'out; }}"));
             writer.statements();
         });
-        self.inside = outer;
+        self.in_bounded_loop = outer;
     }
 
     fn tail(&mut self) -> String {
         let (step, _) = self.step();
-        let result = self.variable(&[Holds::Result]);
-        match (self.chance.below(8), result) {
+        let result = self.variable(&[ValueKind::Result]);
+        match (self.rng.below(8), result) {
             (0, Some((name, _))) => format!("{name}.map(drop).map_err(Refusal::from)"),
             (1, Some((name, _))) => format!("if {name}.is_ok() {{ Ok(()) }} else {{ Err(Refusal::No) }}"),
             (2, _) => format!("{step}.await.map_err(Refusal::from).and_then(|_| Ok(()))"),

@@ -1,13 +1,13 @@
-//! Builds `tests/generated` with many families of sagas, and runs its search.
+//! Builds `tests/generated` with many families of sagas, and simulates them.
 
-use crate::Outcome;
-use crate::stage::succeed;
+use crate::Result;
+use crate::stage::run_command;
 use crate::workspace::Workspace;
 
 const PACKAGE: &str = "saga-generated";
 
-/// Plays `walks` random schedules of each of `count` families, from the number `first` on.
-pub(super) fn search(workspace: &Workspace, first: u64, count: u64, walks: u64) -> Outcome<()> {
+/// Runs `walks` random schedules for each of `count` families, starting at family number `first`.
+pub(super) fn search(workspace: &Workspace, first: u64, count: u64, walks: u64) -> Result<()> {
     let mut run = workspace.cargo_optimised(&["run", "--quiet", "--package", PACKAGE]);
     // A schedule spends its time in the engine. Optimizing the sagas, or SQLite, would cost more than it saves.
     for package in [PACKAGE, "libsqlite3-sys"] {
@@ -15,5 +15,5 @@ pub(super) fn search(workspace: &Workspace, first: u64, count: u64, walks: u64) 
     }
     run.env("SAGA_FIRST_FAMILY", first.to_string()).env("SAGA_FAMILIES", count.to_string());
     run.args(["--", &walks.to_string()]);
-    succeed(run)
+    run_command(run)
 }

@@ -1,30 +1,30 @@
-//! Searches generated code for faults: small bodies for holes in the compile-time checks, and families of sagas for faults of the engine.
+//! Searches generated code for bugs. Small bodies test the compile-time checks, and families of sagas test the engine.
 //!
-//! Decides nothing about order: the compiler sorts out the bodies that it refuses, and the simulator plays the rest against a ledger of effects.
+//! The simulator runs each small body that compiles, and checks the order of its effects against a ledger.
 
 mod body;
 mod families;
 
-use crate::Outcome;
+use crate::Result;
 use crate::files::{read, write};
 use crate::workspace::Workspace;
-use body::Chance;
+use body::Rng;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// What is to be looked for.
+/// The options of `cargo xtask bodies`.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Options {
     pub(crate) count: usize,
     /// The seed of the bodies, and the number of the first family.
     pub(crate) seed: u64,
     pub(crate) families: u64,
-    /// How many random schedules are played of each family.
+    /// The number of random schedules per family.
     pub(crate) walks: u64,
-    /// A checkout with another version of the library.
+    /// Another checkout, whose library the small bodies use instead of this one.
     pub(crate) library: Option<PathBuf>,
 }
 
@@ -34,28 +34,28 @@ impl Default for Options {
     }
 }
 
-/// A saga that compiles, and what the simulator says of it.
+/// A saga that compiles but violates its step order in the simulator.
 struct Finding {
     body: String,
     fault: String,
     schedule: String,
 }
 
-/// The sources of the small bodies for a seed, without end.
+/// Returns an infinite sequence of small bodies for a seed.
 pub(crate) fn generate(seed: u64) -> impl Iterator<Item = String> {
-    let mut chance = Chance(seed);
-    std::iter::repeat_with(move || body::write(&mut chance))
+    let mut rng = Rng(seed);
+    std::iter::repeat_with(move || body::write(&mut rng))
 }
 
-/// Writes the package without any body, and gives the command that builds it, and so the library.
-pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
+/// Writes the package without bodies, and returns the command that builds it. This prebuilds the library.
+pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
     let folder = workspace.target.join("bodies");
-    written(workspace, &folder, &workspace.root, &Options { count: 0, ..Options::default() })?;
+    write_package(workspace, &folder, &workspace.root, &Options { count: 0, ..Options::default() })?;
     Ok(cargo(workspace, &folder, &["build"]))
 }
 
-/// Runs both searches. Returns how many bodies and families were played.
-pub(crate) fn check(workspace: &Workspace, options: &Options) -> Outcome<u64> {
+/// Runs both searches. Returns the number of bodies and families that were simulated.
+pub(crate) fn check(workspace: &Workspace, options: &Options) -> Result<u64> {
     if options.library.is_some() && options.families > 0 {
         return Err("`--library` applies only to the small bodies: add `--families 0`".to_owned());
     }
@@ -69,50 +69,52 @@ pub(crate) fn check(workspace: &Workspace, options: &Options) -> Outcome<u64> {
     Ok(bodies + options.families)
 }
 
-/// Writes the bodies, has them compiled and played; how many were accepted.
-fn check_order(workspace: &Workspace, options: &Options) -> Outcome<u64> {
+/// Generates, compiles and simulates the small bodies. Returns the number that compiled.
+fn check_order(workspace: &Workspace, options: &Options) -> Result<u64> {
     let folder = workspace.target.join("bodies");
     let library = options.library.as_deref().unwrap_or(&workspace.root);
-    let mut left = written(workspace, &folder, library, options)?;
-    // Some mistakes are seen only where there are no others.
+    let mut remaining = write_package(workspace, &folder, library, options)?;
+    // Some errors are reported only after all others are gone.
     loop {
-        let refused = refused(workspace, &folder)?;
-        if refused.is_empty() {
+        let rejected_modules = rejected_modules(workspace, &folder)?;
+        if rejected_modules.is_empty() {
             break;
         }
-        left.retain(|name| !refused.contains(name));
-        list(&folder, &left)?;
+        remaining.retain(|name| !rejected_modules.contains(name));
+        write_module_list(&folder, &remaining)?;
     }
-    let (findings, played) = played(workspace, &folder)?;
+    let (findings, schedules) = simulate(workspace, &folder)?;
     println!(
-        "  seed {}: {} bodies, {} of them compile; the simulator played {played} schedules of those and found {} that must not be",
+        "  seed {}: {} bodies, of which {} compile; the simulator ran {schedules} schedules and found {} violations",
         options.seed,
         options.count,
-        left.len(),
+        remaining.len(),
         findings.len()
     );
     for Finding { body, fault, schedule } in &findings {
         println!("\n{fault}\n{schedule}\n{body}");
     }
     match findings.len() {
-        0 if left.len() * 10 < options.count => Err("hardly any of the bodies compiles: they show nothing".to_owned()),
-        0 => Ok(left.len() as u64),
-        count => Err(format!("{count} bodies compile and break the order of their steps; they are above")),
+        0 if remaining.len() * 10 < options.count => {
+            Err("fewer than 10% of the bodies compile: too few to test".to_owned())
+        }
+        0 => Ok(remaining.len() as u64),
+        count => Err(format!("{count} bodies compile but violate the order of their steps; see above")),
     }
 }
 
-/// Writes a package with all bodies; the names of their modules.
-fn written(workspace: &Workspace, folder: &Path, library: &Path, options: &Options) -> Outcome<Vec<String>> {
+/// Writes a package with all bodies. Returns their module names.
+fn write_package(workspace: &Workspace, folder: &Path, library: &Path, options: &Options) -> Result<Vec<String>> {
     let source = folder.join("src");
     if folder.exists() {
-        fs::remove_dir_all(folder).map_err(|error| format!("{} cannot be removed: {error}", folder.display()))?;
+        fs::remove_dir_all(folder).map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
     }
-    fs::create_dir_all(&source).map_err(|error| format!("{} cannot be made: {error}", source.display()))?;
+    fs::create_dir_all(&source).map_err(|error| format!("cannot create {}: {error}", source.display()))?;
     for file in ["main.rs", "prelude.rs"] {
         let from = workspace.root.join("tests/bodies").join(file);
-        fs::copy(&from, source.join(file)).map_err(|error| format!("{} cannot be copied: {error}", from.display()))?;
+        fs::copy(&from, source.join(file)).map_err(|error| format!("cannot copy {}: {error}", from.display()))?;
     }
-    // The time of a play goes into the library, so only the library is optimised.
+    // A simulation spends its time in the library, so only the library is optimized.
     let manifest = format!(
         "[package]\nname = \"bodies\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[dependencies]\n\
          saga-core = {{ path = {:?}, features = [\"simulate\"] }}\nserde = {{ version = \"1\", features = [\"derive\"] }}\nthiserror = \"2\"\n\n\
@@ -121,21 +123,20 @@ fn written(workspace: &Workspace, folder: &Path, library: &Path, options: &Optio
     );
     write(&folder.join("Cargo.toml"), &manifest)?;
     let lock = workspace.root.join("Cargo.lock");
-    fs::copy(&lock, folder.join("Cargo.lock"))
-        .map_err(|error| format!("{} cannot be copied: {error}", lock.display()))?;
+    fs::copy(&lock, folder.join("Cargo.lock")).map_err(|error| format!("cannot copy {}: {error}", lock.display()))?;
     let names: Vec<String> = (0..options.count).map(|number| format!("b{number:05}")).collect();
     for (name, body) in names.iter().zip(generate(options.seed)) {
         write(&source.join(name).with_extension("rs"), &body)?;
     }
-    list(folder, &names)?;
+    write_module_list(folder, &names)?;
     Ok(names)
 }
 
-/// Which modules there are, and that each is played.
-fn list(folder: &Path, names: &[String]) -> Outcome<()> {
+/// Writes `bodies.rs`, which declares these modules and simulates each one.
+fn write_module_list(folder: &Path, names: &[String]) -> Result<()> {
     let modules: String = names.iter().map(|name| format!("mod {name};\n")).collect();
-    let plays: String = names.iter().map(|name| format!("    play(\"{name}\", {name}::order);\n")).collect();
-    write(&folder.join("src/bodies.rs"), &format!("{modules}\nfn all() {{\n{plays}}}\n"))
+    let calls: String = names.iter().map(|name| format!("    play(\"{name}\", {name}::order);\n")).collect();
+    write(&folder.join("src/bodies.rs"), &format!("{modules}\nfn all() {{\n{calls}}}\n"))
 }
 
 fn cargo(workspace: &Workspace, folder: &Path, arguments: &[&str]) -> Command {
@@ -144,38 +145,38 @@ fn cargo(workspace: &Workspace, folder: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-/// The modules in which the compiler finds a mistake.
-fn refused(workspace: &Workspace, folder: &Path) -> Outcome<BTreeSet<String>> {
+/// Builds the package, and returns the modules that have compile errors.
+fn rejected_modules(workspace: &Workspace, folder: &Path) -> Result<BTreeSet<String>> {
     let mut build = cargo(workspace, folder, &["build", "--quiet", "--message-format", "json"]);
     let output = build.stdin(Stdio::null()).output();
-    let output = output.map_err(|error| format!("cargo cannot be started: {error}"))?;
+    let output = output.map_err(|error| format!("cannot start cargo: {error}"))?;
     let messages = String::from_utf8_lossy(&output.stdout);
     let errors = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let errors: Vec<Value> = errors.filter(|line| line["message"]["level"] == "error").collect();
     let spans = errors.iter().filter_map(|error| error["message"]["spans"].as_array()).flatten();
-    let modules: BTreeSet<String> = spans.filter_map(module).collect();
+    let modules: BTreeSet<String> = spans.filter_map(module_of_span).collect();
     if modules.is_empty() && !output.status.success() {
-        let words = errors.iter().filter_map(|error| error["message"]["rendered"].as_str()).collect::<String>();
+        let rendered = errors.iter().filter_map(|error| error["message"]["rendered"].as_str()).collect::<String>();
         let cargo = String::from_utf8_lossy(&output.stderr);
-        return Err(format!("the bodies cannot be checked:\n{words}{cargo}"));
+        return Err(format!("cannot compile the bodies:\n{rendered}{cargo}"));
     }
     Ok(modules)
 }
 
-/// The module that a place in the sources belongs to, also where a macro stands between.
-fn module(span: &Value) -> Option<String> {
+/// Returns the body's module that a diagnostic span belongs to, following macro expansions.
+fn module_of_span(span: &Value) -> Option<String> {
     let file = Path::new(span["file_name"].as_str()?).file_stem()?.to_str()?;
     let is_body = file.strip_prefix('b').is_some_and(|number| number.parse::<u32>().is_ok());
-    is_body.then(|| file.to_owned()).or_else(|| module(&span["expansion"]["span"]))
+    is_body.then(|| file.to_owned()).or_else(|| module_of_span(&span["expansion"]["span"]))
 }
 
-/// Plays what compiles; what was found, and how many schedules there were.
-fn played(workspace: &Workspace, folder: &Path) -> Outcome<(Vec<Finding>, u64)> {
-    let program = workspace.built_apart().join("debug/bodies");
+/// Runs the compiled bodies in the simulator. Returns the violations and the number of schedules.
+fn simulate(workspace: &Workspace, folder: &Path) -> Result<(Vec<Finding>, u64)> {
+    let program = workspace.optimised_target().join("debug/bodies");
     let output = Command::new(&program).stdin(Stdio::null()).stderr(Stdio::null()).output();
-    let output = output.map_err(|error| format!("{} cannot be started: {error}", program.display()))?;
+    let output = output.map_err(|error| format!("cannot start {}: {error}", program.display()))?;
     if !output.status.success() {
-        return Err(format!("the bodies are not played to the end: {}", output.status));
+        return Err(format!("the simulation of the bodies failed: {}", output.status));
     }
     let (mut findings, mut schedules) = (Vec::new(), 0);
     for line in String::from_utf8_lossy(&output.stdout).lines() {
@@ -186,7 +187,7 @@ fn played(workspace: &Workspace, folder: &Path) -> Outcome<(Vec<Finding>, u64)> 
                 let body = read(&file)?;
                 findings.push(Finding { body, fault: (*fault).to_owned(), schedule: (*schedule).to_owned() });
             }
-            _ => return Err(format!("the bodies say {line:?}")),
+            _ => return Err(format!("unexpected output from the simulation: {line:?}")),
         }
     }
     Ok((findings, schedules))

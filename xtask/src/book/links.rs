@@ -1,8 +1,8 @@
-//! Links between pages. Decides whether one leads somewhere: on a git host, and in mdBook, which has the pages of the book and nothing else.
+//! Link checking. A link must work both on a git host and in mdBook, which can serve only the book's own files.
 
 use std::path::{Component, Path, PathBuf};
 
-/// The links of a page, each with its line.
+/// Returns the relative links of a page with their line numbers.
 pub(super) fn links(page: &str) -> Vec<(usize, &str)> {
     let mut found = Vec::new();
     let mut is_code = false;
@@ -17,40 +17,45 @@ pub(super) fn links(page: &str) -> Vec<(usize, &str)> {
     found
 }
 
-/// Why a link leads nowhere. `book` is the folder of the book's pages; `read` gives a page, and `None` where there is none.
-pub(super) fn fault(page: &Path, link: &str, book: &Path, read: impl Fn(&Path) -> Option<String>) -> Option<String> {
+/// Returns the reason if a link is broken. `book` is the book's source folder. `read` loads a page, or returns `None`.
+pub(super) fn check_link(
+    page: &Path,
+    link: &str,
+    book: &Path,
+    read: impl Fn(&Path) -> Option<String>,
+) -> Option<String> {
     let (path, anchor) = link.split_once('#').map_or((link, None), |(path, anchor)| (path, Some(anchor)));
     let target = match path {
         "" => page.to_owned(),
-        path => plain(&page.parent().unwrap_or(page).join(path)),
+        path => normalize(&page.parent().unwrap_or(page).join(path)),
     };
     if !target.exists() {
-        return Some(format!("`{link}` leads nowhere"));
+        return Some(format!("the target of `{link}` does not exist"));
     }
     if page.starts_with(book) && !target.starts_with(book) {
-        return Some(format!("`{link}` is no page of the book: name the file as `code`, since mdBook cannot show it"));
+        return Some(format!("mdBook cannot serve `{link}`, which is outside the book: write the path as `code`"));
     }
     let anchor = anchor?;
-    let has_it = read(&target)?.lines().filter(|line| line.starts_with('#')).any(|line| slug(line) == anchor);
-    (!has_it).then(|| format!("`{link}`: there is no such heading"))
+    let has_heading = read(&target)?.lines().filter(|line| line.starts_with('#')).any(|line| slug(line) == anchor);
+    (!has_heading).then(|| format!("`{link}`: there is no such heading"))
 }
 
-/// Without `..`: the folders are all there, and none is a link.
-fn plain(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
+/// Resolves `..` lexically. This is correct because the folders exist and are not symbolic links.
+fn normalize(path: &Path) -> PathBuf {
+    let mut normalize = PathBuf::new();
     for part in path.components() {
         match part {
-            Component::ParentDir => drop(plain.pop()),
-            part => plain.push(part),
+            Component::ParentDir => drop(normalize.pop()),
+            part => normalize.push(part),
         }
     }
-    plain
+    normalize
 }
 
-/// The anchor that a git host and mdBook give a heading.
+/// Returns the anchor that git hosts and mdBook generate for a heading.
 fn slug(heading: &str) -> String {
     let text = heading.trim_start_matches('#').trim().to_lowercase();
-    text.chars().filter(|mark| mark.is_alphanumeric() || " -_".contains(*mark)).collect::<String>().replace(' ', "-")
+    text.chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c)).collect::<String>().replace(' ', "-")
 }
 
 #[cfg(test)]
@@ -58,17 +63,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_are_read_where_they_are_links() {
+    fn skips_external_links_and_code_blocks() {
         let page = "[a](a.md) and [b](b.md#c), [out](https://example.org)\n```text\n[no](no.md)\n```\n";
         assert_eq!(links(page), [(1, "a.md"), (1, "b.md#c")]);
     }
 
     #[test]
-    fn an_anchor_is_its_heading() {
+    fn an_anchor_must_match_a_heading() {
         assert_eq!(slug("## What is `real`, and what is not"), "what-is-real-and-what-is-not");
         let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml");
-        let fault = |link| fault(&page, link, Path::new("elsewhere"), |_| Some("# One thing\n".to_owned()));
-        assert_eq!(fault("#one-thing"), None);
-        assert!(fault("#another").is_some() && fault("gone.md").is_some());
+        let check_link = |link| check_link(&page, link, Path::new("elsewhere"), |_| Some("# One thing\n".to_owned()));
+        assert_eq!(check_link("#one-thing"), None);
+        assert!(check_link("#another").is_some() && check_link("gone.md").is_some());
     }
 }

@@ -1,42 +1,44 @@
-//! The book and the README read anywhere: each shows its code itself, and each snippet is what a compiled file says. Decides which pages there
-//! are, and when one is out of date.
+//! Builds and checks the book and the README.
+//!
+//! Pages contain their code snippets, so that they also read well on a git host. Each snippet is a copy from a compiled
+//! file.
 
 mod links;
 mod page;
 mod source;
 
-use crate::Outcome;
-use crate::stage::succeed;
+use crate::Result;
+use crate::stage::run_command;
 use crate::tools;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 
 /// Builds the book.
-pub(crate) fn build(workspace: &Workspace) -> Outcome<()> {
+pub(crate) fn build(workspace: &Workspace) -> Result<()> {
     let mut mdbook = tools::mdbook(workspace)?;
     mdbook.args(["build", "book"]);
-    succeed(mdbook)
+    run_command(mdbook)
 }
 
-/// Writes the snippets anew, from their files.
-pub(crate) fn write(workspace: &Workspace) -> Outcome<()> {
-    let faults = each_page(workspace, |path, old, new| {
+/// Updates the snippets from their source files.
+pub(crate) fn write(workspace: &Workspace) -> Result<()> {
+    let problems = visit_pages(workspace, |path, old, new| {
         if old != new {
             std::fs::write(path, new).map_err(|error| error.to_string())?;
             println!("  wrote {}", path.strip_prefix(&workspace.root).unwrap_or(path).display());
         }
         Ok(())
     })?;
-    said(&faults)
+    fail_if_any(&problems)
 }
 
-/// Checks every page; all faults are named at once.
-pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
-    let mut faults =
-        each_page(workspace, |_, old, new| match old.lines().zip(new.lines()).position(|(a, b)| a != b) {
-            Some(line) => Err(format!("line {} is not what its file says: run `cargo xtask book`", line + 1)),
+/// Checks every page, and reports all problems together.
+pub(crate) fn check(workspace: &Workspace) -> Result<()> {
+    let mut problems =
+        visit_pages(workspace, |_, old, new| match old.lines().zip(new.lines()).position(|(a, b)| a != b) {
+            Some(line) => Err(format!("line {} differs from its source file: run `cargo xtask book`", line + 1)),
             None if old.len() != new.len() => {
-                Err("it ends otherwise than its files: run `cargo xtask book`".to_owned())
+                Err("the end of the page is out of date: run `cargo xtask book`".to_owned())
             }
             None => Ok(()),
         })?;
@@ -45,40 +47,40 @@ pub(crate) fn check(workspace: &Workspace) -> Outcome<()> {
     for chapter in chapters(&source)? {
         let relative = chapter.strip_prefix(&source).unwrap_or(&chapter).to_string_lossy().into_owned();
         if relative != "SUMMARY.md" && !summary.contains(&format!("({relative})")) {
-            faults.push(format!("{relative} is not in SUMMARY.md: nobody would find it"));
+            problems.push(format!("{relative} is not listed in SUMMARY.md"));
         }
     }
-    said(&faults)
+    fail_if_any(&problems)
 }
 
-fn said(faults: &[String]) -> Outcome<()> {
-    if faults.is_empty() { Ok(()) } else { Err(format!("\n  {}", faults.join("\n  "))) }
+fn fail_if_any(problems: &[String]) -> Result<()> {
+    if problems.is_empty() { Ok(()) } else { Err(format!("\n  {}", problems.join("\n  "))) }
 }
 
-/// Hands each page over as it is and as it should be. Gives what is wrong, with its place.
-fn each_page(
+/// Calls `visit` with each page's path, current text and updated text. Returns all problems, each with its location.
+fn visit_pages(
     workspace: &Workspace,
-    mut with: impl FnMut(&Path, &str, &str) -> Result<(), String>,
-) -> Outcome<Vec<String>> {
+    mut visit: impl FnMut(&Path, &str, &str) -> Result<(), String>,
+) -> Result<Vec<String>> {
     let book = workspace.root.join("book/src");
     let mut pages = chapters(&book)?;
     pages.extend(["README.md", "CONTRIBUTING.md", "saga-sqlite/SCHEMA.md"].map(|page| workspace.root.join(page)));
-    let mut faults = Vec::new();
+    let mut problems = Vec::new();
     for path in pages {
-        let shown = path.strip_prefix(&workspace.root).unwrap_or(&path).display().to_string();
+        let name = path.strip_prefix(&workspace.root).unwrap_or(&path).display().to_string();
         let page = read(&path)?;
-        let written = page::written(&page, |origin| source::lines(workspace, origin));
-        faults.extend(written.faults.into_iter().map(|(line, what)| format!("{shown}:{line}: {what}")));
+        let updated = page::update(&page, |origin| source::lines(workspace, origin));
+        problems.extend(updated.problems.into_iter().map(|(line, message)| format!("{name}:{line}: {message}")));
         for (line, link) in links::links(&page) {
-            let fault = links::fault(&path, link, &book, |target| std::fs::read_to_string(target).ok());
-            faults.extend(fault.map(|what| format!("{shown}:{line}: {what}")));
+            let problem = links::check_link(&path, link, &book, |target| std::fs::read_to_string(target).ok());
+            problems.extend(problem.map(|message| format!("{name}:{line}: {message}")));
         }
-        faults.extend(with(&path, &page, &written.text).err().map(|what| format!("{shown}: {what}")));
+        problems.extend(visit(&path, &page, &updated.text).err().map(|message| format!("{name}: {message}")));
     }
-    Ok(faults)
+    Ok(problems)
 }
 
-fn chapters(folder: &Path) -> Outcome<Vec<PathBuf>> {
+fn chapters(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries = std::fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut paths: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
     paths.sort();
@@ -93,7 +95,7 @@ fn chapters(folder: &Path) -> Outcome<Vec<PathBuf>> {
     Ok(chapters)
 }
 
-fn read(path: &Path) -> Outcome<String> {
+fn read(path: &Path) -> Result<String> {
     std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
@@ -102,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn this_book_holds_what_it_promises() -> Outcome<()> {
+    fn the_book_has_current_snippets_and_valid_links() -> Result<()> {
         check(&Workspace::find()?)
     }
 }

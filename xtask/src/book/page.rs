@@ -1,6 +1,6 @@
-//! One page of Markdown: its code blocks, and which file each says it is from. Decides what is written between a block's fences; reads no file.
+//! Updates the snippets in the text of one Markdown page.
 //!
-//! A snippet is a comment and a block. Readers on a git host, in an editor and in mdBook see only the block:
+//! A snippet is a comment that names a source file, followed by a code block. Readers see only the block:
 //!
 //! ````markdown
 //! <!-- from book/snippets/src/lib.rs#reserve -->
@@ -9,49 +9,47 @@
 //! ```
 //! ````
 
-/// What a block says it is from.
+/// The source of a snippet, as its comment names it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Origin<'a> {
-    /// From the root of the workspace.
+    /// The file, relative to the workspace root.
     pub(super) path: &'a str,
-    /// The part between `ANCHOR: name` and `ANCHOR_END: name`; the whole file without one.
+    /// Selects the lines between `ANCHOR: name` and `ANCHOR_END: name`. `None` selects the whole file.
     pub(super) anchor: Option<&'a str>,
-    /// Whether it stands in a Rust block.
+    /// Whether the code block is marked as Rust.
     pub(super) rust: bool,
 }
 
-/// A page as it should be, and what cannot be mended by writing it, by line.
+/// The updated text of a page, and the problems that updating cannot fix, with their line numbers.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Written {
+pub(super) struct Updated {
     pub(super) text: String,
-    pub(super) faults: Vec<(usize, String)>,
+    pub(super) problems: Vec<(usize, String)>,
 }
 
 struct Fence {
     marker: String,
     rust: bool,
-    /// Whether what is between the fences was written already.
+    /// Whether the block's contents were already replaced from the source file.
     from_file: bool,
 }
 
-/// Writes what `source` gives between the fences of each snippet.
-pub(super) fn written(page: &str, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Written {
+/// Replaces the contents of each snippet with the text that `source` returns.
+pub(super) fn update(page: &str, source: impl Fn(Origin<'_>) -> Result<String, String>) -> Updated {
     let mut text = String::with_capacity(page.len());
-    let mut faults = Vec::new();
+    let mut problems = Vec::new();
     let mut named: Option<&str> = None;
     let mut fence: Option<Fence> = None;
     for (number, line) in page.lines().enumerate().map(|(index, line)| (index + 1, line)) {
         let trimmed = line.trim();
-        let marker: String = trimmed.chars().take_while(|mark| matches!(mark, '`' | '~')).collect();
+        let marker: String = trimmed.chars().take_while(|c| matches!(c, '`' | '~')).collect();
         match &fence {
             None if marker.len() >= 3 => {
                 let language = trimmed[marker.len()..].split([',', ' ', '{']).next().unwrap_or_default();
                 if language.is_empty() {
-                    // Readers see plain text, and a Rust snippet could hide from this check.
-                    faults.push((
-                        number,
-                        "a block without a language: name one (`text` if nothing else fits)".to_owned(),
-                    ));
+                    // Without this rule, a Rust snippet could bypass the check.
+                    problems
+                        .push((number, "a code block needs a language (use `text` if nothing else fits)".to_owned()));
                 }
                 let rust = ["rust", "rs"].iter().any(|name| language.eq_ignore_ascii_case(name));
                 push(&mut text, line);
@@ -59,15 +57,15 @@ pub(super) fn written(page: &str, source: impl Fn(Origin<'_>) -> Result<String, 
                     Some((path, anchor)) => Origin { path, anchor: Some(anchor), rust },
                     None => Origin { path: named, anchor: None, rust },
                 });
-                let code = origin.map(&source).transpose().unwrap_or_else(|fault| {
-                    faults.push((number, fault));
+                let code = origin.map(&source).transpose().unwrap_or_else(|problem| {
+                    problems.push((number, problem));
                     None
                 });
                 if code.as_ref().is_some_and(|code| code.contains(&marker)) {
-                    faults.push((number, format!("the file has `{marker}` in it: use a longer fence")));
+                    problems.push((number, format!("the source file contains `{marker}`: use a longer fence")));
                 }
                 code.iter().for_each(|code| text.push_str(code));
-                // Where the file has nothing for it, the block stays as it was.
+                // If the source cannot be read, the block keeps its contents.
                 fence = Some(Fence { marker, rust: rust && origin.is_none(), from_file: code.is_some() });
             }
             Some(open) if marker.starts_with(&open.marker) && trimmed == marker => {
@@ -77,30 +75,30 @@ pub(super) fn written(page: &str, source: impl Fn(Origin<'_>) -> Result<String, 
             Some(open) if open.from_file => {}
             Some(open) => {
                 if open.rust && !trimmed.is_empty() {
-                    faults
-                        .push((number, "free text in a Rust block: name the compiled file that it is from".to_owned()));
+                    problems
+                        .push((number, "a Rust block must name the compiled file that it is copied from".to_owned()));
                 }
                 push(&mut text, line);
             }
             None => {
                 if named.is_some() {
-                    faults.push((number, "a file is named, and no block follows".to_owned()));
+                    problems.push((number, "expected a code block after `<!-- from .. -->`".to_owned()));
                 }
                 named = trimmed.strip_prefix("<!-- from ").and_then(|rest| rest.strip_suffix(" -->"));
                 push(&mut text, line);
             }
         }
         if fence.is_none() && line.contains("{{#") {
-            faults.push((
+            problems.push((
                 number,
-                "`{{#` shows nothing outside of mdBook: write `<!-- from path#anchor -->` above a block".to_owned(),
+                "`{{#` works only in mdBook: write `<!-- from path#anchor -->` above a code block".to_owned(),
             ));
         }
     }
     if fence.is_some() || named.is_some() {
-        faults.push((page.lines().count(), "the last block is not closed".to_owned()));
+        problems.push((page.lines().count(), "the last block is not closed".to_owned()));
     }
-    Written { text, faults }
+    Updated { text, problems }
 }
 
 fn push(text: &mut String, line: &str) {
@@ -112,7 +110,7 @@ fn push(text: &mut String, line: &str) {
 mod tests {
     use super::*;
 
-    fn known(origin: Origin<'_>) -> Result<String, String> {
+    fn fake_source(origin: Origin<'_>) -> Result<String, String> {
         match origin.path {
             "gone" => Err("it does not exist".to_owned()),
             path => Ok(format!("{path} {:?}\n", origin.anchor.unwrap_or("whole"))),
@@ -120,28 +118,28 @@ mod tests {
     }
 
     fn lines(page: &str) -> Vec<usize> {
-        written(page, known).faults.into_iter().map(|(line, _)| line).collect()
+        update(page, fake_source).problems.into_iter().map(|(line, _)| line).collect()
     }
 
     #[test]
-    fn a_snippet_is_what_its_file_says() {
+    fn a_snippet_is_replaced_by_its_source() {
         let page = "words\n<!-- from a.rs#one -->\n```rust\nold\n\nolder\n```\n<!-- from a.txt -->\n```text\n```\n";
-        let right = "words\n<!-- from a.rs#one -->\n```rust\na.rs \"one\"\n```\n<!-- from a.txt -->\n```text\na.txt \"whole\"\n```\n";
-        assert_eq!(written(page, known), Written { text: right.to_owned(), faults: Vec::new() });
-        assert_eq!(written(right, known).text, right);
+        let expected = "words\n<!-- from a.rs#one -->\n```rust\na.rs \"one\"\n```\n<!-- from a.txt -->\n```text\na.txt \"whole\"\n```\n";
+        assert_eq!(update(page, fake_source), Updated { text: expected.to_owned(), problems: Vec::new() });
+        assert_eq!(update(expected, fake_source).text, expected);
     }
 
     #[test]
-    fn a_rust_block_names_its_file() {
+    fn a_rust_block_must_name_its_source() {
         assert_eq!(lines("```rust,ignore\nfn free() {}\n```\n"), [2]);
         assert_eq!(lines("```text\nfn free() {}\n```\n"), [0usize; 0]);
         assert_eq!(lines("```\nfn hidden() {}\n```\n"), [1]);
-        let gone = "<!-- from gone -->\n```rust\nold\n```\n";
-        assert_eq!((lines(gone), written(gone, known).text.as_str()), (vec![2], gone));
+        let missing = "<!-- from gone -->\n```rust\nold\n```\n";
+        assert_eq!((lines(missing), update(missing, fake_source).text.as_str()), (vec![2], missing));
     }
 
     #[test]
-    fn what_is_left_open_is_named() {
+    fn reports_incomplete_snippets_and_mdbook_includes() {
         assert_eq!(lines("<!-- from a.rs -->\n```rust\n"), [2]);
         assert_eq!(lines("<!-- from a.rs -->\nwords\n"), [2]);
         assert_eq!(lines("{{#include a.rs}}\n"), [1]);

@@ -1,45 +1,46 @@
-//! Where snippets are from. Decides what of a file is shown, and refuses a Rust file that cargo does not compile.
+//! Extracts snippets from their source files. A Rust snippet must come from a file that cargo compiles.
 
 use super::page::Origin;
 use crate::workspace::Workspace;
 use std::path::{Path, PathBuf};
 
-/// Folders of a package whose Rust files are compiled: by cargo, or by trybuild (`ui`). `house/compiled.rs` checks that for each file.
+/// The folders of a package whose Rust files are compiled by cargo or trybuild (`ui`). A test in `conventions` verifies
+/// this for each file.
 const COMPILED: &[&str] = &["src", "tests", "examples", "benches", "ui"];
 
-/// The lines that a snippet shows.
+/// Returns the text of a snippet.
 pub(super) fn lines(workspace: &Workspace, origin: Origin<'_>) -> Result<String, String> {
     let path = workspace.root.join(origin.path);
     let text = std::fs::read_to_string(&path).map_err(|error| format!("`{}`: {error}", origin.path))?;
     if origin.rust && !is_compiled(&workspace.members, &path) {
-        return Err(format!("`{}` is in no package of the workspace: cargo does not compile it", origin.path));
+        return Err(format!("cargo does not compile `{}`: it belongs to no package of the workspace", origin.path));
     }
     match origin.anchor {
-        Some(name) => part(&text, name).ok_or_else(|| {
-            format!("`{}` has no `ANCHOR: {name}` with its `ANCHOR_END`, or nothing between", origin.path)
+        Some(name) => anchored_lines(&text, name).ok_or_else(|| {
+            format!("`{}` needs at least one line between `ANCHOR: {name}` and `ANCHOR_END: {name}`", origin.path)
         }),
-        None => Ok(shown(text.lines())),
+        None => Ok(clean_up(text.lines())),
     }
 }
 
-/// What stands between `ANCHOR: name` and `ANCHOR_END: name`.
-fn part(text: &str, name: &str) -> Option<String> {
-    let marked = |line: &str, mark: &str| line.split_once(mark).is_some_and(|(_, rest)| rest.trim() == name);
+/// Returns the lines between `ANCHOR: name` and `ANCHOR_END: name`.
+fn anchored_lines(text: &str, name: &str) -> Option<String> {
+    let marked = |line: &str, marker: &str| line.split_once(marker).is_some_and(|(_, rest)| rest.trim() == name);
     let mut lines = text.lines().skip_while(|line| !marked(line, "ANCHOR: ")).skip(1);
     let inside: Vec<&str> = lines.by_ref().take_while(|line| !marked(line, "ANCHOR_END: ")).collect();
     let is_closed = text.lines().any(|line| marked(line, "ANCHOR_END: "));
-    (is_closed && !inside.is_empty()).then(|| shown(inside.into_iter()))
+    (is_closed && !inside.is_empty()).then(|| clean_up(inside.into_iter()))
 }
 
-/// Without anchors, and as far to the left as it goes.
-fn shown<'a>(lines: impl Iterator<Item = &'a str>) -> String {
+/// Removes anchor comments and the common indentation.
+fn clean_up<'a>(lines: impl Iterator<Item = &'a str>) -> String {
     let lines: Vec<&str> = lines.filter(|line| !line.contains("ANCHOR: ") && !line.contains("ANCHOR_END: ")).collect();
     let indent = |line: &&str| line.len() - line.trim_start().len();
     let margin = lines.iter().filter(|line| !line.trim().is_empty()).map(indent).min().unwrap_or(0);
     lines.iter().map(|line| format!("{}\n", line.get(margin..).unwrap_or_default())).collect()
 }
 
-/// Whether the innermost package around a Rust file has it in a folder that is compiled.
+/// Returns whether a Rust file is in a compiled folder of its innermost package.
 fn is_compiled(members: &[(String, PathBuf)], file: &Path) -> bool {
     let package = members
         .iter()
@@ -57,13 +58,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_anchor_needs_both_its_ends() {
+    fn an_anchor_needs_a_start_and_an_end() {
         assert_eq!(
-            part("// ANCHOR: one\n    x\n\n      y\n// ANCHOR_END: one\n", "one").as_deref(),
+            anchored_lines("// ANCHOR: one\n    x\n\n      y\n// ANCHOR_END: one\n", "one").as_deref(),
             Some("x\n\n  y\n")
         );
-        assert_eq!(part("// ANCHOR: one\nx\n", "one"), None);
-        assert_eq!(part("// ANCHOR: one_two\nx\n// ANCHOR_END: one_two\n", "one"), None);
+        assert_eq!(anchored_lines("// ANCHOR: one\nx\n", "one"), None);
+        assert_eq!(anchored_lines("// ANCHOR: one_two\nx\n// ANCHOR_END: one_two\n", "one"), None);
     }
 
     #[test]

@@ -1,27 +1,27 @@
-//! Which public items of an earlier release are gone, or are not what they were. Decides what a new name may stand in for; knows neither cargo nor files.
+//! Compares the public items of a release with the current ones, allowing for type aliases.
 
 use super::Lists;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// An item that is not found as it was.
+/// A released item that was removed or changed.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Gone {
-    of: String,
-    was: String,
-    /// What has the same name today.
-    is: Vec<String>,
+pub(super) struct BrokenItem {
+    krate: String,
+    released_line: String,
+    /// The current items with the same name.
+    current: Vec<String>,
 }
 
-impl fmt::Display for Gone {
+impl fmt::Display for BrokenItem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "  {}: {}", self.of, self.was)?;
-        self.is.iter().try_for_each(|line| write!(f, "\n      is now: {line}"))
+        write!(f, "  {}: {}", self.krate, self.released_line)?;
+        self.current.iter().try_for_each(|line| write!(f, "\n      is now: {line}"))
     }
 }
 
-/// Implementations that apply to more types than in a release: the released line, and today's. The lists cannot show that one
-/// bound follows from another.
+/// Items that accept more than they did in a release, as pairs of the released and the current line. A textual
+/// comparison cannot tell that one bound implies another.
 const WIDENED: &[(&str, &str)] = &[
     (
         // A step without an environment runs in any. For all other steps, the new bound is the old one.
@@ -35,37 +35,37 @@ const WIDENED: &[(&str, &str)] = &[
     ),
 ];
 
-/// What is missing in today's lists. More than there was is no fault.
-pub(super) fn gone(kept: &Lists, today: &Lists) -> Vec<Gone> {
-    let aliases: BTreeMap<&str, &str> = today
+/// Returns the released items that are missing from the current lists. Additions are allowed.
+pub(super) fn broken_items(released: &Lists, current_lists: &Lists) -> Vec<BrokenItem> {
+    let aliases: BTreeMap<&str, &str> = current_lists
         .values()
         .flat_map(|list| list.lines())
         .filter_map(|line| line.strip_prefix("alias ")?.split_once(" = "))
         .collect();
-    let mut gone = Vec::new();
-    for (name, list) in kept {
-        let now: BTreeSet<&str> = today.get(name).into_iter().flat_map(|list| list.lines()).collect();
-        // Both sides say the new name: also where only one of two places has it.
-        let renamed: BTreeSet<String> = now.iter().map(|line| with(line, &aliases)).collect();
-        for was in list.lines().filter(|line| !line.starts_with("alias ")) {
-            let is_widened = WIDENED.iter().any(|(old, new)| *old == was && now.contains(new));
-            if now.contains(was)
+    let mut broken = Vec::new();
+    for (name, list) in released {
+        let lines: BTreeSet<&str> = current_lists.get(name).into_iter().flat_map(|list| list.lines()).collect();
+        // Normalize both sides to the new names, because a current line may still use an alias.
+        let renamed: BTreeSet<String> = lines.iter().map(|line| resolve_aliases(line, &aliases)).collect();
+        for released_line in list.lines().filter(|line| !line.starts_with("alias ")) {
+            let is_widened = WIDENED.iter().any(|(old, new)| *old == released_line && lines.contains(new));
+            if lines.contains(released_line)
                 || is_widened
-                || renamed.contains(&with(was, &aliases))
-                || is_alias(was, &now, &aliases)
+                || renamed.contains(&resolve_aliases(released_line, &aliases))
+                || is_alias(released_line, &lines, &aliases)
             {
                 continue;
             }
-            let same = |line: &&&str| head(line) == head(was);
-            let is = now.iter().filter(same).map(|line| (*line).to_owned()).collect();
-            gone.push(Gone { of: name.clone(), was: was.to_owned(), is });
+            let same = |line: &&&str| item_name(line) == item_name(released_line);
+            let current = lines.iter().filter(same).map(|line| (*line).to_owned()).collect();
+            broken.push(BrokenItem { krate: name.clone(), released_line: released_line.to_owned(), current });
         }
     }
-    gone
+    broken
 }
 
-/// The line with new names for old ones. A path of an item is left as it is: it was written out, and has to lead somewhere.
-fn with(line: &str, aliases: &BTreeMap<&str, &str>) -> String {
+/// Replaces old type names with new ones. An item's own path is unchanged, because users import that exact path.
+fn resolve_aliases(line: &str, aliases: &BTreeMap<&str, &str>) -> String {
     let mut text = String::new();
     let mut rest = line;
     while let Some(first) = rest.chars().next() {
@@ -78,21 +78,21 @@ fn with(line: &str, aliases: &BTreeMap<&str, &str>) -> String {
     text
 }
 
-/// A type whose name is a type alias now, for one of ours.
-fn is_alias(was: &str, now: &BTreeSet<&str>, aliases: &BTreeMap<&str, &str>) -> bool {
+/// Returns whether a released type's path is now an alias of another of our types.
+fn is_alias(released_line: &str, lines: &BTreeSet<&str>, aliases: &BTreeMap<&str, &str>) -> bool {
     let kinds = ["pub struct ", "pub enum ", "pub union "];
-    let was = was.trim_start_matches("#[non_exhaustive] ");
-    let Some(path) = kinds.iter().find_map(|kind| was.strip_prefix(kind)) else { return false };
+    let released_line = released_line.trim_start_matches("#[non_exhaustive] ");
+    let Some(path) = kinds.iter().find_map(|kind| released_line.strip_prefix(kind)) else { return false };
     let path = path.split(|c| !is_word(c) && c != ':').next().unwrap_or(path);
     let name = path.rsplit("::").next().unwrap_or(path);
     let alias = format!("pub type {path}");
-    let stands = |line: &&str| line.strip_prefix(&alias).is_some_and(|rest| rest.starts_with([' ', '<']));
-    aliases.contains_key(name) && now.iter().any(stands)
+    let declares_alias = |line: &&str| line.strip_prefix(&alias).is_some_and(|rest| rest.starts_with([' ', '<']));
+    aliases.contains_key(name) && lines.iter().any(declares_alias)
 }
 
-/// The line up to what an item takes and gives, without parameters in angle brackets.
-fn head(line: &str) -> String {
-    let (mut head, mut depth) = (String::new(), 0);
+/// Returns the kind and name of an item: its line without generics, parameters and types.
+fn item_name(line: &str) -> String {
+    let (mut name, mut depth) = (String::new(), 0);
     let mut characters = line.chars().peekable();
     while let Some(c) = characters.next() {
         match c {
@@ -100,11 +100,11 @@ fn head(line: &str) -> String {
             '>' => depth -= 1,
             _ if depth > 0 => {}
             '(' => break,
-            ':' if !head.ends_with(':') && characters.peek() != Some(&':') => break,
-            _ => head.push(c),
+            ':' if !name.ends_with(':') && characters.peek() != Some(&':') => break,
+            _ => name.push(c),
         }
     }
-    head
+    name
 }
 
 fn is_word(c: char) -> bool {
@@ -115,50 +115,50 @@ fn is_word(c: char) -> bool {
 mod tests {
     use super::*;
 
-    const KEPT: &str = "\
+    const RELEASED: &str = "\
 pub struct a::x::Old
 pub fn Old::make(&self, u32) -> Old
 pub fn a::find(&Old) -> bool
 impl Clone for Old
 to give or match Old: size";
 
-    fn missing(today: &str) -> Vec<String> {
+    fn missing(current_lists: &str) -> Vec<String> {
         let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);
-        gone(&lists(KEPT), &lists(today)).into_iter().map(|gone| gone.to_string()).collect()
+        broken_items(&lists(RELEASED), &lists(current_lists)).into_iter().map(|item| item.to_string()).collect()
     }
 
     #[test]
-    fn more_is_no_fault_and_less_is_one() {
-        assert_eq!(missing(&format!("{KEPT}\npub fn a::more()")), [""; 0]);
-        let less = KEPT.replace("impl Clone for Old\n", "");
+    fn allows_additions_and_reports_removals() {
+        assert_eq!(missing(&format!("{RELEASED}\npub fn a::more()")), [""; 0]);
+        let less = RELEASED.replace("impl Clone for Old\n", "");
         assert_eq!(missing(&less), ["  a: impl Clone for Old"]);
     }
 
     #[test]
-    fn a_changed_signature_is_shown_as_it_was_and_as_it_is() {
-        let changed = KEPT.replace("u32", "u64");
-        let shown = "  a: pub fn Old::make(&self, u32) -> Old\n      is now: pub fn Old::make(&self, u64) -> Old";
-        assert_eq!(missing(&changed), [shown]);
-        let field = KEPT.replace("Old: size", "Old: more size");
-        assert_eq!(missing(&field).len(), 1, "whoever gives all fields has one too few");
+    fn reports_both_forms_of_a_changed_signature() {
+        let changed = RELEASED.replace("u32", "u64");
+        let expected = "  a: pub fn Old::make(&self, u32) -> Old\n      is now: pub fn Old::make(&self, u64) -> Old";
+        assert_eq!(missing(&changed), [expected]);
+        let field = RELEASED.replace("Old: size", "Old: more size");
+        assert_eq!(missing(&field).len(), 1, "a new field breaks struct literals");
     }
 
     #[test]
-    fn a_widened_implementation_stands_for_the_released_one_while_it_exists() {
+    fn a_widened_item_replaces_the_released_one() {
         let (old, new) = WIDENED[0];
         let lists = |text: &str| Lists::from([("a".to_owned(), text.to_owned())]);
-        assert_eq!(gone(&lists(old), &lists(new)), []);
-        assert_eq!(gone(&lists(old), &lists("")).len(), 1);
+        assert_eq!(broken_items(&lists(old), &lists(new)), []);
+        assert_eq!(broken_items(&lists(old), &lists("")).len(), 1);
     }
 
     #[test]
-    fn only_what_has_the_same_name_is_shown_beside_it() {
-        assert_eq!(head("pub async fn Handle<S>::steps<T: Into<u8>>(&self) -> T"), "pub async fn Handle::steps");
-        assert_eq!(head("pub Run::key: Option<String>"), "pub Run::key");
+    fn the_item_name_omits_generics_and_types() {
+        assert_eq!(item_name("pub async fn Handle<S>::steps<T: Into<u8>>(&self) -> T"), "pub async fn Handle::steps");
+        assert_eq!(item_name("pub Run::key: Option<String>"), "pub Run::key");
     }
 
     #[test]
-    fn an_old_name_may_stand_for_a_new_one() {
+    fn a_type_may_be_renamed_if_an_alias_remains() {
         let renamed = "\
 pub struct a::y::New
 pub fn New::make(&self, u32) -> New

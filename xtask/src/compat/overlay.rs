@@ -1,22 +1,23 @@
 //! Generates the workspace in which the frozen programs are built.
 //!
-//! Cargo reuses a build of a crate only in a workspace where it has the same relative path and settings. So this workspace has the
-//! root's manifest with other members, and a symbolic link to each folder of the root. The library is then not compiled a second time.
+//! Cargo reuses a crate's build only in a workspace where it has the same relative path and settings. This workspace
+//! therefore has the root manifest with different members, and a symbolic link to each root folder. That avoids
+//! compiling the library twice.
 
 use super::{FOLDER, entries};
-use crate::Outcome;
+use crate::Result;
 use crate::files::{read, write};
 use crate::workspace::Workspace;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-/// The folder of the generated workspace.
+/// Returns the folder of the generated workspace.
 pub(super) fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target.join("frozen/workspace")
 }
 
-/// Writes the workspace, or brings it up to date.
-pub(super) fn generate(workspace: &Workspace) -> Outcome<()> {
+/// Creates or updates the workspace.
+pub(super) fn generate(workspace: &Workspace) -> Result<()> {
     let (root, overlay) = (&workspace.root, folder(workspace));
     std::fs::create_dir_all(&overlay).map_err(|error| format!("cannot create {}: {error}", overlay.display()))?;
     let folders = workspace.members.iter().filter_map(|(_, folder)| folder.strip_prefix(root).ok()?.iter().next());
@@ -27,11 +28,11 @@ pub(super) fn generate(workspace: &Workspace) -> Outcome<()> {
     let mut members = packages_below(root, Path::new(FOLDER))?;
     members.sort();
     write(&overlay.join("Cargo.toml"), &with_members(&read(&root.join("Cargo.toml"))?, &members))?;
-    // With the root's versions, the dependencies are built already. Cargo removes what is not needed here.
+    // The root's lock file selects dependencies that are already built. Cargo prunes the unused entries.
     write(&overlay.join("Cargo.lock"), &read(&root.join("Cargo.lock"))?)
 }
 
-fn link(original: &Path, link: &Path) -> Outcome<()> {
+fn link(original: &Path, link: &Path) -> Result<()> {
     if link.read_link().is_ok_and(|target| target == original) {
         return Ok(());
     }
@@ -40,8 +41,8 @@ fn link(original: &Path, link: &Path) -> Outcome<()> {
     symlink(original, link).map_err(|error| format!("cannot create the link {}: {error}", link.display()))
 }
 
-/// The packages in a folder and below it, relative to the root.
-fn packages_below(root: &Path, folder: &Path) -> Outcome<Vec<PathBuf>> {
+/// Returns the packages in a folder and its subfolders, relative to the root.
+fn packages_below(root: &Path, folder: &Path) -> Result<Vec<PathBuf>> {
     if root.join(folder).join("Cargo.toml").exists() {
         return Ok(vec![folder.to_owned()]);
     }
@@ -52,7 +53,8 @@ fn packages_below(root: &Path, folder: &Path) -> Outcome<Vec<PathBuf>> {
     Ok(packages)
 }
 
-/// Replaces the members of the root's manifest. The crates of the library become members as dependencies, but not default ones.
+/// Replaces the members of the root manifest. The library crates remain members as path dependencies, but not default
+/// members.
 fn with_members(manifest: &str, members: &[PathBuf]) -> String {
     let line = |line: &str| match line.split_once(" = ") {
         Some(("members", _)) => format!("members = {members:?}\ndefault-members = {members:?}\n"),

@@ -1,22 +1,21 @@
-//! A copy of the core with all faults in it, each behind a switch: it is compiled once.
-//!
-//! Decides how a fault is put into a text, and what is copied. Knows no fault.
+//! Creates a copy of the library that contains all mutations. Each is behind a runtime switch, so the copy is compiled
+//! once.
 
 use super::list::Mutant;
-use crate::Outcome;
+use crate::Result;
 use crate::files::{read, write};
 use crate::workspace::{INTERNAL_CRATES, Workspace};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What the copy consists of: the core, and what walks it. The macros are those of the checkout.
+/// Returns the members of the copy: the library and the simulated sagas. The macros come from the checkout.
 fn members() -> Vec<&'static str> {
     [INTERNAL_CRATES, &["saga-core", "tests/mutants"]].concat()
 }
 
-/// The switch, in the copy only.
-const SWITCH: &str = "//! Whether a fault is switched on: there is one at most.
+/// The module that is added to each copied crate, to switch a mutation on.
+const SWITCH: &str = "//! Selects the active mutation, if any.
 
 use std::sync::LazyLock;
 
@@ -27,8 +26,8 @@ pub(crate) fn is(name: &str) -> bool {
 }
 ";
 
-/// Makes the copy; where it is.
-pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf> {
+/// Creates or updates the copy, and returns its folder.
+pub(super) fn create(workspace: &Workspace, mutants: &[Mutant]) -> Result<PathBuf> {
     let copy = workspace.target.join("mutants");
     let mut texts = BTreeMap::new();
     for member in members() {
@@ -36,13 +35,13 @@ pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf
         texts.insert(manifest.clone(), read(&workspace.root.join(manifest))?);
         read_all(&workspace.root, &Path::new(member).join("src"), &mut texts)?;
     }
-    let manifest = written(&read(&workspace.root.join("Cargo.toml"))?)?;
+    let manifest = with_copied_members(&read(&workspace.root.join("Cargo.toml"))?)?;
     let macros = format!("path = {:?}", workspace.root.join("saga-macros"));
     texts.insert("Cargo.toml".into(), manifest.replace("path = \"saga-macros\"", &macros));
     texts.insert("Cargo.lock".into(), read(&workspace.root.join("Cargo.lock"))?);
     for mutant in mutants {
         let text = texts.entry(mutant.file.into()).or_default();
-        *text = broken(text, mutant)?;
+        *text = mutate(text, mutant)?;
     }
     for name in INTERNAL_CRATES {
         let source = Path::new(name).join("src");
@@ -54,33 +53,37 @@ pub(super) fn make(workspace: &Workspace, mutants: &[Mutant]) -> Outcome<PathBuf
     Ok(copy)
 }
 
-/// The text with the fault in it.
-fn broken(text: &str, mutant: &Mutant) -> Outcome<String> {
+/// Returns the text with the mutation applied.
+fn mutate(text: &str, mutant: &Mutant) -> Result<String> {
     let Mutant { name, file, right, wrong, .. } = mutant;
-    let remedy = "bring its text in `xtask/src/mutants/list.rs` up to date with the core";
+    let remedy = "update its text in `xtask/src/mutants/list.rs`";
     match text.matches(right).count() {
         1 => Ok(text.replacen(right, &wrong.replace("MUTANT", &format!("crate::mutant::is(\"{name}\")")), 1)),
-        0 => Err(format!("`{name}` is stale: what it replaces is not in {file} any more; {remedy}")),
-        times => Err(format!("`{name}` replaces a text that is {times} times in {file}; {remedy}")),
+        0 => Err(format!("`{name}` is stale: {file} no longer contains the text that it replaces; {remedy}")),
+        times => Err(format!("`{name}` replaces a text that occurs {times} times in {file}; {remedy}")),
     }
 }
 
-/// The manifest of the workspace, with the members that the copy has.
-fn written(manifest: &str) -> Outcome<String> {
+/// Returns the workspace manifest with the members of the copy.
+fn with_copied_members(manifest: &str) -> Result<String> {
     let members = |line: &str| line.starts_with("members = ");
     if manifest.lines().filter(|line| members(line)).count() != 1 {
-        return Err("the workspace's Cargo.toml has no line `members = [..]`, or two".to_owned());
+        return Err("expected exactly one line `members = [..]` in the workspace's Cargo.toml".to_owned());
     }
-    let ours = format!("members = {:?}", self::members());
-    Ok(manifest.lines().map(|line| if members(line) { ours.as_str() } else { line }).collect::<Vec<_>>().join("\n")
+    let replacement = format!("members = {:?}", self::members());
+    Ok(manifest
+        .lines()
+        .map(|line| if members(line) { replacement.as_str() } else { line })
+        .collect::<Vec<_>>()
+        .join("\n")
         + "\n")
 }
 
-/// Reads all files below `root/folder`, by their paths from `root`.
-fn read_all(root: &Path, folder: &Path, texts: &mut BTreeMap<PathBuf, String>) -> Outcome<()> {
-    let cannot = |error: std::io::Error| format!("{} cannot be read: {error}", root.join(folder).display());
-    for entry in fs::read_dir(root.join(folder)).map_err(cannot)? {
-        let path = folder.join(entry.map_err(cannot)?.file_name());
+/// Reads all files under `root/folder` into `texts`, keyed by their paths relative to `root`.
+fn read_all(root: &Path, folder: &Path, texts: &mut BTreeMap<PathBuf, String>) -> Result<()> {
+    let io_error = |error: std::io::Error| format!("cannot read {}: {error}", root.join(folder).display());
+    for entry in fs::read_dir(root.join(folder)).map_err(io_error)? {
+        let path = folder.join(entry.map_err(io_error)?.file_name());
         if root.join(&path).is_dir() {
             read_all(root, &path, texts)?;
         } else {
@@ -90,9 +93,9 @@ fn read_all(root: &Path, folder: &Path, texts: &mut BTreeMap<PathBuf, String>) -
     Ok(())
 }
 
-/// Makes `copy` hold exactly these files. Leaves equal ones alone, because cargo builds again when a file is newer.
-fn update(copy: &Path, texts: &BTreeMap<PathBuf, String>) -> Outcome<()> {
-    let cannot = |error: std::io::Error| format!("{} cannot be written: {error}", copy.display());
+/// Makes `copy` contain exactly these files. Unchanged files are not rewritten, so that cargo does not rebuild them.
+fn update(copy: &Path, texts: &BTreeMap<PathBuf, String>) -> Result<()> {
+    let io_error = |error: std::io::Error| format!("cannot write {}: {error}", copy.display());
     let mut old = BTreeMap::new();
     if copy.exists() {
         read_all(copy, Path::new(""), &mut old)?;
@@ -100,11 +103,11 @@ fn update(copy: &Path, texts: &BTreeMap<PathBuf, String>) -> Outcome<()> {
     for (path, text) in texts {
         if old.remove(path).as_ref() != Some(text) {
             let file = copy.join(path);
-            fs::create_dir_all(file.parent().unwrap_or(copy)).map_err(cannot)?;
+            fs::create_dir_all(file.parent().unwrap_or(copy)).map_err(io_error)?;
             write(&file, text)?;
         }
     }
-    old.keys().try_for_each(|path| fs::remove_file(copy.join(path)).map_err(cannot))
+    old.keys().try_for_each(|path| fs::remove_file(copy.join(path)).map_err(io_error))
 }
 
 #[cfg(test)]
@@ -115,32 +118,32 @@ mod tests {
         Mutant { name: "m", saga: "s", breaks: "b", file: "f.rs", right: "if a {", wrong: "if a && !MUTANT {" };
 
     #[test]
-    fn a_fault_is_put_in_behind_its_switch() {
-        assert_eq!(broken("x if a { } y", &MUTANT).unwrap(), "x if a && !crate::mutant::is(\"m\") { } y");
+    fn a_mutation_is_applied_behind_its_switch() {
+        assert_eq!(mutate("x if a { } y", &MUTANT).unwrap(), "x if a && !crate::mutant::is(\"m\") { } y");
     }
 
     #[test]
-    fn a_fault_whose_text_is_gone_or_ambiguous_is_named() {
-        let stale = broken("x", &MUTANT).unwrap_err();
+    fn reports_a_missing_or_ambiguous_text() {
+        let stale = mutate("x", &MUTANT).unwrap_err();
         assert!(stale.starts_with("`m` is stale") && stale.contains("list.rs"), "{stale}");
-        let twice = broken("if a { if a {", &MUTANT).unwrap_err();
+        let twice = mutate("if a { if a {", &MUTANT).unwrap_err();
         assert!(twice.contains("2 times in f.rs"), "{twice}");
     }
 
     #[test]
     fn the_copy_has_its_own_members() {
-        let manifest = written("[workspace]\nmembers = [\"a\"]\nx = 1\n").unwrap();
+        let manifest = with_copied_members("[workspace]\nmembers = [\"a\"]\nx = 1\n").unwrap();
         assert_eq!(manifest, format!("[workspace]\nmembers = {:?}\nx = 1\n", members()));
-        assert!(written("[workspace]\n").is_err());
+        assert!(with_copied_members("[workspace]\n").is_err());
     }
 
     #[test]
-    fn every_fault_fits_the_core_as_it_is() {
+    fn every_mutation_applies_to_the_current_code() {
         let source = crate::workspace::root().unwrap();
         for (index, mutant) in super::super::list::MUTANTS.iter().enumerate() {
-            broken(&read(&source.join(mutant.file)).unwrap(), mutant).unwrap();
+            mutate(&read(&source.join(mutant.file)).unwrap(), mutant).unwrap();
             let names = super::super::list::MUTANTS.iter().take(index).map(|other| other.name);
-            assert!(names.into_iter().all(|other| other != mutant.name), "{} stands twice", mutant.name);
+            assert!(names.into_iter().all(|other| other != mutant.name), "{} is listed twice", mutant.name);
             assert!(mutant.wrong.contains("MUTANT"), "{} has no switch", mutant.name);
         }
     }

@@ -1,12 +1,13 @@
-//! Breaks the core on purpose, and lets the simulator find it: what proves the prover.
+//! Mutation testing of the simulator: it must find each bug that is injected into the library.
 //!
-//! Decides what counts as caught: the walks of `tests/mutants` end with a fault, by themselves, and find none in the core as it is.
+//! A mutant is caught if the simulations in `tests/mutants` finish and report a violation. They must report none for
+//! the unmodified library.
 
 mod copy;
 mod list;
 
-use crate::Outcome;
-use crate::stage::{shown, succeed};
+use crate::Result;
+use crate::stage::{command_line, run_command};
 use crate::workspace::Workspace;
 use list::{MUTANTS, Mutant};
 use std::path::Path;
@@ -17,66 +18,66 @@ use std::time::{Duration, Instant};
 
 const PACKAGE: &str = "saga-mutants";
 
-/// Longer than all walks of the core as it is take on a slow machine. A fault that makes them endless is not caught: somebody has to see
-/// it.
-const LONGEST: Duration = Duration::from_secs(120);
+/// Longer than all simulations of the unmodified library take on a slow machine. A timeout does not count as catching a
+/// mutant, because the simulator has to report the bug.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The walks of the sound core play about 9,000 schedules. Far fewer mean that the simulator skips some.
-const FEWEST_SCHEDULES: u64 = 7_000;
+/// The unmodified library runs about 9,000 schedules. Far fewer would mean that the simulator skips some.
+const MIN_SCHEDULES: u64 = 7_000;
 
-/// What the walks said of one core.
+/// The result of the simulations for one mutant, or for the unmodified library.
 #[derive(Debug, PartialEq, Eq)]
-enum Said {
-    /// So many walks with so many schedules found nothing.
-    Nothing {
+enum Verdict {
+    /// No schedule violated an invariant.
+    Passed {
         walks: u64,
         schedules: u64,
     },
-    Found {
+    Violation {
         walk: String,
         choices: u64,
-        words: String,
+        message: String,
     },
 }
 
-/// Writes the broken core, and gives the command that builds it.
-pub(crate) fn build_command(workspace: &Workspace) -> Outcome<Command> {
+/// Writes the mutated library, and returns the command that builds it.
+pub(crate) fn build_command(workspace: &Workspace) -> Result<Command> {
     let mut build = workspace.cargo_optimised(&["build", "--package", PACKAGE]);
-    build.current_dir(copy::make(workspace, MUTANTS)?);
+    build.current_dir(copy::create(workspace, MUTANTS)?);
     Ok(build)
 }
 
-/// Breaks the core in every way of the list; how many ways there are.
-pub(crate) fn check(workspace: &Workspace) -> Outcome<u64> {
-    succeed(build_command(workspace)?)?;
-    let program = workspace.built_apart().join("debug").join(PACKAGE);
-    let cores: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
-    let said = side_by_side(&cores, |core| walked(&program, *core));
+/// Checks that every mutant is caught. Returns the number of mutants.
+pub(crate) fn check(workspace: &Workspace) -> Result<u64> {
+    run_command(build_command(workspace)?)?;
+    let program = workspace.optimised_target().join("debug").join(PACKAGE);
+    let variants: Vec<Option<&Mutant>> = std::iter::once(None).chain(MUTANTS.iter().map(Some)).collect();
+    let results = parallel_map(&variants, |mutant| simulate(&program, *mutant));
     let mut survivors = Vec::new();
-    for (core, said) in cores.iter().zip(said) {
-        match (core, said?) {
-            (None, Said::Nothing { walks, schedules }) if walks > 0 && schedules >= FEWEST_SCHEDULES => {
-                println!("  the core as it is: nothing found in {schedules} schedules of {walks} sagas\n");
-                println!("  {:<32}{:<12}{:>7}  found by", "fault", "saga", "choices");
+    for (mutant, result) in variants.iter().zip(results) {
+        match (mutant, result?) {
+            (None, Verdict::Passed { walks, schedules }) if walks > 0 && schedules >= MIN_SCHEDULES => {
+                println!("  unmodified library: no violation in {schedules} schedules of {walks} sagas\n");
+                println!("  {:<32}{:<12}{:>7}  found by", "mutant", "saga", "choices");
             }
-            (None, said) => {
-                return Err(format!("the walks find something in the core as it is, or are too few: {said:?}"));
+            (None, verdict) => {
+                return Err(format!("the unmodified library has a violation, or ran too few schedules: {verdict:?}"));
             }
-            (Some(mutant), Said::Found { walk, choices, words }) => {
-                println!("  {:<32}{walk:<12}{choices:>7}  {words}", mutant.name);
+            (Some(mutant), Verdict::Violation { walk, choices, message }) => {
+                println!("  {:<32}{walk:<12}{choices:>7}  {message}", mutant.name);
             }
-            (Some(mutant), Said::Nothing { .. }) => survivors.push(format!("{}: {}", mutant.name, mutant.breaks)),
+            (Some(mutant), Verdict::Passed { .. }) => survivors.push(format!("{}: {}", mutant.name, mutant.breaks)),
         }
     }
     if survivors.is_empty() {
         return Ok(MUTANTS.len() as u64);
     }
-    Err(format!("no walk finds\n  {}", survivors.join("\n  ")))
+    Err(format!("the simulator missed these mutants:\n  {}", survivors.join("\n  ")))
 }
 
-/// Does all of it, two at a time, and gives the answers in order.
-fn side_by_side<T: Sync, A: Send>(all: &[T], one: impl Fn(&T) -> A + Sync) -> Vec<A> {
-    let (next, answers) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+/// Maps the items on two threads, and returns the results in order.
+fn parallel_map<T: Sync, A: Send>(all: &[T], map: impl Fn(&T) -> A + Sync) -> Vec<A> {
+    let (next, results) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     std::thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
@@ -84,19 +85,19 @@ fn side_by_side<T: Sync, A: Send>(all: &[T], one: impl Fn(&T) -> A + Sync) -> Ve
                     let index = next.fetch_add(1, Ordering::Relaxed);
                     all.get(index).map(|item| (index, item))
                 } {
-                    let answer = one(item);
-                    answers.lock().unwrap_or_else(std::sync::PoisonError::into_inner).push((index, answer));
+                    let result = map(item);
+                    results.lock().unwrap_or_else(std::sync::PoisonError::into_inner).push((index, result));
                 }
             });
         }
     });
-    let mut answers = answers.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
-    answers.sort_by_key(|(index, _)| *index);
-    answers.into_iter().map(|(_, answer)| answer).collect()
+    let mut results = results.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
+    results.sort_by_key(|(index, _)| *index);
+    results.into_iter().map(|(_, result)| result).collect()
 }
 
-fn walked(program: &Path, mutant: Option<&Mutant>) -> Outcome<Said> {
-    let name = mutant.map_or("the core as it is", |mutant| mutant.name);
+fn simulate(program: &Path, mutant: Option<&Mutant>) -> Result<Verdict> {
+    let name = mutant.map_or("the unmodified library", |mutant| mutant.name);
     let mut command = Command::new(program);
     command
         .args(mutant.map(|mutant| mutant.saga))
@@ -104,29 +105,32 @@ fn walked(program: &Path, mutant: Option<&Mutant>) -> Outcome<Said> {
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
-    let mut child = command.spawn().map_err(|error| format!("`{}` cannot be started: {error}", shown(&command)))?;
-    let began = Instant::now();
-    while child.try_wait().map_err(|error| format!("{name} is lost: {error}"))?.is_none() {
-        if began.elapsed() > LONGEST {
+    let mut child = command.spawn().map_err(|error| format!("cannot start `{}`: {error}", command_line(&command)))?;
+    let started = Instant::now();
+    while child.try_wait().map_err(|error| format!("cannot wait for {name}: {error}"))?.is_none() {
+        if started.elapsed() > TIMEOUT {
             let _ = child.kill();
-            return Err(format!("{name}: the walks do not end within {LONGEST:?}"));
+            return Err(format!("{name}: the simulations did not finish within {TIMEOUT:?}"));
         }
         std::thread::sleep(Duration::from_millis(20));
     }
-    let output = child.wait_with_output().map_err(|error| format!("{name} is lost: {error}"))?;
-    let words = String::from_utf8_lossy(&output.stdout);
-    read(&words).ok_or_else(|| format!("{name}: the walks ended with {} and said {words:?}", output.status))
+    let output = child.wait_with_output().map_err(|error| format!("cannot wait for {name}: {error}"))?;
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    parse_verdict(&stdout)
+        .ok_or_else(|| format!("{name}: the simulations ended with {} and printed {stdout:?}", output.status))
 }
 
-fn read(words: &str) -> Option<Said> {
-    let mut parts = words.trim_end().split('\t');
+fn parse_verdict(stdout: &str) -> Option<Verdict> {
+    let mut parts = stdout.trim_end().split('\t');
     match (parts.next()?, parts.next()?, parts.next()?, parts.next()) {
         ("nothing", walks, schedules, None) => {
-            Some(Said::Nothing { walks: walks.parse().ok()?, schedules: schedules.parse().ok()? })
+            Some(Verdict::Passed { walks: walks.parse().ok()?, schedules: schedules.parse().ok()? })
         }
-        ("found", walk, choices, Some(words)) => {
-            Some(Said::Found { walk: walk.to_owned(), choices: choices.parse().ok()?, words: words.to_owned() })
-        }
+        ("found", walk, choices, Some(message)) => Some(Verdict::Violation {
+            walk: walk.to_owned(),
+            choices: choices.parse().ok()?,
+            message: message.to_owned(),
+        }),
         _ => None,
     }
 }
@@ -136,18 +140,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_walks_say_is_read() {
-        assert_eq!(read("nothing\t8\t4358\n"), Some(Said::Nothing { walks: 8, schedules: 4_358 }));
-        let found = Said::Found { walk: "trip".to_owned(), choices: 2, words: "it is there".to_owned() };
-        assert_eq!(read("found\ttrip\t2\tit is there\t1=go 2=late\n"), Some(found));
-        assert_eq!((read(""), read("nothing\tmany\t1"), read("thread panicked")), (None, None, None));
+    fn parses_the_output_of_the_simulations() {
+        assert_eq!(parse_verdict("nothing\t8\t4358\n"), Some(Verdict::Passed { walks: 8, schedules: 4_358 }));
+        let found = Verdict::Violation { walk: "trip".to_owned(), choices: 2, message: "it is there".to_owned() };
+        assert_eq!(parse_verdict("found\ttrip\t2\tit is there\t1=go 2=late\n"), Some(found));
+        assert_eq!(
+            (parse_verdict(""), parse_verdict("nothing\tmany\t1"), parse_verdict("thread panicked")),
+            (None, None, None)
+        );
     }
 
     #[test]
-    fn answers_come_in_the_order_of_the_questions() {
+    fn parallel_map_keeps_the_order() {
         let numbers: Vec<u64> = (0..50).collect();
         assert_eq!(
-            side_by_side(&numbers, |number| number * 2),
+            parallel_map(&numbers, |number| number * 2),
             numbers.iter().map(|number| number * 2).collect::<Vec<_>>()
         );
     }

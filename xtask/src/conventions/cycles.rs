@@ -1,19 +1,19 @@
-//! No module uses one that uses it, in any crate: whoever reads a file can read what it stands on first.
+//! Sibling modules must not depend on each other in a cycle. Cargo enforces this between crates, but not within one.
 //!
-//! Compares the modules of one folder with each other. What stands in the folder's own file (`mod.rs`, `lib.rs`) is for all of them.
+//! Items in the parent module's own file (`mod.rs`, `lib.rs`) are shared by its children, and do not count.
 
-use super::paths::{exported, mentions};
+use super::paths::{exported, references};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Which module of a folder names which other one, and where.
-type Arrows = BTreeMap<String, BTreeMap<String, String>>;
+/// Maps each module to the siblings that it uses, with the location of one use.
+type Graph = BTreeMap<String, BTreeMap<String, String>>;
 
-/// The circles below a folder whose own file is `root`.
-fn circles(folder: &Path, root: &Path, module: &[String], own: &str) -> Vec<String> {
+/// Describes the cycles in a folder and its subfolders. `root` is the file of the parent module.
+fn cycles(folder: &Path, root: &Path, module: &[String], crate_name: &str) -> Vec<String> {
     let text = |path: &Path| std::fs::read_to_string(path).unwrap();
     let exported = exported(&text(root));
-    let (mut arrows, mut found) = (Arrows::new(), Vec::new());
+    let (mut graph, mut found) = (Graph::new(), Vec::new());
     let mut children: BTreeMap<String, Vec<std::path::PathBuf>> = BTreeMap::new();
     for path in super::files_below(folder).into_iter().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
         let inner = path.strip_prefix(folder).unwrap().to_owned();
@@ -34,16 +34,17 @@ fn circles(folder: &Path, root: &Path, module: &[String], own: &str) -> Vec<Stri
             let scope: Vec<&str> = scope.iter().map(String::as_str).collect();
             let source = text(path);
             let code = source.split("\n#[cfg(test)]\nmod ").next().unwrap_or_default();
-            for mention in mentions(code, &scope, own) {
-                let Some(("crate", rest)) = mention.segments.split_first().map(|(first, rest)| (first.as_str(), rest))
+            for reference in references(code, &scope, crate_name) {
+                let Some(("crate", rest)) =
+                    reference.segments.split_first().map(|(first, rest)| (first.as_str(), rest))
                 else {
                     continue;
                 };
                 let Some(below) = rest.strip_prefix(module).and_then(|rest| rest.first()) else { continue };
                 let target = if children.contains_key(below) { below } else { exported.get(below).unwrap_or(below) };
                 if target != child && children.contains_key(target) {
-                    let place = format!("{}:{}", inner.display(), mention.line);
-                    arrows.entry(child.clone()).or_default().entry(target.clone()).or_insert(place);
+                    let location = format!("{}:{}", inner.display(), reference.line);
+                    graph.entry(child.clone()).or_default().entry(target.clone()).or_insert(location);
                 }
             }
         }
@@ -52,56 +53,56 @@ fn circles(folder: &Path, root: &Path, module: &[String], own: &str) -> Vec<Stri
             [below.join("mod.rs"), folder.join(format!("{child}.rs"))].into_iter().find(|path| path.exists());
         if let Some(inner_root) = inner_root.filter(|_| below.is_dir()) {
             let module: Vec<String> = module.iter().cloned().chain([child.clone()]).collect();
-            found.extend(circles(&below, &inner_root, &module, own));
+            found.extend(cycles(&below, &inner_root, &module, crate_name));
         }
     }
-    while let Some(circle) = circle(&arrows) {
-        let steps = circle.iter().zip(circle.iter().cycle().skip(1));
-        let steps: Vec<String> = steps.map(|(from, to)| format!("{from} -> {to} ({})", arrows[from][to])).collect();
+    while let Some(cycle) = cycle(&graph) {
+        let steps = cycle.iter().zip(cycle.iter().cycle().skip(1));
+        let steps: Vec<String> = steps.map(|(from, to)| format!("{from} -> {to} ({})", graph[from][to])).collect();
         found.push(format!("{}: {}", folder.display(), steps.join(", ")));
-        // The others are found without it.
-        let (last, first) = (circle.last().unwrap(), circle.first().unwrap());
-        arrows.get_mut(last).unwrap().remove(first);
+        // Break this cycle to find the remaining ones.
+        let (last, first) = (cycle.last().unwrap(), cycle.first().unwrap());
+        graph.get_mut(last).unwrap().remove(first);
     }
     found
 }
 
-/// One circle, if there is any.
-fn circle(arrows: &Arrows) -> Option<Vec<String>> {
-    fn follow(at: &str, arrows: &Arrows, way: &mut Vec<String>, done: &mut BTreeSet<String>) -> Option<Vec<String>> {
-        if let Some(start) = way.iter().position(|passed| passed == at) {
-            return Some(way[start..].to_vec());
+/// Returns a cycle of the graph, if there is one.
+fn cycle(graph: &Graph) -> Option<Vec<String>> {
+    fn visit(node: &str, graph: &Graph, stack: &mut Vec<String>, done: &mut BTreeSet<String>) -> Option<Vec<String>> {
+        if let Some(start) = stack.iter().position(|visited| visited == node) {
+            return Some(stack[start..].to_vec());
         }
-        if done.contains(at) {
+        if done.contains(node) {
             return None;
         }
-        way.push(at.to_owned());
+        stack.push(node.to_owned());
         let found =
-            arrows.get(at).into_iter().flat_map(BTreeMap::keys).find_map(|next| follow(next, arrows, way, done));
-        way.pop();
-        done.insert(at.to_owned());
+            graph.get(node).into_iter().flat_map(BTreeMap::keys).find_map(|next| visit(next, graph, stack, done));
+        stack.pop();
+        done.insert(node.to_owned());
         found
     }
     let mut done = BTreeSet::new();
-    arrows.keys().find_map(|from| follow(from, arrows, &mut Vec::new(), &mut done))
+    graph.keys().find_map(|from| visit(from, graph, &mut Vec::new(), &mut done))
 }
 
 #[test]
-fn no_crate_has_a_circle() {
+fn no_crate_has_a_module_cycle() {
     let workspace = crate::workspace::root().unwrap();
-    let (mut wrong, mut read) = (Vec::new(), 0);
+    let (mut violations, mut crate_count) = (Vec::new(), 0);
     for path in super::files_below(&workspace) {
         let source = path.parent().unwrap();
         let is_root = source.ends_with("src") && path.ends_with("lib.rs") | path.ends_with("main.rs");
         if !is_root || source.starts_with(workspace.join("tests/compat")) {
             continue;
         }
-        read += 1;
+        crate_count += 1;
         let folder = source.parent().unwrap();
         let manifest = std::fs::read_to_string(folder.join("Cargo.toml")).unwrap();
         let name = manifest.lines().find_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"')).unwrap();
-        wrong.extend(circles(source, &path, &[], &name.replace('-', "_")));
+        violations.extend(cycles(source, &path, &[], &name.replace('-', "_")));
     }
-    assert!(read > 10, "only {read} crates were read");
-    assert!(wrong.is_empty(), "{} circles:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(crate_count > 10, "only {crate_count} crates were read");
+    assert!(violations.is_empty(), "{} module cycles:\n{}", violations.len(), violations.join("\n"));
 }

@@ -1,18 +1,18 @@
-//! The rules of the house that no compiler checks, as tests: which way the arrows go, and what every file looks like.
+//! Tests for the conventions of this repository that no compiler checks.
 
-mod circles;
 mod compiled;
+mod cycles;
 mod files;
 mod paths;
 mod portable;
 
 use std::path::{Path, PathBuf};
 
-/// All files below a folder, sorted; build output and git's own folder are left out.
+/// Returns all files under a folder, sorted, without build output and `.git`.
 fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut open = vec![folder.to_owned()];
-    while let Some(folder) = open.pop() {
+    let mut pending = vec![folder.to_owned()];
+    while let Some(folder) = pending.pop() {
         for entry in std::fs::read_dir(&folder).unwrap().map(Result::unwrap) {
             let (path, kind, name) = (entry.path(), entry.file_type().unwrap(), entry.file_name());
             // In a worktree `.git` is a file.
@@ -20,7 +20,7 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
                 continue;
             }
             if kind.is_dir() {
-                open.push(path);
+                pending.push(path);
             } else if kind.is_file() {
                 found.push(path);
             }

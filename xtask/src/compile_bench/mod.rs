@@ -1,25 +1,24 @@
-//! What the macros cost the compiler: generated crates, checked in turn, compared within one run.
+//! The compile-time benchmark of the macros.
 //!
-//! Decides the goals and the report. The goals are ratios and marginal costs of one run on one machine: this is no test, and
-//! a slow machine is no failure.
+//! The goals are ratios and marginal costs within one run on one machine, so a slow machine does not miss them.
 
 mod generate;
 mod measure;
 mod report;
 
-use crate::Outcome;
+use crate::Result;
 use crate::workspace::Workspace;
 use std::fmt;
 use std::str::FromStr;
 
-/// What to measure.
+/// The options of `cargo xtask bench compile`.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Options {
-    /// Rounds over all crates.
+    /// The number of times that each crate is checked.
     pub(crate) rounds: usize,
-    /// Sagas in the large crates.
+    /// The number of sagas in each large crate.
     pub(crate) sagas: usize,
-    /// Kinds of crate.
+    /// The kinds of crate to measure.
     pub(crate) kinds: Vec<Kind>,
     /// Whether a missed goal is a failure.
     pub(crate) assert: bool,
@@ -31,12 +30,13 @@ impl Default for Options {
     }
 }
 
-/// How the same sagas are written.
+/// The style in which a generated crate is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
-    /// Other code without macros, whose cost is known from the machine on which the goal in milliseconds was set: says how fast this one is.
+    /// Fixed code without our macros. Its cost on the calibration machine is known, so it measures this machine's
+    /// speed.
     Reference,
-    /// Plain async fns, no macro but serde's and thiserror's.
+    /// Plain async fns, with only the macros of serde and thiserror.
     Plain,
     /// `#[step]` on every step; bodies are plain async fns.
     Steps,
@@ -45,7 +45,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// All of them; behind the reference, each adds to the one before.
+    /// All kinds. After `Reference`, each adds a macro to the previous one.
     pub(crate) const ALL: [Kind; 4] = [Kind::Reference, Kind::Plain, Kind::Steps, Kind::Sagas];
 }
 
@@ -68,12 +68,12 @@ impl FromStr for Kind {
     }
 }
 
-/// Generates, measures, reports.
-pub(crate) fn run(workspace: &Workspace, options: &Options) -> Outcome<()> {
+/// Generates the crates, measures them and prints the report.
+pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<()> {
     let folder = workspace.target.join("bench-compile");
     let crates = generate::write(workspace, &folder, options)?;
     let medians = measure::medians(workspace, &folder, &crates, options.rounds)?;
-    let report = report::Report::of(&medians, options.sagas);
+    let report = report::Report::new(&medians, options.sagas);
     println!("\n{report}");
     let missed = report.missed();
     for goal in &missed {

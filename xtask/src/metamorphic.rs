@@ -1,9 +1,9 @@
-//! Runs the metamorphic test of `tests/metamorphic`, which is a crate of its own because it needs `syn`.
+//! Runs the metamorphic test in `tests/metamorphic`, which is a separate crate because it needs `syn`.
 
-use crate::Outcome;
+use crate::Result;
 use crate::bodies;
 use crate::files::write;
-use crate::stage::succeed;
+use crate::stage::run_command;
 use crate::workspace::Workspace;
 use std::fs;
 
@@ -12,8 +12,8 @@ pub(crate) const DEFAULT_SEED: u64 = 1;
 
 const BODIES: usize = 200;
 
-/// Writes the generated bodies, and compares the verdicts on them and on the compile-fail cases with those on their rewrites.
-pub(crate) fn check(workspace: &Workspace, seed: u64) -> Outcome<()> {
+/// Generates bodies, and checks that rewriting them or the compile-fail cases does not change the compiler's verdict.
+pub(crate) fn check(workspace: &Workspace, seed: u64) -> Result<()> {
     let folder = workspace.target.join("metamorphic");
     if folder.exists() {
         fs::remove_dir_all(&folder).map_err(|error| format!("cannot remove {}: {error}", folder.display()))?;
@@ -24,6 +24,6 @@ pub(crate) fn check(workspace: &Workspace, seed: u64) -> Outcome<()> {
         write(&inputs.join(format!("b{number:05}.rs")), &body)?;
     }
     let mut run = workspace.cargo(&["run", "--quiet", "--locked", "--package", "saga-metamorphic", "--"]);
-    run.args([&workspace.root, &folder, &workspace.built_apart()]).arg(seed.to_string());
-    succeed(run)
+    run.args([&workspace.root, &folder, &workspace.optimised_target()]).arg(seed.to_string());
+    run_command(run)
 }

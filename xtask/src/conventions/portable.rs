@@ -1,6 +1,7 @@
-//! The published crates and the examples use Unix-only APIs and crates only under `cfg`, so that they compile on Windows.
+//! The published crates and the examples must compile on Windows, so they may use Unix-only APIs and crates only under
+//! `cfg`.
 //!
-//! It reads lines as rustfmt writes them, which is far cheaper than a build for another target.
+//! The check scans rustfmt-formatted lines, which is far cheaper than building for another target.
 
 use super::files_below;
 use std::path::Path;
@@ -13,7 +14,7 @@ fn is_gate(line: &str) -> bool {
     !condition.contains("not(") && ["unix", "linux", "macos", "test"].iter().any(|name| condition.contains(name))
 }
 
-/// The numbers of the lines that have a Unix-only path outside of every item or statement with a `cfg`.
+/// Returns the numbers of the lines that use a Unix-only path outside any item or statement with a `cfg`.
 fn ungated(source: &str) -> Vec<usize> {
     let mut found = Vec::new();
     // The indentation of the gated item, and whether its first line is still to come.
@@ -39,7 +40,7 @@ fn ungated(source: &str) -> Vec<usize> {
     found
 }
 
-/// Whether a manifest depends on `saga-cluster`, which needs Unix, on all targets.
+/// Returns whether a manifest depends unconditionally on `saga-cluster`, which needs Unix.
 fn needs_cluster(manifest: &str) -> bool {
     let lines = manifest.lines().skip_while(|line| *line != "[dependencies]").skip(1);
     lines.take_while(|line| !line.starts_with('[')).any(|line| line.starts_with("saga-cluster"))
@@ -54,19 +55,19 @@ fn is_for_users(path: &Path) -> bool {
 #[test]
 fn the_library_and_the_examples_need_unix_only_under_cfg() {
     let root = crate::workspace::root().unwrap();
-    let (mut wrong, mut read) = (Vec::new(), 0);
+    let (mut violations, mut rust_files) = (Vec::new(), 0);
     for path in files_below(&root) {
-        let inner = path.strip_prefix(&root).unwrap();
+        let relative = path.strip_prefix(&root).unwrap();
         let text = || std::fs::read_to_string(&path).unwrap();
-        if is_for_users(inner) && inner.ends_with("Cargo.toml") && needs_cluster(&text()) {
-            wrong.push(format!("{} depends on saga-cluster", inner.display()));
-        } else if is_for_users(inner) && inner.extension().is_some_and(|extension| extension == "rs") {
-            read += 1;
-            wrong.extend(ungated(&text()).iter().map(|line| format!("{}:{line}", inner.display())));
+        if is_for_users(relative) && relative.ends_with("Cargo.toml") && needs_cluster(&text()) {
+            violations.push(format!("{} depends on saga-cluster", relative.display()));
+        } else if is_for_users(relative) && relative.extension().is_some_and(|extension| extension == "rs") {
+            rust_files += 1;
+            violations.extend(ungated(&text()).iter().map(|line| format!("{}:{line}", relative.display())));
         }
     }
-    assert!(read > 20, "only {read} Rust files were found");
-    assert!(wrong.is_empty(), "these need `cfg(unix)` to compile on Windows:\n{}", wrong.join("\n"));
+    assert!(rust_files > 20, "only {rust_files} Rust files were found");
+    assert!(violations.is_empty(), "these need `cfg(unix)` to compile on Windows:\n{}", violations.join("\n"));
 }
 
 #[test]

@@ -1,10 +1,11 @@
-//! Writes the crates that are measured: the same types, steps, undos and bodies, with more or fewer macros on them.
+//! Generates the benchmark's crates. They have the same types, steps, undos and bodies, and differ in the macros that
+//! they use.
 //!
-//! Decides source text only. One saga is one payload type, three steps with an undo each, and a body of three calls; all share
-//! one error type, as the sagas of a real service share the error of the service they call.
+//! Each saga has one payload type, three steps with an undo each, and a body of three calls. All sagas share one error
+//! type, as they typically do in a real service.
 
 use super::{Kind, Options};
-use crate::Outcome;
+use crate::Result;
 use crate::workspace::Workspace;
 use std::fmt::Write as _;
 use std::fs;
@@ -13,72 +14,73 @@ use std::path::Path;
 /// A generated crate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Crate {
-    /// How its sagas are written.
+    /// The macros that its sagas use.
     pub(super) kind: Kind,
-    /// How many there are.
+    /// The number of sagas.
     pub(super) sagas: usize,
 }
 
 impl Crate {
-    /// The package's name.
+    /// Returns the package name.
     pub(super) fn name(self) -> String {
         format!("{}-{}", self.kind, self.sagas)
     }
 }
 
-/// Writes a workspace of its own with a small and a large crate of each kind. The small one carries the fixed costs.
-pub(super) fn write(workspace: &Workspace, folder: &Path, options: &Options) -> Outcome<Vec<Crate>> {
+/// Writes a separate workspace with a small and a large crate of each kind. The small crate measures the fixed cost.
+pub(super) fn write(workspace: &Workspace, folder: &Path, options: &Options) -> Result<Vec<Crate>> {
     let crates: Vec<Crate> = Kind::ALL
         .into_iter()
         .filter(|kind| options.kinds.contains(kind))
         .flat_map(|kind| [Crate { kind, sagas: 1 }, Crate { kind, sagas: options.sagas }])
         .collect();
-    let members: Vec<String> = crates.iter().map(|one| format!("{:?}", one.name())).collect();
+    let members: Vec<String> = crates.iter().map(|krate| format!("{:?}", krate.name())).collect();
     save(&folder.join("Cargo.toml"), &format!("[workspace]\nresolver = \"3\"\nmembers = [{}]\n", members.join(", ")))?;
-    // The same versions as the workspace's own.
+    // Use the same dependency versions as the main workspace.
     let lock = fs::read_to_string(workspace.root.join("Cargo.lock")).map_err(|error| format!("Cargo.lock: {error}"))?;
     save(&folder.join("Cargo.lock"), &lock)?;
-    for one in &crates {
-        save(&folder.join(one.name()).join("Cargo.toml"), &manifest(*one, &workspace.root))?;
-        save(&folder.join(one.name()).join("src/lib.rs"), &source(*one))?;
+    for krate in &crates {
+        save(&folder.join(krate.name()).join("Cargo.toml"), &manifest(*krate, &workspace.root))?;
+        save(&folder.join(krate.name()).join("src/lib.rs"), &source(*krate))?;
     }
     Ok(crates)
 }
 
-fn save(path: &Path, text: &str) -> Outcome<()> {
+fn save(path: &Path, text: &str) -> Result<()> {
     let folder = path.parent().unwrap_or(path);
     let saved = fs::create_dir_all(folder).and_then(|()| fs::write(path, text));
-    saved.map_err(|error| format!("{} cannot be written: {error}", path.display()))
+    saved.map_err(|error| format!("cannot write {}: {error}", path.display()))
 }
 
-fn manifest(one: Crate, root: &Path) -> String {
-    let core = match one.kind {
+fn manifest(krate: Crate, root: &Path) -> String {
+    let core = match krate.kind {
         Kind::Reference => "tokio = { version = \"1\", features = [\"macros\", \"rt-multi-thread\"] }\n".to_owned(),
         Kind::Plain => String::new(),
-        // As a literal string: a path may hold backslashes.
+        // A TOML literal string, because the path may contain backslashes.
         Kind::Steps | Kind::Sagas => format!("saga-core = {{ path = '{}' }}\n", root.join("saga-core").display()),
     };
     format!(
         "[package]\nname = \"{}\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[dependencies]\n{core}\
          serde = {{ version = \"1\", features = [\"derive\"] }}\nthiserror = \"2\"\n",
-        one.name()
+        krate.name()
     )
 }
 
-fn source(one: Crate) -> String {
-    let mut text = String::from(match one.kind {
-        Kind::Reference => return reference(one.sagas),
-        Kind::Plain => PLAIN_HEAD,
-        Kind::Steps => STEPS_HEAD,
-        Kind::Sagas => SAGAS_HEAD,
+fn source(krate: Crate) -> String {
+    let mut text = String::from(match krate.kind {
+        Kind::Reference => return reference(krate.sagas),
+        Kind::Plain => PLAIN_HEADER,
+        Kind::Steps => STEPS_HEADER,
+        Kind::Sagas => SAGAS_HEADER,
     });
-    for index in 0..one.sagas {
-        saga(&mut text, one.kind, index);
+    for index in 0..krate.sagas {
+        append_saga(&mut text, krate.kind, index);
     }
     text
 }
 
-/// The text whose cost was measured when the goal was set. Not to be changed without measuring anew.
+/// Generates the reference crate. The goal is calibrated against this exact code, so any change requires a new
+/// calibration.
 fn reference(sagas: usize) -> String {
     let mut text =
         "//! Generated: the reference.\n#![allow(dead_code)]\nuse serde::{Deserialize, Serialize};\n".to_owned();
@@ -100,7 +102,7 @@ async fn saga~(p: P~) -> Result<String, std::io::Error> {
     format!("{text}#[tokio::main]\nasync fn main() {{\n{all}}}\n")
 }
 
-const PLAIN_HEAD: &str = "\
+const PLAIN_HEADER: &str = "\
 //! Generated: plain async fns.
 #![allow(dead_code)]
 use serde::{Deserialize, Serialize};
@@ -111,7 +113,7 @@ impl Cx { fn key(&self) -> &str { &self.key } }
 fn send(key: &str) -> usize { key.len() }
 ";
 
-const STEPS_HEAD: &str = "\
+const STEPS_HEADER: &str = "\
 //! Generated: steps, called from plain async fns.
 #![allow(dead_code)]
 use saga_core::{Done, Failure, Saga, StepCx, StepError, step};
@@ -121,7 +123,7 @@ pub enum GatewayError { #[failure(refused)] #[error(\"refused\")] Refused }
 fn send(key: &str) -> usize { key.len() }
 ";
 
-const SAGAS_HEAD: &str = "\
+const SAGAS_HEADER: &str = "\
 //! Generated: steps, called from sagas.
 #![allow(dead_code)]
 use saga_core::{Done, Failure, Saga, StepCx, StepError, saga, step};
@@ -131,8 +133,8 @@ pub enum GatewayError { #[failure(refused)] #[error(\"refused\")] Refused }
 fn send(key: &str) -> usize { key.len() }
 ";
 
-/// One saga. The bodies of steps and of the saga are the same text in all kinds.
-fn saga(text: &mut String, kind: Kind, n: usize) {
+/// Appends one saga. The bodies of the steps and of the saga are identical in all kinds.
+fn append_saga(text: &mut String, kind: Kind, n: usize) {
     let plain = kind == Kind::Plain;
     let cx = if plain { "&Cx" } else { "&StepCx" };
     let done = |step: &str, output: &str| if plain { format!("&{output}") } else { format!("&Done<{step}{n}>") };

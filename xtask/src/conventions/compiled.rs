@@ -1,15 +1,16 @@
-//! Every Rust file belongs to a target of cargo. A test or a snippet of the book that no `mod` line names would pass without being compiled.
+//! Every Rust file must belong to a cargo target. Otherwise a test or book snippet without a `mod` line would silently
+//! be skipped.
 
 use crate::workspace::{metadata, packages, root, targets};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Trybuild, the tests of the macros, or a command of xtask read the files in these folders.
-const ELSEWHERE: &[&str] =
+/// Folders whose files are read by trybuild, the macros' tests or an xtask command.
+const EXEMPT_FOLDERS: &[&str] =
     &["tests/ui/fail", "saga-macros/expansions", "tests/bodies", "tests/compat", "benches/peers"];
 
-/// The files that the `mod` lines of `file` may mean, each with the folder of its own modules.
+/// Returns the candidate files for the `mod` lines of `file`, each with the folder of its own submodules.
 fn modules(file: &Path, folder: &Path, text: &str) -> Vec<(PathBuf, PathBuf)> {
     let (mut found, mut path) = (Vec::new(), None);
     for line in text.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
@@ -32,19 +33,20 @@ fn with_folder(file: &Path) -> (PathBuf, PathBuf) {
     (file.to_owned(), file.parent().unwrap().to_owned())
 }
 
-/// The files of the module trees of these targets.
+/// Returns all files in the module trees of these targets.
 fn files_of<'a>(targets: impl Iterator<Item = &'a Value>) -> BTreeSet<PathBuf> {
-    let mut open: Vec<_> = targets.map(|target| with_folder(Path::new(target["src_path"].as_str().unwrap()))).collect();
+    let mut pending: Vec<_> =
+        targets.map(|target| with_folder(Path::new(target["src_path"].as_str().unwrap()))).collect();
     let mut files = BTreeSet::new();
-    while let Some((file, folder)) = open.pop() {
+    while let Some((file, folder)) = pending.pop() {
         if file.canonicalize().is_ok_and(|file| files.insert(file)) {
-            open.extend(modules(&file, &folder, &std::fs::read_to_string(&file).unwrap()));
+            pending.extend(modules(&file, &folder, &std::fs::read_to_string(&file).unwrap()));
         }
     }
     files
 }
 
-/// Targets without tests say so in `Cargo.toml`, which saves a build of each. A test that is added to one later would never run.
+/// A target without tests sets `test = false` to save a build. A test that is later added to it would never run.
 #[test]
 fn no_test_is_in_a_target_that_is_not_tested() {
     let metadata = metadata(&root().unwrap(), &["--no-deps"]).unwrap();
@@ -70,12 +72,12 @@ fn every_rust_file_is_compiled() {
     let compiled = files_of(packages(&metadata).flat_map(targets));
     let mut files = super::files_below(&root);
     files.retain(|file| file.extension().is_some_and(|extension| extension == "rs") && !compiled.contains(file));
-    files.retain(|file| !ELSEWHERE.iter().any(|folder| file.starts_with(root.join(folder))));
-    assert!(files.is_empty(), "no Cargo.toml and no `mod` line names these files: {files:#?}");
+    files.retain(|file| !EXEMPT_FOLDERS.iter().any(|folder| file.starts_with(root.join(folder))));
+    assert!(files.is_empty(), "no Cargo.toml or `mod` line refers to these files: {files:#?}");
 }
 
 #[test]
-fn only_mod_lines_name_files() {
+fn finds_the_files_of_mod_lines() {
     let text = "pub mod a;\n// mod b;\n#[path = \"x/y.rs\"]\nmod c;\nmod d {}\n";
     let files: Vec<_> =
         modules(Path::new("src/m.rs"), Path::new("src/m"), text).into_iter().map(|(file, _)| file).collect();

@@ -1,24 +1,22 @@
-//! Finds the paths that Rust source names, without compiling it: `use` trees and paths in code alike.
-//!
-//! Decides what a file mentions; knows nothing of what it may mention. Comments and literals are no code.
+//! A small scanner that finds the paths in Rust source, in both `use` trees and code. It skips comments and literals.
 
 use std::collections::BTreeMap;
 
-/// A path as it was found: its line, and its segments from the crate's root, or from the name of another crate.
+/// A path that occurs in a file, with `self` and `super` resolved.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Mention {
-    /// The line on which it begins, from 1.
+pub(super) struct Reference {
+    /// The line on which the path starts, counted from 1.
     pub(super) line: usize,
-    /// `crate` first for paths into this crate; `*` last for globs.
+    /// The segments. A path into this crate starts with `crate`, and a glob ends with `*`.
     pub(super) segments: Vec<String>,
 }
 
-/// All paths in a file whose module is `module` (segments below the crate's root). `own` is the crate's name for itself.
-pub(super) fn mentions(source: &str, module: &[&str], own: &str) -> Vec<Mention> {
+/// Returns all paths in a file. `module` is the file's module path below the crate root.
+pub(super) fn references(source: &str, module: &[&str], crate_name: &str) -> Vec<Reference> {
     let tokens = tokens(source);
     let mut reader = Reader { tokens: &tokens, at: 0, found: Vec::new() };
     let mut scope: Vec<String> = module.iter().map(|&segment| segment.to_owned()).collect();
-    // The depth of braces at which each inline module ends, so that `super` in it is read from where it stands.
+    // The brace depth at which each inline module ends. `super` must be resolved against the innermost module.
     let (mut depth, mut inline) = (0usize, Vec::new());
     let mut resolved = 0;
     while let Some(token) = reader.tokens.get(reader.at) {
@@ -41,7 +39,7 @@ pub(super) fn mentions(source: &str, module: &[&str], own: &str) -> Vec<Mention>
                 }
                 reader.at += 1;
             }
-            _ if is_word(&token.text) && reader.text(1) == "::" => reader.tree(&mut Vec::new(), token.line),
+            _ if is_identifier(&token.text) && reader.text(1) == "::" => reader.tree(&mut Vec::new(), token.line),
             "use" => {
                 reader.at += 1;
                 let line = token.line;
@@ -49,26 +47,26 @@ pub(super) fn mentions(source: &str, module: &[&str], own: &str) -> Vec<Mention>
             }
             _ => reader.at += 1,
         }
-        for mention in &mut reader.found[resolved..] {
-            resolve(&mut mention.segments, &scope, own);
+        for reference in &mut reader.found[resolved..] {
+            resolve(&mut reference.segments, &scope, crate_name);
         }
         resolved = reader.found.len();
     }
     reader.found
 }
 
-/// The module that every name of a `use` in the root file comes from: re-exports must not hide where an arrow leads.
+/// Maps each name that a parent module re-exports to the child that defines it, so that re-exports cannot hide a cycle.
 pub(super) fn exported(root: &str) -> BTreeMap<String, String> {
     let mut names = BTreeMap::new();
-    for mention in mentions(&root.replace("pub use ", "pub use self::"), &[], "") {
-        if let [_, module, .., name] = mention.segments.as_slice() {
+    for reference in references(&root.replace("pub use ", "pub use self::"), &[], "") {
+        if let [_, module, .., name] = reference.segments.as_slice() {
             names.insert(name.clone(), module.clone());
         }
     }
     names
 }
 
-fn resolve(segments: &mut Vec<String>, scope: &[String], own: &str) {
+fn resolve(segments: &mut Vec<String>, scope: &[String], crate_name: &str) {
     let relative = matches!(segments[0].as_str(), "self" | "super");
     let mut rest = std::mem::take(segments).into_iter().peekable();
     let mut base: Vec<String> = vec!["crate".to_owned()];
@@ -79,7 +77,7 @@ fn resolve(segments: &mut Vec<String>, scope: &[String], own: &str) {
                 base.pop();
             }
         }
-    } else if rest.peek().is_some_and(|first| first == own) {
+    } else if rest.peek().is_some_and(|first| first == crate_name) {
         rest.next();
     } else {
         base.clear();
@@ -96,7 +94,7 @@ struct Token {
 struct Reader<'a> {
     tokens: &'a [Token],
     at: usize,
-    found: Vec<Mention>,
+    found: Vec<Reference>,
 }
 
 impl Reader<'_> {
@@ -116,22 +114,22 @@ impl Reader<'_> {
                 while !matches!(self.text(0), "}" | "") {
                     let (start, line) = (self.at, self.tokens[self.at].line);
                     self.tree(prefix, line);
-                    // Code that is no tree is stepped over, so that reading always ends.
+                    // Skip tokens that do not parse as a tree, so that the loop terminates.
                     self.at += usize::from(self.at == start || self.text(0) == ",");
                 }
                 self.at += 1;
                 break;
             }
-            if !is_word(self.text(0)) && self.text(0) != "*" {
+            if !is_identifier(self.text(0)) && self.text(0) != "*" {
                 break;
             }
             prefix.push(self.text(0).to_owned());
             self.at += 1;
-            if self.text(0) == "::" && (is_word(self.text(1)) || matches!(self.text(1), "{" | "*")) {
+            if self.text(0) == "::" && (is_identifier(self.text(1)) || matches!(self.text(1), "{" | "*")) {
                 self.at += 1;
                 continue;
             }
-            self.found.push(Mention { line, segments: prefix.clone() });
+            self.found.push(Reference { line, segments: prefix.clone() });
             if self.text(0) == "as" {
                 self.at += 2;
             }
@@ -141,11 +139,11 @@ impl Reader<'_> {
     }
 }
 
-fn is_word(text: &str) -> bool {
+fn is_identifier(text: &str) -> bool {
     text.starts_with(|first: char| first.is_alphabetic() || first == '_')
 }
 
-/// Words, `::`, braces, commas and stars; everything else is a token that means nothing here.
+/// Splits the source into identifiers, `::` and single punctuation characters.
 fn tokens(source: &str) -> Vec<Token> {
     let text: Vec<char> = source.chars().collect();
     let (mut at, mut line, mut tokens) = (0, 1, Vec::new());
@@ -153,12 +151,12 @@ fn tokens(source: &str) -> Vec<Token> {
     while at < text.len() {
         let start = at;
         match (get(at), get(at + 1)) {
-            ('/', '/') => at += text[at..].iter().take_while(|letter| **letter != '\n').count(),
+            ('/', '/') => at += text[at..].iter().take_while(|c| **c != '\n').count(),
             ('/', '*') => at = after_comment(&text, at),
             ('"', _) => at = after_string(&text, at + 1),
             ('r', '"' | '#') if is_raw_string(&text, at) => at = after_raw_string(&text, at + 1),
             // A character literal, not a lifetime.
-            ('\'', letter) if letter == '\\' || get(at + 2) == '\'' => {
+            ('\'', c) if c == '\\' || get(at + 2) == '\'' => {
                 at += 2;
                 while at < text.len() && (get(at) != '\'' || (get(at - 1) == '\\' && get(at - 2) != '\\')) {
                     at += 1;
@@ -169,18 +167,18 @@ fn tokens(source: &str) -> Vec<Token> {
                 tokens.push(Token { line, text: "::".to_owned() });
                 at += 2;
             }
-            (letter, _) if letter.is_alphanumeric() || letter == '_' => {
-                at += text[at..].iter().take_while(|letter| letter.is_alphanumeric() || **letter == '_').count();
+            (c, _) if c.is_alphanumeric() || c == '_' => {
+                at += text[at..].iter().take_while(|c| c.is_alphanumeric() || **c == '_').count();
                 tokens.push(Token { line, text: text[start..at].iter().collect() });
             }
-            (letter, _) => {
-                if !letter.is_whitespace() {
-                    tokens.push(Token { line, text: letter.to_string() });
+            (c, _) => {
+                if !c.is_whitespace() {
+                    tokens.push(Token { line, text: c.to_string() });
                 }
                 at += 1;
             }
         }
-        line += text[start..at.min(text.len())].iter().filter(|letter| **letter == '\n').count();
+        line += text[start..at.min(text.len())].iter().filter(|c| **c == '\n').count();
     }
     tokens
 }
@@ -208,12 +206,12 @@ fn after_string(text: &[char], mut at: usize) -> usize {
 }
 
 fn is_raw_string(text: &[char], at: usize) -> bool {
-    let hashes = text[at + 1..].iter().take_while(|letter| **letter == '#').count();
+    let hashes = text[at + 1..].iter().take_while(|c| **c == '#').count();
     text.get(at + 1 + hashes) == Some(&'"')
 }
 
 fn after_raw_string(text: &[char], at: usize) -> usize {
-    let hashes = text[at..].iter().take_while(|letter| **letter == '#').count();
+    let hashes = text[at..].iter().take_while(|c| **c == '#').count();
     let end: Vec<char> = std::iter::once('"').chain(std::iter::repeat_n('#', hashes)).collect();
     let body = at + hashes + 1;
     let length = text[body.min(text.len())..].windows(end.len()).position(|window| window == end);
@@ -225,12 +223,15 @@ mod tests {
     use super::*;
 
     fn found(source: &str, module: &[&str]) -> Vec<String> {
-        let mentions = mentions(source, module, "saga_core");
-        mentions.into_iter().map(|mention| format!("{} {}", mention.line, mention.segments.join("::"))).collect()
+        let references = references(source, module, "saga_core");
+        references
+            .into_iter()
+            .map(|reference| format!("{} {}", reference.line, reference.segments.join("::")))
+            .collect()
     }
 
     #[test]
-    fn trees_paths_and_own_names_are_all_found() {
+    fn finds_use_trees_and_paths_in_code() {
         let source = "use crate::{store::Store,\n    engine::{self, Engine as E}};\nuse saga_core::run::RunId;\nfn f() { std::time::Instant::now() }\nuse tokio;";
         let expected = [
             "1 crate::store::Store",
@@ -244,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn super_is_read_from_the_module_in_which_it_stands() {
+    fn resolves_super_against_the_enclosing_module() {
         let source =
             "use super::store::A;\nmod tests {\n use super::*;\n fn f() { {} }\n}\nuse super::super::engine::B;";
         assert_eq!(
@@ -254,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_and_literals_are_no_code() {
+    fn skips_comments_and_literals() {
         let source = "// use crate::a::A;\n/* crate::b /* crate::c */ crate::d */ '\"' \"crate::e\" r#\"crate::f\"# 'x' '\\'' b\"::g\"\ncrate::h";
         assert_eq!(found(source, &[]), ["3 crate::h"]);
     }
