@@ -1,14 +1,14 @@
-// The saga of the benchmarks as a workflow of DBOS, in a closed loop: so many at a time, each begins the next.
+// The benchmark's saga as a DBOS workflow, in a closed loop with a fixed number of concurrent workflows.
 //
-// Says `begun` when it is warm and what follows counts, and at the end how many sagas took how many seconds.
-// Whoever started it counts the processor time, because the database's belongs to it.
+// Prints `ready` after the warm-up, and finally the number of completed workflows and the elapsed seconds.
+// The parent process measures the CPU time, because it must include the database's.
 
 import { DBOS } from '@dbos-inc/dbos-sdk';
 
 const [url, ...numbers] = process.argv.slice(2);
 const [atOnce, warmUp, length] = numbers.map(Number);
 
-// More connections than these make it no faster, at 128 at a time neither.
+// A larger pool is no faster, even with 128 concurrent workflows.
 DBOS.setConfig({
   name: 'benches',
   systemDatabaseUrl: url,
@@ -17,7 +17,7 @@ DBOS.setConfig({
   runAdminServer: false,
 });
 
-// What a step leaves: a text of 62 letters and its quotes.
+// A step's output: 62 characters, which are 64 bytes as JSON.
 const payload = () => 'x'.repeat(62);
 
 const threeSteps = DBOS.registerWorkflow(
@@ -40,6 +40,6 @@ async function loop(seconds) {
 
 await DBOS.launch();
 await loop(warmUp);
-console.log('begun');
+console.log('ready');
 console.log(await loop(length));
 process.exit(0);

@@ -1,63 +1,63 @@
-//! A closed loop: so many at a time, each begins the next when it is done. Decides how long is measured and what counts.
+//! A closed-loop load generator: a fixed number of tasks, each of which starts a saga when its previous one ends.
 
-use crate::Outcome;
-use crate::disk::DiskWork;
-use crate::processes::used;
+use crate::Result;
+use crate::cpu::cpu_seconds;
+use crate::disk::DiskActivity;
 use std::future::Future;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// What one measurement gave.
+/// The result of one measurement.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Measured {
-    /// Sagas in a second.
+pub(crate) struct Measurement {
+    /// Sagas per second.
     pub(crate) rate: f64,
-    /// Seconds of processor time for a thousand, of this process and all that it began.
+    /// CPU seconds per 1,000 sagas, for this process and its descendants.
     pub(crate) processor: f64,
-    /// For one saga.
-    pub(crate) disk: DiskWork,
+    /// Disk activity per saga.
+    pub(crate) disk: DiskActivity,
 }
 
-/// Does `one` with so many at a time: first for a tenth of the time, which does not count, then for `length`.
+/// Runs `operation` in `at_once` tasks: first a warm-up of a tenth of `length`, then the measurement for `length`.
 pub(crate) async fn measure<F>(
     at_once: usize,
     length: Duration,
-    one: impl Fn(u64) -> F + Send + Sync + 'static,
-) -> Outcome<Measured>
+    operation: impl Fn(u64) -> F + Send + Sync + 'static,
+) -> Result<Measurement>
 where
-    F: Future<Output = Outcome<()>> + Send + 'static,
+    F: Future<Output = Result<()>> + Send + 'static,
 {
     let next = AtomicU64::new(0);
-    let one = Arc::new(move || one(next.fetch_add(1, Ordering::Relaxed)));
+    let operation = Arc::new(move || operation(next.fetch_add(1, Ordering::Relaxed)));
     let round = async |length: Duration| {
         let until = Instant::now() + length;
-        as_long_as(at_once, move || Instant::now() < until, one.clone()).await
+        run_while(at_once, move || Instant::now() < until, operation.clone()).await
     };
     round(length / 10).await?;
     round(length).await
 }
 
-/// Does `one` with so many at a time, as long as it is wanted.
-pub(crate) async fn as_long_as<F>(
+/// Runs `operation` repeatedly in `at_once` tasks, while `keep_going` returns true.
+pub(crate) async fn run_while<F>(
     at_once: usize,
-    wanted: impl Fn() -> bool + Copy + Send + 'static,
-    one: Arc<impl Fn() -> F + Send + Sync + 'static>,
-) -> Outcome<Measured>
+    keep_going: impl Fn() -> bool + Copy + Send + 'static,
+    operation: Arc<impl Fn() -> F + Send + Sync + 'static>,
+) -> Result<Measurement>
 where
-    F: Future<Output = Outcome<()>> + Send + 'static,
+    F: Future<Output = Result<()>> + Send + 'static,
 {
-    let (began, before, disk) = (Instant::now(), used(std::process::id()), DiskWork::so_far());
+    let (started, before, disk) = (Instant::now(), cpu_seconds(std::process::id()), DiskActivity::since_boot());
     let workers: Vec<_> = (0..at_once)
         .map(|_| {
-            let one = one.clone();
+            let operation = operation.clone();
             tokio::spawn(async move {
                 let mut done = 0_u64;
-                while wanted() {
-                    one().await?;
+                while keep_going() {
+                    operation().await?;
                     done += 1;
                 }
-                Outcome::Ok(done)
+                Result::<_>::Ok(done)
             })
         })
         .collect();
@@ -66,6 +66,6 @@ where
         done += worker.await??;
     }
     let done = done as f64;
-    let processor = (used(std::process::id()) - before) * 1_000.0 / done;
-    Ok(Measured { rate: done / began.elapsed().as_secs_f64(), processor, disk: disk.since_for_each(done) })
+    let processor = (cpu_seconds(std::process::id()) - before) * 1_000.0 / done;
+    Ok(Measurement { rate: done / started.elapsed().as_secs_f64(), processor, disk: disk.per_saga_since(done) })
 }

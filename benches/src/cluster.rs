@@ -1,44 +1,47 @@
-//! What more servers cost and bring: a synchronous standby beside none, and two shards beside one. All of them share this machine.
+//! The cost of a synchronous standby, and the gain from a second shard. All servers run on this machine.
 
 use crate::closed_loop;
-use crate::compared::{Compared, SETTINGS, in_turn};
+use crate::comparison::{Comparison, SETTINGS, alternate};
 use crate::report::table;
-use crate::{Options, Outcome, ours};
+use crate::{Options, Result, sagas};
 use saga_cluster::{Cluster, url_of};
 use saga_core::shards::ShardTable;
 use saga_postgres::{PgOptions, PgStore};
 use std::sync::Arc;
 
-const AT_ONCE: usize = 128;
+const CONCURRENCY: usize = 128;
 const TENANTS: [&str; 2] = ["acme", "globex"];
 
-pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
+pub(crate) async fn measure(options: &Options) -> Result<bool> {
     let mut figures = Vec::new();
-    let (one, other) = (Cluster::with(&SETTINGS)?, Cluster::with(&SETTINGS)?);
+    let (first, second) = (Cluster::with(&SETTINGS)?, Cluster::with(&SETTINGS)?);
     if options.wants("shards") {
-        let pair = async |round| in_turn(round, sharded(options, &[&one]), sharded(options, &[&one, &other])).await;
-        figures.push(("two shards, beside one", AT_ONCE, Compared::of("shards", options.rounds, pair).await?));
+        let pair =
+            async |round| alternate(round, sharded(options, &[&first]), sharded(options, &[&first, &second])).await;
+        figures.push(("two shards vs. one", CONCURRENCY, Comparison::measure("shards", options.rounds, pair).await?));
     }
     if options.wants("standby") {
-        let standby = other.standby()?;
-        other.wait_for(&standby)?;
-        let replicated = PgOptions::url(&url_of([other.port(), standby.port()])).replicated();
-        for at_once in [1, AT_ONCE] {
-            let on =
-                async |store: PgOptions| ours::measure(Arc::new(store.open().await?), at_once, options.length).await;
-            let pair = async |round| in_turn(round, on(PgOptions::url(&one.url())), on(replicated.clone())).await;
+        let standby = second.standby()?;
+        second.wait_for(&standby)?;
+        let replicated = PgOptions::url(&url_of([second.port(), standby.port()])).replicated();
+        for at_once in [1, CONCURRENCY] {
+            let measure_store =
+                async |store: PgOptions| sagas::measure(Arc::new(store.open().await?), at_once, options.length).await;
+            let pair = async |round| {
+                alternate(round, measure_store(PgOptions::url(&first.url())), measure_store(replicated.clone())).await
+            };
             figures.push((
-                "a synchronous standby, beside none",
+                "synchronous standby vs. none",
                 at_once,
-                Compared::of("standby", options.rounds, pair).await?,
+                Comparison::measure("standby", options.rounds, pair).await?,
             ));
         }
     }
     let rows: Vec<Vec<String>> =
         figures.iter().map(|(name, at_once, compared)| compared.row(name, *at_once, String::new())).collect();
-    let head = [
+    let header = [
         "",
-        "at a time",
+        "concurrency",
         "one server",
         "sagas/s",
         "ratio",
@@ -47,24 +50,24 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
         "pages per saga",
         "syncs per saga",
     ];
-    println!("{}", table(&head, &rows));
+    println!("{}", table(&header, &rows));
     if let Some(file) = &options.json {
         std::fs::write(file, serde_json::to_string_pretty(&figures)?)?;
     }
     Ok(true)
 }
 
-/// Two tenants in turn, on one server or on one each.
-async fn sharded(options: &Options, servers: &[&Cluster]) -> Outcome<closed_loop::Measured> {
+/// Measures two alternating tenants, on one server or on one server each.
+async fn sharded(options: &Options, servers: &[&Cluster]) -> Result<closed_loop::Measurement> {
     let shard = |(server, tenant): (&&Cluster, &str)| serde_json::json!({"name": tenant, "address": server.url(), "tenants": [tenant]});
     let shards: Vec<serde_json::Value> = servers.iter().zip(TENANTS).map(shard).collect();
     let table: ShardTable = serde_json::from_value(serde_json::json!({ "shards": shards }))?;
     let stores = table.open(async |address| PgStore::open(address).await).await?;
-    let engines = stores.try_map(async |store| ours::engine(Arc::new(store.clone()), AT_ONCE).await).await;
+    let engines = stores.try_map(async |store| sagas::engine(Arc::new(store.clone()), CONCURRENCY).await).await;
     let engines = engines.map_err(|failed| failed.error)?;
-    closed_loop::measure(AT_ONCE, options.length, move |number| {
+    closed_loop::measure(CONCURRENCY, options.length, move |number| {
         let tenant = TENANTS[number as usize % TENANTS.len()];
-        ours::saga_of(engines.of(tenant).clone(), tenant)
+        sagas::saga_for_tenant(engines.of(tenant).clone(), tenant)
     })
     .await
 }

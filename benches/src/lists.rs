@@ -1,7 +1,7 @@
-//! What operators ask of a store with many runs in it. Each answer should take less than a second: a page that takes longer is not looked at.
+//! The latency of operators' queries on a store with many runs. Each should take less than a second.
 
 use crate::report::{Spread, table};
-use crate::{Options, Outcome};
+use crate::{Options, Result};
 use saga_cluster::Cluster;
 use saga_core::RunId;
 use saga_core::decide::{RunSummary, State};
@@ -17,84 +17,84 @@ use std::time::{Duration, Instant};
 
 const GOAL: Duration = Duration::from_secs(1);
 
-/// Each run has this much that a list must not load.
+/// The size of each run's input, which a list must not load.
 const PAYLOAD: usize = 1_024;
 
-pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
+pub(crate) async fn measure(options: &Options) -> Result<bool> {
     let folder = tempfile::tempdir()?;
-    let mut good = true;
+    let mut goals_met = true;
     if options.wants("sqlite") {
-        good &= on("SQLite", &SqliteStore::open(folder.path().join("sagas.db"))?, options).await?;
+        goals_met &= measure_store("SQLite", &SqliteStore::open(folder.path().join("sagas.db"))?, options).await?;
     }
     if options.wants("postgres") {
         let cluster = Cluster::start()?;
-        good &= on("PostgreSQL", &PgStore::open(&cluster.url()).await?, options).await?;
+        goals_met &= measure_store("PostgreSQL", &PgStore::open(&cluster.url()).await?, options).await?;
     }
-    Ok(good)
+    Ok(goals_met)
 }
 
-async fn on(name: &str, store: &dyn OperatorStore, options: &Options) -> Outcome<bool> {
+async fn measure_store(name: &str, store: &dyn OperatorStore, options: &Options) -> Result<bool> {
     fill(store, options.runs, |number| number.is_multiple_of(100)).await?;
     let all = RunFilter::default;
     let text = |text: &str| Some(text.to_owned());
     let page = Page::first(50);
     let lists: [(&str, RunFilter, Page); 7] = [
-        ("the newest that are open", RunFilter { states: open_states(), ..all() }, page),
-        ("the newest of all", all(), page),
-        ("the last page of all", all(), Page { skip: u64::from(options.runs) - 50, limit: 50 }),
+        ("newest open runs", RunFilter { states: open_states(), ..all() }, page),
+        ("newest runs", all(), page),
+        ("last page of all runs", all(), Page { skip: u64::from(options.runs) - 50, limit: 50 }),
         ("one key", RunFilter { key: text("order-77"), ..all() }, page),
         ("one tenant", RunFilter { tenant: text("tenant-3"), ..all() }, page),
-        ("words that are nowhere", RunFilter { text: text("nowhere to be found"), ..all() }, page),
-        ("those that are asked about", RunFilter { reason: Some(Reason::UndoFailed), ..all() }, page),
+        ("text without a match", RunFilter { text: text("nowhere to be found"), ..all() }, page),
+        ("one review reason", RunFilter { reason: Some(Reason::UndoFailed), ..all() }, page),
     ];
     let mut rows = Vec::new();
-    let mut good = true;
-    let mut line = |what: String, times: Vec<f64>| {
+    let mut goals_met = true;
+    let mut add_row = |query: String, times: Vec<f64>| {
         let spread = Spread::of(times);
-        good &= spread.median < GOAL.as_secs_f64() * 1_000.0;
-        rows.push(vec![what, spread.to_string()]);
+        goals_met &= spread.median < GOAL.as_secs_f64() * 1_000.0;
+        rows.push(vec![query, spread.to_string()]);
     };
-    for (what, filter, page) in lists {
-        let (mut listed, mut counted) = (Vec::new(), Vec::new());
+    for (query, filter, page) in lists {
+        let (mut list_times, mut count_times) = (Vec::new(), Vec::new());
         for _ in 0..options.rounds {
-            let began = Instant::now();
+            let started = Instant::now();
             store.list(filter.clone(), page).await?;
-            listed.push(began.elapsed().as_secs_f64() * 1_000.0);
-            let began = Instant::now();
+            list_times.push(started.elapsed().as_secs_f64() * 1_000.0);
+            let started = Instant::now();
             store.count(filter.clone()).await?;
-            counted.push(began.elapsed().as_secs_f64() * 1_000.0);
+            count_times.push(started.elapsed().as_secs_f64() * 1_000.0);
         }
-        line(format!("list {what}"), listed);
-        line(format!("count {what}"), counted);
+        add_row(format!("list: {query}"), list_times);
+        add_row(format!("count: {query}"), count_times);
     }
-    let mut asked = Vec::new();
+    let mut review_times = Vec::new();
     for _ in 0..options.rounds {
-        let began = Instant::now();
+        let started = Instant::now();
         store.questions(ReviewFilter::default(), page).await?;
         store.health().await?;
-        asked.push(began.elapsed().as_secs_f64() * 1_000.0);
+        review_times.push(started.elapsed().as_secs_f64() * 1_000.0);
     }
-    line("the open questions, and the health of the store".to_owned(), asked);
-    println!("{name}, {} runs\n{}", options.runs, table(&["question", "ms, to be below 1000"], &rows));
-    Ok(good)
+    add_row("open reviews and store health".to_owned(), review_times);
+    println!("{name}, {} runs\n{}", options.runs, table(&["query", "ms (goal: below 1000)"], &rows));
+    Ok(goals_met)
 }
 
-/// Puts runs in that no worker ever had: some are open, and the others have ended.
-pub(crate) async fn fill(store: &dyn OperatorStore, runs: u32, is_open: impl Fn(u32) -> bool) -> Outcome<()> {
+/// Inserts runs directly, without a worker. `is_open` selects the waiting ones; the others are completed.
+pub(crate) async fn fill(store: &dyn OperatorStore, runs: u32, is_open: impl Fn(u32) -> bool) -> Result<()> {
     let body = format!(r#"{{"started":"{}"}}"#, "x".repeat(PAYLOAD)).into_bytes();
-    create(store, runs, |number| new(number, is_open(number), &body)).await
+    create(store, runs, |number| new_run(number, is_open(number), &body)).await
 }
 
-/// Creates so many, many in one commit.
-pub(crate) async fn create(store: &dyn OperatorStore, runs: u32, new: impl Fn(u32) -> NewRun) -> Outcome<()> {
-    for begin in (0..runs).step_by(500) {
-        let writes = (begin..(begin + 500).min(runs)).map(|number| Write::Create(new(number))).collect();
+/// Creates `runs` runs, 500 per commit.
+pub(crate) async fn create(store: &dyn OperatorStore, runs: u32, new: impl Fn(u32) -> NewRun) -> Result<()> {
+    for first in (0..runs).step_by(500) {
+        let writes = (first..(first + 500).min(runs)).map(|number| Write::Create(new(number))).collect();
         store.commit(writes).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
     }
     Ok(())
 }
 
-fn new(number: u32, is_open: bool, body: &[u8]) -> NewRun {
+fn new_run(number: u32, is_open: bool, body: &[u8]) -> NewRun {
     let state = if is_open { State::Waiting } else { State::Completed };
     let head = RunSummary {
         state,

@@ -1,21 +1,21 @@
-//! Measures side by side: `cargo xtask bench speed`, `cargo xtask bench scale`, `cargo xtask bench lists`.
+//! The benchmarks behind `cargo xtask bench speed`, `scale`, `cluster` and `lists`.
 //!
-//! Decides what can be measured and how often. Ratios of one run count; times alone say how busy the machine was.
+//! Compare ratios within one run. Absolute times mostly show how busy the machine was.
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a report is printed")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the benchmarks print their reports")]
 
 mod bare;
 mod closed_loop;
 mod cluster;
-mod compared;
+mod comparison;
+mod cpu;
 mod disk;
 mod lists;
-mod ours;
 mod peers;
 mod plot;
-mod processes;
 mod profile;
 mod report;
+mod sagas;
 mod scale;
 mod speed;
 
@@ -25,26 +25,25 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// What went wrong, in words.
-pub(crate) type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
+type Result<T, E = Box<dyn Error + Send + Sync>> = std::result::Result<T, E>;
 
 const USAGE: &str = "\
-speed   sagas per second beside the bare databases
-lists   lists, filters and counts with many runs in the store
-scale   long sagas, many runs, many workers, memory, a restart
-cluster what a synchronous standby costs, and two shards beside one
-profile so many sagas on one store and nothing else, for a profiler
-    --rounds N     how often each is measured, in turn (default 5)
-    --seconds S    how long each time (default 3)
-    --runs N       lists, scale, profile: how many runs (default 100000)
-    --at-once N    profile: how many sagas at a time (default 16)
-    --only WORD    only what has this word in its name
-    --json FILE    writes the figures there, too
-    --plot FILE    speed: draws the ratios there, as SVG
-    --peers        speed: beside DBOS and Restate, too, which it installs into the target folder; needs Node.js with npm
-    --assert       exits with 1 if a goal is missed";
+speed   sagas per second, compared with the bare databases
+lists   lists, filters and counts on a store with many runs
+scale   long sagas, many runs, many workers, memory use, a restart
+cluster the cost of a synchronous standby, and two shards compared with one
+profile a fixed number of sagas on one store, for use with a profiler
+    --rounds N     number of rounds per measurement (default 5)
+    --seconds S    duration of each round (default 3)
+    --runs N       lists, scale, profile: number of runs (default 100000)
+    --at-once N    profile: number of concurrent sagas (default 16)
+    --only TEXT    run only the measurements whose names contain this text
+    --json FILE    also write the figures to this file
+    --plot FILE    speed: plot the ratios to this SVG file
+    --peers        speed: also compare with DBOS and Restate, installed into the target folder; needs Node.js and npm
+    --assert       exit with status 1 if a goal is missed";
 
-/// What is measured, and how.
+/// The command-line options.
 #[derive(Debug, Clone)]
 pub(crate) struct Options {
     pub(crate) rounds: usize,
@@ -55,9 +54,9 @@ pub(crate) struct Options {
     pub(crate) json: Option<PathBuf>,
     pub(crate) plot: Option<PathBuf>,
     pub(crate) assert: bool,
-    /// Whether other libraries are measured, too.
+    /// Whether to measure DBOS and Restate too.
     pub(crate) peers: bool,
-    /// What `hold` works on.
+    /// The store's address, for the internal commands `memory` and `hold`.
     pub(crate) store: Option<String>,
 }
 
@@ -67,7 +66,7 @@ impl Options {
     }
 }
 
-fn read(mut parser: Parser) -> Result<(String, Options), lexopt::Error> {
+fn parse_arguments(mut parser: Parser) -> Result<(String, Options), lexopt::Error> {
     let mut options = Options {
         rounds: 5,
         length: Duration::from_secs(3),
@@ -80,10 +79,10 @@ fn read(mut parser: Parser) -> Result<(String, Options), lexopt::Error> {
         peers: false,
         store: None,
     };
-    let mut what = None;
+    let mut benchmark = None;
     while let Some(argument) = parser.next()? {
         match argument {
-            Arg::Value(word) if what.is_none() => what = Some(word.string()?),
+            Arg::Value(name) if benchmark.is_none() => benchmark = Some(name.string()?),
             Arg::Long("rounds") => options.rounds = parser.value()?.parse()?,
             Arg::Long("seconds") => {
                 options.length = Duration::from_secs_f64(parser.value()?.parse::<f64>()?.clamp(0.1, 600.0))
@@ -102,28 +101,28 @@ fn read(mut parser: Parser) -> Result<(String, Options), lexopt::Error> {
     if options.rounds == 0 {
         return Err("at least one round is needed".into());
     }
-    Ok((what.ok_or("say what is to be measured")?, options))
+    Ok((benchmark.ok_or("a benchmark name is required")?, options))
 }
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    let (what, options) = match read(Parser::from_env()) {
-        Ok(read) => read,
+    let (benchmark, options) = match parse_arguments(Parser::from_env()) {
+        Ok(parsed) => parsed,
         Err(error) => {
             eprintln!("{error}\n\n{USAGE}");
             return ExitCode::from(2);
         }
     };
-    let measured = match what.as_str() {
+    let measured = match benchmark.as_str() {
         "speed" => speed::measure(&options).await,
         "lists" => lists::measure(&options).await,
         "scale" => scale::measure(&options).await,
         "cluster" => cluster::measure(&options).await,
         "profile" => profile::run(&options).await,
-        // What `scale` measures from outside, and the worker that it kills.
+        // Internal commands that `scale` runs as child processes.
         "memory" => scale::memory::print(&options).await,
         "hold" => scale::restart::hold(&options).await,
-        other => Err(format!("`{other}` cannot be measured\n\n{USAGE}").into()),
+        other => Err(format!("unknown benchmark `{other}`\n\n{USAGE}").into()),
     };
     match measured {
         Ok(true) => ExitCode::SUCCESS,

@@ -1,9 +1,9 @@
-//! A picture of ratios: a bar for each, its spread, and a mark where the goal is. SVG, so that it is sharp at every size.
+//! An SVG bar chart of ratios, with their ranges and goals.
 
 use crate::report::Spread;
 use std::fmt::Write as _;
 
-/// One bar.
+/// One bar of the chart.
 #[derive(Debug)]
 pub(crate) struct Bar {
     pub(crate) name: String,
@@ -16,10 +16,10 @@ const LEFT: f64 = 190.0;
 const ROW: f64 = 34.0;
 const TOP: f64 = 46.0;
 
-/// The bars below a title; 1 is the bound that they are compared with.
+/// Renders the chart. A ratio of 1 equals the baseline.
 pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
     let height = TOP + ROW * bars.len() as f64 + 30.0;
-    let at = |ratio: f64| LEFT + (WIDTH - LEFT - 60.0) * ratio.clamp(0.0, 1.2) / 1.2;
+    let x_of = |ratio: f64| LEFT + (WIDTH - LEFT - 60.0) * ratio.clamp(0.0, 1.2) / 1.2;
     let mut svg = format!(
         r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="13" role="img" aria-label="{title}">
 <style>text {{ fill: #444 }} .bar {{ fill: #3b5bdb }} .line {{ stroke: #888 }} .goal {{ stroke: #c92a2a; stroke-width: 2 }}
@@ -27,14 +27,14 @@ pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
 <text x="8" y="20" font-weight="bold">{title}</text>
 "#
     );
-    for mark in [0.0, 0.5, 1.0] {
-        let (x, end) = (at(mark), height - 24.0);
+    for tick in [0.0, 0.5, 1.0] {
+        let (x, end) = (x_of(tick), height - 24.0);
         let _ = writeln!(
             svg,
             r#"<line class="line" x1="{x}" y1="{}" x2="{x}" y2="{end}" stroke-dasharray="2 3"/>"#,
             TOP - 8.0
         );
-        let _ = writeln!(svg, r#"<text x="{x}" y="{}" text-anchor="middle">{mark}</text>"#, height - 8.0);
+        let _ = writeln!(svg, r#"<text x="{x}" y="{}" text-anchor="middle">{tick}</text>"#, height - 8.0);
     }
     for (row, Bar { name, ratio, goal }) in bars.iter().enumerate() {
         let (top, middle) = (TOP + ROW * row as f64, TOP + ROW * row as f64 + 9.0);
@@ -42,25 +42,25 @@ pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
         let _ = writeln!(
             svg,
             r#"<rect class="bar" x="{LEFT}" y="{top}" width="{}" height="18" rx="2"/>"#,
-            at(ratio.median) - LEFT
+            x_of(ratio.median) - LEFT
         );
         let _ = writeln!(
             svg,
             r#"<line class="line" x1="{}" y1="{middle}" x2="{}" y2="{middle}"/>"#,
-            at(ratio.least),
-            at(ratio.most)
+            x_of(ratio.least),
+            x_of(ratio.most)
         );
         let _ = writeln!(
             svg,
             r#"<line class="goal" x1="{0}" y1="{1}" x2="{0}" y2="{2}"/>"#,
-            at(*goal),
+            x_of(*goal),
             top - 3.0,
             top + 21.0
         );
         let _ = writeln!(
             svg,
             r#"<text x="{}" y="{}">{:.2}</text>"#,
-            at(ratio.most.max(ratio.median)) + 8.0,
+            x_of(ratio.most.max(ratio.median)) + 8.0,
             middle + 5.0,
             ratio.median
         );

@@ -1,13 +1,14 @@
-//! So many sagas and nothing else, for a profiler: `valgrind --tool=callgrind target/release/saga-benches profile --only memory --runs 1000`.
+//! Runs a fixed number of sagas for a profiler: `valgrind --tool=callgrind target/release/saga-benches profile --only
+//! memory --runs 1000`.
 
-use crate::{Options, Outcome, ours};
+use crate::{Options, Result, sagas};
 use saga_cluster::Cluster;
 use saga_core::store::{MemoryStore, Store};
 use saga_postgres::PgStore;
 use saga_sqlite::SqliteStore;
 use std::sync::Arc;
 
-pub(crate) async fn run(options: &Options) -> Outcome<bool> {
+pub(crate) async fn run(options: &Options) -> Result<bool> {
     let folder = tempfile::tempdir()?;
     let cluster = if options.wants("postgres") { Some(Cluster::start()?) } else { None };
     let store: Arc<dyn Store> = match &cluster {
@@ -15,20 +16,20 @@ pub(crate) async fn run(options: &Options) -> Outcome<bool> {
         None if options.wants("sqlite") => Arc::new(SqliteStore::open(folder.path().join("sagas.db"))?),
         None => Arc::new(MemoryStore::new()),
     };
-    let engine = ours::engine(store, options.at_once as usize).await?;
-    let all: Vec<_> = (0..options.at_once)
+    let engine = sagas::engine(store, options.at_once as usize).await?;
+    let tasks: Vec<_> = (0..options.at_once)
         .map(|_| {
             let (engine, runs) = (engine.clone(), options.runs / options.at_once);
             tokio::spawn(async move {
                 for _ in 0..runs {
-                    ours::saga(engine.clone()).await?;
+                    sagas::saga(engine.clone()).await?;
                 }
-                Outcome::Ok(())
+                Result::<_>::Ok(())
             })
         })
         .collect();
-    for one in all {
-        one.await??;
+    for task in tasks {
+        task.await??;
     }
     Ok(true)
 }

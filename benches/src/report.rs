@@ -1,4 +1,4 @@
-//! Figures with their spread, and tables. Decides that a figure is a median and never stands alone.
+//! Summary statistics and text tables.
 
 use serde::Serialize;
 use std::fmt;
@@ -14,7 +14,7 @@ pub(crate) struct Spread {
 impl Spread {
     pub(crate) fn of(mut values: Vec<f64>) -> Spread {
         values.sort_by(f64::total_cmp);
-        let at = |place: usize| values.get(place).copied().unwrap_or(f64::NAN);
+        let at = |index: usize| values.get(index).copied().unwrap_or(f64::NAN);
         let last = values.len().saturating_sub(1);
         Spread { median: f64::midpoint(at(last / 2), at(last.div_ceil(2))), least: at(0), most: at(last) }
     }
@@ -28,18 +28,18 @@ impl fmt::Display for Spread {
     }
 }
 
-/// A table whose columns are as wide as what is in them.
-pub(crate) fn table(head: &[&str], rows: &[Vec<String>]) -> String {
+/// Formats a Markdown table with aligned columns.
+pub(crate) fn table(header: &[&str], rows: &[Vec<String>]) -> String {
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column).map(|cell| cell.chars().count()));
-        cells.chain(head.get(column).map(|name| name.len())).max().unwrap_or(0)
+        cells.chain(header.get(column).map(|name| name.len())).max().unwrap_or(0)
     };
     let line = |cells: Vec<&str>| {
         let padded = cells.iter().enumerate().map(|(column, cell)| format!("{cell:<0$}", width(column)));
         format!("| {} |\n", padded.collect::<Vec<_>>().join(" | "))
     };
-    let rule: Vec<String> = (0..head.len()).map(|column| "-".repeat(width(column))).collect();
-    let mut text = line(head.to_vec());
+    let rule: Vec<String> = (0..header.len()).map(|column| "-".repeat(width(column))).collect();
+    let mut text = line(header.to_vec());
     text.push_str(&line(rule.iter().map(String::as_str).collect()));
     rows.iter().for_each(|row| text.push_str(&line(row.iter().map(String::as_str).collect())));
     text
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_median_stands_between_its_extremes() {
+    fn computes_the_median_and_the_range() {
         let spread = Spread::of(vec![3.0, 1.0, 2.0, 10.0]);
         assert_eq!((spread.median, spread.least, spread.most), (2.5, 1.0, 10.0));
         assert_eq!(Spread::of(vec![4.0]).median.to_string(), "4");

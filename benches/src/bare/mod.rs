@@ -1,16 +1,16 @@
-//! The least that a durable saga of three steps costs: four durable points, and nothing around them. No leases, no retries, no fences, no
-//! intents, no undo. What the library is compared with.
+//! The baselines: the minimum cost of a durable three-step saga, which is four durable writes. They have no leases,
+//! retries, fences, intents or undos.
 
 pub(crate) mod postgres;
 pub(crate) mod sqlite;
 
-/// What a step leaves: 64 bytes.
+/// A step's output.
 pub(crate) const PAYLOAD: &[u8] = &[b'x'; 64];
 
-/// The last step of a saga.
+/// The number of the last step.
 pub(crate) const LAST: i32 = 3;
 
-/// A durable point: 0 is the start, and the last step also ends the saga.
+/// One durable write. Step 0 starts the saga, and the last step also ends it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Point {
     pub(crate) saga: i64,

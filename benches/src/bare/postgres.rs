@@ -1,7 +1,7 @@
-//! Two ways to the same four points: one statement on a connection of each saga's own, or one writer that takes whatever has arrived.
+//! Two PostgreSQL baselines: one connection per saga, and one writer with group commit.
 
 use super::{LAST, PAYLOAD, Point};
-use crate::Outcome;
+use crate::Result;
 use std::sync::Arc;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{Mutex, oneshot};
@@ -17,14 +17,14 @@ const BATCH: &str = "
     UPDATE bare_runs SET cursor = u.step, status = CASE WHEN u.step = 3 THEN 1 ELSE 0 END
     FROM unnest($2::int8[], $3::int4[]) u (run, step) WHERE bare_runs.id = u.run";
 
-async fn connect(url: &str) -> Outcome<Client> {
+async fn connect(url: &str) -> Result<Client> {
     let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
     tokio::spawn(connection);
     Ok(client)
 }
 
-/// New, empty tables.
-pub(crate) async fn prepare(url: &str) -> Outcome<()> {
+/// Recreates the tables.
+pub(crate) async fn prepare(url: &str) -> Result<()> {
     connect(url)
         .await?
         .batch_execute(
@@ -36,12 +36,12 @@ pub(crate) async fn prepare(url: &str) -> Outcome<()> {
     Ok(())
 }
 
-/// A connection for each saga that is under way.
+/// The baseline with one connection for each saga in flight.
 #[derive(Clone)]
 pub(crate) struct Direct(Arc<Vec<Mutex<(Client, Statement, Statement)>>>);
 
 impl Direct {
-    pub(crate) async fn open(url: &str, connections: usize) -> Outcome<Direct> {
+    pub(crate) async fn open(url: &str, connections: usize) -> Result<Direct> {
         let mut all = Vec::new();
         for _ in 0..connections {
             let client = connect(url).await?;
@@ -51,8 +51,8 @@ impl Direct {
         Ok(Direct(Arc::new(all)))
     }
 
-    pub(crate) async fn saga(self, saga: i64) -> Outcome<()> {
-        // So many as there are connections are under way: one of them is free.
+    pub(crate) async fn saga(self, saga: i64) -> Result<()> {
+        // There are as many connections as sagas in flight, so one is free.
         let mut free = None;
         for connection in self.0.iter().cycle().skip(usize::try_from(saga)? % self.0.len()).take(self.0.len()) {
             free = connection.try_lock().ok();
@@ -73,14 +73,14 @@ impl Direct {
     }
 }
 
-/// One writer for all.
+/// The baseline with a single writer that batches the writes of all sagas.
 #[derive(Clone)]
 pub(crate) struct Grouped(UnboundedSender<Job>);
 
 impl Grouped {
-    pub(crate) async fn open(url: &str) -> Outcome<Grouped> {
+    pub(crate) async fn open(url: &str) -> Result<Grouped> {
         let client = connect(url).await?;
-        // A generic plan that is made while the table is small walks all of it for good.
+        // A generic plan that is cached while the table is small would keep scanning the whole table.
         client.batch_execute("SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off").await?;
         let batch = client.prepare(BATCH).await?;
         let (sender, jobs) = unbounded_channel();
@@ -88,17 +88,17 @@ impl Grouped {
         Ok(Grouped(sender))
     }
 
-    pub(crate) async fn saga(self, saga: i64) -> Outcome<()> {
+    pub(crate) async fn saga(self, saga: i64) -> Result<()> {
         for step in 0..=LAST {
             let (done, durable) = oneshot::channel();
-            self.0.send((Point { saga, step }, done)).map_err(|_| "the writer has ended")?;
+            self.0.send((Point { saga, step }, done)).map_err(|_| "the writer has stopped")?;
             durable.await?;
         }
         Ok(())
     }
 }
 
-async fn write(client: Client, batch: Statement, mut jobs: UnboundedReceiver<Job>) -> Outcome<()> {
+async fn write(client: Client, batch: Statement, mut jobs: UnboundedReceiver<Job>) -> Result<()> {
     let mut arrived: Vec<Job> = Vec::new();
     while jobs.recv_many(&mut arrived, 4_096).await > 0 {
         let (starts, steps): (Vec<&Job>, Vec<&Job>) = arrived.iter().partition(|(point, _)| point.step == 0);
@@ -106,7 +106,7 @@ async fn write(client: Client, batch: Statement, mut jobs: UnboundedReceiver<Job
         let (runs, numbers): (Vec<i64>, Vec<i32>) = steps.iter().map(|(point, _)| (point.saga, point.step)).unzip();
         client.execute(&batch, &[&started, &runs, &numbers, &PAYLOAD]).await?;
         for (_, done) in arrived.drain(..) {
-            // Nobody may be waiting any more.
+            // The receiver may have been dropped.
             let _ = done.send(());
         }
     }

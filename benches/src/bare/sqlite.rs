@@ -1,19 +1,19 @@
-//! One writer that commits whatever has arrived, with the same durability as the library's store.
+//! The SQLite baseline: one writer with group commit, and the same durability settings as the library's store.
 
 use super::{LAST, PAYLOAD, Point};
-use crate::Outcome;
+use crate::Result;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 
 type Job = (Point, oneshot::Sender<()>);
 
-/// The way to the writer.
+/// A handle to the writer thread.
 #[derive(Clone)]
 pub(crate) struct Bare(Sender<Job>);
 
 impl Bare {
-    pub(crate) fn open(path: &Path) -> Outcome<Bare> {
+    pub(crate) fn open(path: &Path) -> Result<Bare> {
         let connection = rusqlite::Connection::open(path)?;
         connection.execute_batch(
             "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
@@ -25,7 +25,7 @@ impl Bare {
         Ok(Bare(sender))
     }
 
-    pub(crate) async fn saga(self, saga: i64) -> Outcome<()> {
+    pub(crate) async fn saga(self, saga: i64) -> Result<()> {
         for step in 0..=LAST {
             let (done, durable) = oneshot::channel();
             self.0.send((Point { saga, step }, done))?;
@@ -52,7 +52,7 @@ fn write(connection: &rusqlite::Connection, jobs: &Receiver<Job>) -> rusqlite::R
         }
         connection.execute_batch("COMMIT")?;
         for (_, done) in batch {
-            // Nobody may be waiting any more.
+            // The receiver may have been dropped.
             let _ = done.send(());
         }
     }

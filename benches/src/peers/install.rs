@@ -1,41 +1,41 @@
-//! What the peers need, in the target folder: their packages from npm, and the service that Restate calls, from cargo.
+//! Installs the peers into the target folder: their npm packages, and the Rust service that Restate calls.
 //!
-//! Decides where it lies and when it is there. The exact versions stand in `benches/peers`, with all that they bring.
+//! The lock files in `benches/peers` pin all versions.
 
-use crate::Outcome;
+use crate::Result;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The oldest Node.js that DBOS runs on.
-const NODE: u32 = 20;
+/// The oldest major version of Node.js that DBOS supports.
+const MIN_NODE_VERSION: u32 = 20;
 
-/// What npm reads, and the script that imports what it installs: Node.js looks for packages from where the script lies.
+/// The files to copy: npm's inputs, and the script, because Node.js resolves imports relative to it.
 const FILES: [&str; 4] = [".npmrc", "package.json", "package-lock.json", "dbos.mjs"];
 
-/// Where the peers' own files are.
+/// Returns the folder with the peers' source files.
 fn sources() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("peers")
 }
 
-/// The peers' folder in the target folder of this program.
-fn folder() -> Outcome<PathBuf> {
+/// Returns the installation folder, inside this program's target folder.
+fn folder() -> Result<PathBuf> {
     let program = std::env::current_exe()?;
-    let target = program.parent().and_then(Path::parent).ok_or("this program lies in no target folder")?;
+    let target = program.parent().and_then(Path::parent).ok_or("this program is not in a target folder")?;
     Ok(target.join("peers"))
 }
 
-/// The folder with the packages from npm and the scripts that use them.
-pub(super) fn packages() -> Outcome<PathBuf> {
+/// Installs the npm packages if necessary, and returns their folder.
+pub(super) fn packages() -> Result<PathBuf> {
     let folder = folder()?;
-    let said = Command::new("node").arg("--version").output().map(|output| output.stdout).unwrap_or_default();
-    let said = String::from_utf8_lossy(&said).trim().to_owned();
-    let version = said.trim_start_matches('v').split('.').next().and_then(|major| major.parse::<u32>().ok());
+    let node_version = Command::new("node").arg("--version").output().map(|output| output.stdout).unwrap_or_default();
+    let node_version = String::from_utf8_lossy(&node_version).trim().to_owned();
+    let version = node_version.trim_start_matches('v').split('.').next().and_then(|major| major.parse::<u32>().ok());
     let has_npm = Command::new("npm").arg("--version").output().is_ok_and(|output| output.status.success());
-    if version.is_none_or(|version| version < NODE) || !has_npm {
-        let found = if said.is_empty() { "none" } else { &said };
+    if version.is_none_or(|version| version < MIN_NODE_VERSION) || !has_npm {
+        let found = if node_version.is_empty() { "none" } else { &node_version };
         return Err(format!(
-            "DBOS and Restate are installed by npm: install Node.js {NODE} or newer with npm (https://nodejs.org). \
+            "DBOS and Restate are installed by npm: install Node.js {MIN_NODE_VERSION} or newer with npm (https://nodejs.org). \
              Found: {found}, {} npm",
             if has_npm { "with" } else { "without" }
         )
@@ -45,36 +45,36 @@ pub(super) fn packages() -> Outcome<PathBuf> {
     for file in FILES {
         fs::copy(sources().join(file), folder.join(file))?;
     }
-    // Written when npm is done: what it broke off is not taken for what is wanted.
+    // The marker is written only after npm succeeds, so an interrupted installation is repeated.
     let (wanted, installed) = (fs::read(folder.join("package-lock.json"))?, folder.join("installed.json"));
     if fs::read(&installed).ok().as_ref() == Some(&wanted) {
         return Ok(folder);
     }
     eprintln!("installing DBOS and Restate, once");
-    let done = Command::new("npm").arg("ci").current_dir(&folder).stdout(Stdio::null()).status()?;
-    if !done.success() {
-        return Err("`npm ci` failed; its words are above".into());
+    let status = Command::new("npm").arg("ci").current_dir(&folder).stdout(Stdio::null()).status()?;
+    if !status.success() {
+        return Err("`npm ci` failed; see its output above".into());
     }
     fs::write(installed, wanted)?;
     Ok(folder)
 }
 
-/// The service that Restate calls.
-pub(super) fn service() -> Outcome<PathBuf> {
+/// Builds the service that Restate calls, and returns the path of its binary.
+pub(super) fn service() -> Result<PathBuf> {
     let target = folder()?.join("restate");
     let program = target.join("release").join("restate-service");
     if !program.exists() {
         eprintln!("building the service for Restate: a few minutes, once");
     }
-    // From its own folder, so that the compiler is the workspace's.
+    // Run cargo inside the checkout, so that it uses the workspace's toolchain.
     let built = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         .args(["build", "--release", "--locked", "--quiet", "--target-dir"])
         .arg(&target)
         .current_dir(sources().join("restate"))
         .status()
-        .map_err(|error| format!("cargo cannot be started: {error}"))?;
+        .map_err(|error| format!("cannot start cargo: {error}"))?;
     if !built.success() {
-        return Err("the service for Restate could not be built; cargo's words are above".into());
+        return Err("cannot build the service for Restate; see cargo's output above".into());
     }
     Ok(program)
 }

@@ -1,20 +1,21 @@
-//! Restate, as its server comes, with a service in Rust. It keeps its own log on the disk: so it stands beside SQLite.
+//! The comparison with Restate, with its default settings and a Rust service. It keeps its own log on disk, so it is
+//! compared with SQLite.
 //!
-//! Decides how the server is started and when it is ready. What its sagas do stands in `benches/peers/restate`.
+//! The service is in `benches/peers/restate`.
 
 use super::http::Client;
-use super::started::{Started, free_ports};
+use super::process::{Supervised, free_ports};
 use super::{WARM_UP, install};
-use crate::closed_loop::{self, Measured};
-use crate::compared::in_turn;
-use crate::{Outcome, ours};
+use crate::closed_loop::{self, Measurement};
+use crate::comparison::alternate;
+use crate::{Result, sagas};
 use saga_sqlite::SqliteStore;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How long the server may take until it does its first saga.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// The time that the server may take to accept its first request.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) struct Restate {
     server: PathBuf,
@@ -22,50 +23,48 @@ pub(super) struct Restate {
 }
 
 impl Restate {
-    pub(super) fn install() -> Outcome<Restate> {
-        // Npm installs the server for this machine only. The script in front of it would be one more process to end.
+    pub(super) fn install() -> Result<Restate> {
+        // npm installs only this platform's binary. Run it directly: the wrapper script would be one more process to
+        // kill.
         let packages = install::packages()?.join("node_modules").join("@restatedev");
         let servers = std::fs::read_dir(packages)?.flatten().map(|package| package.path().join("bin/restate-server"));
         let server = servers.into_iter().find(|server| server.exists());
-        Ok(Restate {
-            server: server.ok_or("there is no server of Restate for this machine")?,
-            service: install::service()?,
-        })
+        Ok(Restate { server: server.ok_or("Restate has no server for this platform")?, service: install::service()? })
     }
 
-    /// Restate, and ours.
-    pub(super) async fn beside_ours(
+    /// Measures Restate and this library, and returns the results in that order.
+    pub(super) async fn compare(
         &self,
         at_once: usize,
         length: Duration,
         round: usize,
-    ) -> Outcome<(Measured, Measured)> {
+    ) -> Result<(Measurement, Measurement)> {
         let folder = tempfile::tempdir()?;
         let ours = async {
-            ours::measure(Arc::new(SqliteStore::open(folder.path().join("sagas.db"))?), at_once, length).await
+            sagas::measure(Arc::new(SqliteStore::open(folder.path().join("sagas.db"))?), at_once, length).await
         };
-        in_turn(round, self.measure(at_once, length), ours).await
+        alternate(round, self.measure(at_once, length), ours).await
     }
 
-    async fn measure(&self, at_once: usize, length: Duration) -> Outcome<Measured> {
+    async fn measure(&self, at_once: usize, length: Duration) -> Result<Measurement> {
         let folder = tempfile::tempdir()?;
-        let mut service = Started::new(&self.service, &[], folder.path())?;
+        let mut service = Supervised::new(&self.service, &[], folder.path())?;
         let service_port = service.line()?;
         let [ingress, admin, node] = free_ports()?;
-        // At every start it asks GitHub for a newer version, which no setting prevents. `octocrab` is what complains
-        // where there is no way out.
+        // On every start, the server checks GitHub for a newer version, and no setting disables that. Without network
+        // access, `octocrab` logs errors.
         let settings = format!(
             "listen-mode = \"tcp\"\nbind-ip = \"127.0.0.1\"\nbind-port = {node}\nlog-filter = \"error,octocrab=off\"\n\
              [ingress]\nbind-port = {ingress}\n[admin]\nbind-port = {admin}\n"
         );
         std::fs::write(folder.path().join("restate.toml"), settings)?;
         let arguments = ["--config-file", "restate.toml", "--base-dir", "data", "--node-name", "benches", "--no-logo"];
-        let _server = Started::new(&self.server, &arguments, folder.path())?;
+        let _server = Supervised::new(&self.server, &arguments, folder.path())?;
         let deployment = format!(r#"{{"uri":"http://127.0.0.1:{service_port}"}}"#);
-        at_last(&Client::to(admin), "/deployments", &deployment).await?;
+        post_with_retries(&Client::new(admin), "/deployments", &deployment).await?;
 
-        let (client, input) = (Arc::new(Client::to(ingress)), Arc::new(serde_json::to_string(&ours::payload())?));
-        at_last(&client, "/ThreeSteps/run", &input).await?;
+        let (client, input) = (Arc::new(Client::new(ingress)), Arc::new(serde_json::to_string(&sagas::payload())?));
+        post_with_retries(&client, "/ThreeSteps/run", &input).await?;
         let saga = move |_| {
             let (client, input) = (client.clone(), input.clone());
             async move { client.post("/ThreeSteps/run", &input).await }
@@ -75,14 +74,16 @@ impl Restate {
     }
 }
 
-/// Asks until the server takes it.
-async fn at_last(client: &Client, path: &str, body: &str) -> Outcome<()> {
-    let began = Instant::now();
+/// Retries a request until the server accepts it.
+async fn post_with_retries(client: &Client, path: &str, body: &str) -> Result<()> {
+    let started = Instant::now();
     loop {
-        let answer = tokio::time::timeout(PATIENCE, client.post(path, body)).await;
-        match answer.map_err(Into::into).flatten() {
+        let response = tokio::time::timeout(STARTUP_TIMEOUT, client.post(path, body)).await;
+        match response.map_err(Into::into).flatten() {
             Ok(()) => return Ok(()),
-            Err(error) if began.elapsed() > PATIENCE => return Err(format!("Restate does not begin: {error}").into()),
+            Err(error) if started.elapsed() > STARTUP_TIMEOUT => {
+                return Err(format!("Restate did not start: {error}").into());
+            }
             Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
         }
     }

@@ -1,8 +1,8 @@
-//! 100 MB from one step to the next, through the table of the store: how much the memory of the process grows, beside the size of the data.
+//! Memory growth while a large blob passes from one step to the next, through the store's blob table.
 
 use super::memory::resident;
-use super::{Goal, Measured, Place};
-use crate::Outcome;
+use super::{Database, Figures, Goal};
+use crate::Result;
 use crate::report::Spread;
 use saga_core::blobs::{Blob, BlobError, Blobs};
 use saga_core::{Engine, RunOutcome, Saga, StepCx, StepError, saga, step};
@@ -13,10 +13,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 const MEGABYTE: usize = 1_000_000;
 
-/// The most memory that the process had while a step ran.
+/// The highest resident memory of the process during a step, in bytes.
 type Peak = Arc<AtomicU64>;
 
-fn note(peak: &Peak) {
+fn record_peak(peak: &Peak) {
     peak.fetch_max(resident().unwrap_or(f64::MAX) as u64, Ordering::Relaxed);
 }
 
@@ -24,9 +24,9 @@ fn note(peak: &Peak) {
 async fn produce(cx: &StepCx<Peak>, megabytes: u32) -> Result<Blob, BlobError> {
     let mut blob = cx.write_blob()?;
     for number in 0..megabytes {
-        // No two pieces are the same.
+        // Every chunk is different.
         blob.write(&number.to_le_bytes().repeat(MEGABYTE / 4)).await?;
-        note(cx.env());
+        record_peak(cx.env());
     }
     blob.finish().await
 }
@@ -36,7 +36,7 @@ async fn consume(cx: &StepCx<Peak>, blob: &Blob) -> Result<usize, BlobError> {
     let (mut blob, mut size) = (cx.read_blob(blob).await?, 0);
     while let Some(piece) = blob.next().await? {
         size += piece.len();
-        note(cx.env());
+        record_peak(cx.env());
     }
     Ok(size)
 }
@@ -47,19 +47,19 @@ async fn transfer(cx: &mut Saga, megabytes: u32) -> Result<usize, StepError<Blob
     Ok(consume(cx, &blob).await?.into_inner())
 }
 
-pub(super) async fn measure(place: &Place) -> Outcome<Measured> {
-    let (address, peak) = (place.address(), Peak::default());
+pub(super) async fn measure(database: &Database) -> Result<Figures> {
+    let (address, peak) = (database.address(), Peak::default());
     let blobs = match address.starts_with("postgres") {
         true => Blobs::new(PgStore::open(&address).await?),
         false => Blobs::new(SqliteStore::open(&address)?),
     };
-    let engine = Engine::builder(place.open().await?, peak.clone()).saga::<transfer>().blobs(blobs).start().await?;
+    let engine = Engine::builder(database.open().await?, peak.clone()).saga::<transfer>().blobs(blobs).start().await?;
     let (before, mut figures) = (resident()?, Vec::new());
     for megabytes in [100, 400] {
         if engine.start(transfer(megabytes)).await?.outcome().await?
             != RunOutcome::Completed(megabytes as usize * MEGABYTE)
         {
-            return Err("not all of the blob arrived".into());
+            return Err("the blob arrived incomplete".into());
         }
         let growth = (peak.load(Ordering::Relaxed) as f64 - before) / MEGABYTE as f64;
         figures.push((

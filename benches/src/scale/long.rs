@@ -1,23 +1,23 @@
-//! What a step costs in a saga of 300 beside one in a saga of three.
+//! The cost of a step in a saga of 300 steps, relative to a saga of three.
 
-use super::{Goal, Measured, Place};
+use super::{Database, Figures, Goal};
 use crate::report::Spread;
-use crate::{Options, Outcome, closed_loop, ours};
+use crate::{Options, Result, closed_loop, sagas};
 
-const AT_ONCE: usize = 16;
+const CONCURRENCY: usize = 16;
 
-pub(super) async fn measure(options: &Options, place: &Place) -> Outcome<Measured> {
-    let engine = ours::engine(place.open().await?, AT_ONCE).await?;
+pub(super) async fn measure(options: &Options, database: &Database) -> Result<Figures> {
+    let engine = sagas::engine(database.open().await?, CONCURRENCY).await?;
     let mut ratios = Vec::new();
     for _ in 0..options.rounds {
         let mut costs = Vec::new();
         for steps in [3, 300] {
             let engine = engine.clone();
-            let one = move |_| ours::steps(engine.clone(), steps);
-            let measured = closed_loop::measure(AT_ONCE, options.length, one).await?;
+            let operation = move |_| sagas::steps(engine.clone(), steps);
+            let measured = closed_loop::measure(CONCURRENCY, options.length, operation).await?;
             costs.push(1.0 / (measured.rate * f64::from(steps)));
         }
         ratios.push(costs[1] / costs[0]);
     }
-    Ok(vec![("a step among 300, beside one among 3".to_owned(), Spread::of(ratios), Goal::AtMost(1.0))])
+    Ok(vec![("time per step with 300 steps vs. 3".to_owned(), Spread::of(ratios), Goal::AtMost(1.0))])
 }

@@ -1,25 +1,24 @@
-//! What much of everything costs: long sagas, many runs that have ended or sleep beside those that go on, many workers, many runs in memory,
-//! and a restart with all of them under way.
+//! Scalability benchmarks: long sagas, many finished or sleeping runs, many workers, memory use, and a restart with
+//! many runs in flight.
 //!
-//! Decides the goals. Each figure is a ratio within one run, a number of bytes, or a time whose goal does not depend on the machine's mood
-//! much; where it is made says how.
+//! Each figure is a ratio within one run, a number of bytes, or a time that depends little on the machine's load.
 
-mod beside;
 mod blobs;
+mod database;
+mod finished;
 mod long;
 pub(crate) mod memory;
-mod place;
 pub(crate) mod restart;
 mod turns;
 mod wave;
 mod workers;
 
 use crate::report::{Spread, table};
-use crate::{Options, Outcome};
-use place::Place;
+use crate::{Options, Result};
+use database::Database;
 use serde::Serialize;
 
-/// A figure and what it is to reach.
+/// A measured value and its goal.
 #[derive(Debug, Serialize)]
 struct Figure {
     database: &'static str,
@@ -35,7 +34,7 @@ enum Goal {
 }
 
 impl Figure {
-    fn is_reached(&self) -> bool {
+    fn meets_goal(&self) -> bool {
         match self.goal {
             Goal::AtLeast(goal) => self.value.median >= goal,
             Goal::AtMost(goal) => self.value.median <= goal,
@@ -43,25 +42,25 @@ impl Figure {
     }
 }
 
-/// Prints the figures; whether all goals are reached.
-pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
+/// Runs the benchmarks and prints their figures. Returns whether all goals are met.
+pub(crate) async fn measure(options: &Options) -> Result<bool> {
     let mut figures = Vec::new();
-    for database in place::DATABASES {
+    for database in database::DATABASES {
         for what in ["long", "beside", "wave", "memory", "restart", "turns", "blobs", "workers"] {
-            // One process writes to a file at a time: there several workers are for safety, not for speed.
+            // SQLite has one writer at a time, so more workers add availability but no throughput.
             if what == "workers" && database == "sqlite" || !options.wants(&format!("{what}-{database}")) {
                 continue;
             }
-            let place = Place::new(database)?;
+            let instance = Database::new(database)?;
             let measured = match what {
-                "long" => long::measure(options, &place).await?,
-                "beside" => beside::measure(options, &place).await?,
-                "wave" => wave::measure(options, &place).await?,
-                "blobs" => blobs::measure(&place).await?,
-                "turns" => turns::measure(&place).await?,
-                "memory" => memory::measure(&place)?,
-                "restart" => restart::measure(options, &place).await?,
-                _ => workers::measure(options, &place).await?,
+                "long" => long::measure(options, &instance).await?,
+                "beside" => finished::measure(options, &instance).await?,
+                "wave" => wave::measure(options, &instance).await?,
+                "blobs" => blobs::measure(&instance).await?,
+                "turns" => turns::measure(&instance).await?,
+                "memory" => memory::measure(&instance)?,
+                "restart" => restart::measure(options, &instance).await?,
+                _ => workers::measure(options, &instance).await?,
             };
             for (what, value, goal) in measured {
                 eprintln!("{database}: {what}: {value}");
@@ -74,7 +73,7 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
             Goal::AtLeast(goal) => format!("at least {goal}"),
             Goal::AtMost(goal) => format!("at most {goal}"),
         };
-        let reached = if figure.is_reached() { "yes" } else { "no" };
+        let reached = if figure.meets_goal() { "yes" } else { "no" };
         vec![figure.database.to_owned(), figure.what.clone(), figure.value.to_string(), goal, reached.to_owned()]
     };
     let rows: Vec<Vec<String>> = figures.iter().map(row).collect();
@@ -82,8 +81,8 @@ pub(crate) async fn measure(options: &Options) -> Outcome<bool> {
     if let Some(file) = &options.json {
         std::fs::write(file, serde_json::to_string_pretty(&figures)?)?;
     }
-    Ok(figures.iter().all(Figure::is_reached))
+    Ok(figures.iter().all(Figure::meets_goal))
 }
 
-/// What a measurement brings: what it is, its values, and its goal.
-type Measured = Vec<(String, Spread, Goal)>;
+/// The figures of one benchmark: a description, the values and the goal of each.
+type Figures = Vec<(String, Spread, Goal)>;

@@ -1,10 +1,10 @@
-//! A worker is killed with 10,000 runs under way. How long until all have ended, from the start of the next one?
+//! Recovery time: a worker is killed with 10,000 runs in flight, and a new worker finishes them.
 //!
-//! The leases of the killed one are over by then: how long they last is a setting, and no work.
+//! The clock starts after the old leases have expired, because their duration is a setting.
 
-use super::{Goal, Measured, Place, place};
+use super::{Database, Figures, Goal, database};
 use crate::report::Spread;
-use crate::{Options, Outcome, ours};
+use crate::{Options, Result, sagas};
 use saga_core::operator::open_states;
 use saga_core::store::RunFilter;
 use std::io::{BufRead, BufReader};
@@ -13,42 +13,42 @@ use std::time::{Duration, Instant};
 
 const RUNS: u32 = 10_000;
 
-pub(super) async fn measure(options: &Options, place: &Place) -> Outcome<Measured> {
-    let store = place.open().await?;
+pub(super) async fn measure(options: &Options, database: &Database) -> Result<Figures> {
+    let store = database.open().await?;
     let mut times = Vec::new();
     for _ in 0..options.rounds {
-        let mut killed = Command::new(std::env::current_exe()?)
-            .args(["hold", "--store", &place.address(), "--runs", &RUNS.to_string()])
+        let mut worker = Command::new(std::env::current_exe()?)
+            .args(["hold", "--store", &database.address(), "--runs", &RUNS.to_string()])
             .stdout(Stdio::piped())
             .spawn()?;
-        let mut word = String::new();
-        BufReader::new(killed.stdout.take().ok_or("it has no output")?).read_line(&mut word)?;
-        killed.kill()?;
-        killed.wait()?;
-        if word.trim() != "ready" {
-            return Err("the worker that was to be killed did not get ready".into());
+        let mut line = String::new();
+        BufReader::new(worker.stdout.take().ok_or("the child has no stdout")?).read_line(&mut line)?;
+        worker.kill()?;
+        worker.wait()?;
+        if line.trim() != "ready" {
+            return Err("the worker exited before it was ready".into());
         }
-        tokio::time::sleep(ours::SHORT_LEASE).await;
-        let (began, all) = (Instant::now(), ours::passed() + RUNS);
-        let engine = ours::engine(place.open().await?, RUNS as usize).await?;
+        tokio::time::sleep(sagas::SHORT_LEASE).await;
+        let (started, expected) = (Instant::now(), sagas::passed() + RUNS);
+        let engine = sagas::engine(database.open().await?, RUNS as usize).await?;
         let open = RunFilter { states: open_states(), ..RunFilter::default() };
-        // The store is asked only when they are about to end: to count them takes time that they need.
-        while ours::passed() < all || !store.count(open.clone()).await?.is_empty() {
+        // Query the store only near the end, because counting slows the runs down.
+        while sagas::passed() < expected || !store.count(open.clone()).await?.is_empty() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        times.push(began.elapsed().as_secs_f64());
+        times.push(started.elapsed().as_secs_f64());
         engine.stop(Duration::ZERO).await;
     }
-    let what = format!("seconds until {RUNS} runs of a killed worker have ended");
+    let what = format!("seconds to finish {RUNS} runs of a killed worker");
     Ok(vec![(what, Spread::of(times), Goal::AtMost(1.0))])
 }
 
-/// The worker that is killed: begins the runs, says so, and waits for its end.
-pub(crate) async fn hold(options: &Options) -> Outcome<bool> {
-    let address = options.store.as_ref().ok_or("say which store: `--store ADDRESS`")?;
-    ours::shut_the_gate();
-    let engine = ours::engine_with_short_leases(place::open(address).await?, options.runs as usize).await?;
-    ours::held(&engine, options.runs).await?;
+/// Acts as the worker to be killed: starts the runs, prints `ready`, and waits forever.
+pub(crate) async fn hold(options: &Options) -> Result<bool> {
+    let address = options.store.as_ref().ok_or("`--store ADDRESS` is required")?;
+    sagas::close_gate();
+    let engine = sagas::engine_with_short_leases(database::open(address).await?, options.runs as usize).await?;
+    sagas::start_blocked(&engine, options.runs).await?;
     println!("ready");
     std::future::pending().await
 }

@@ -1,8 +1,8 @@
-//! One subscription over 100,000 turns: the time and the memory of its late turns beside those of its early ones.
+//! An endless saga over 100,000 turns: the time and memory of its late turns, relative to its early ones.
 
 use super::memory::resident;
-use super::{Goal, Measured, Place};
-use crate::Outcome;
+use super::{Database, Figures, Goal};
+use crate::Result;
 use crate::report::Spread;
 use saga_core::{Engine, PlainFailure, Saga, StepCx, again, saga, step};
 use std::time::Instant;
@@ -14,7 +14,7 @@ const LAP: u32 = 5_000;
 #[step(irreversible, idempotent)]
 async fn charge(cx: &StepCx<UnboundedSender<Instant>>, turn: u32) -> Result<(), PlainFailure> {
     if turn.is_multiple_of(LAP) {
-        cx.env().send(Instant::now()).map_err(|_| PlainFailure::refused("nobody measures"))?;
+        cx.env().send(Instant::now()).map_err(|_| PlainFailure::refused("the benchmark has stopped"))?;
     }
     Ok(())
 }
@@ -25,9 +25,9 @@ async fn subscription(cx: &mut Saga, turn: u32) -> Result<(), PlainFailure> {
     if turn == TURNS { Ok(()) } else { again(cx, subscription(turn + 1)).await }
 }
 
-pub(super) async fn measure(place: &Place) -> Outcome<Measured> {
+pub(super) async fn measure(database: &Database) -> Result<Figures> {
     let (sender, mut laps) = unbounded_channel();
-    let engine = Engine::builder(place.open().await?, sender).saga::<subscription>().start().await?;
+    let engine = Engine::builder(database.open().await?, sender).saga::<subscription>().start().await?;
     engine.start(subscription(0)).await?;
     let (mut times, mut memory) = (Vec::new(), Vec::new());
     for _ in 0..=TURNS / LAP {
@@ -36,14 +36,14 @@ pub(super) async fn measure(place: &Place) -> Outcome<Measured> {
     }
     let seconds: Vec<f64> = times.windows(2).map(|lap| (lap[1] - lap[0]).as_secs_f64()).collect();
     let ratios = seconds.iter().zip(seconds.iter().rev()).take(5).map(|(early, late)| late / early).collect();
-    // In the first half, the caches of the store fill up.
+    // Skip the first half, in which the store's caches fill up.
     let growth = (memory[memory.len() - 1] - memory[memory.len() / 2]) / f64::from(TURNS / 2);
     Ok(vec![
         (
-            "a turn in the last quarter of 100,000, beside one in the first".to_owned(),
+            "time per turn in the last quarter of 100,000 vs. the first".to_owned(),
             Spread::of(ratios),
             Goal::AtMost(1.25),
         ),
-        ("bytes of memory for each turn of the second half".to_owned(), Spread::of(vec![growth]), Goal::AtMost(16.0)),
+        ("bytes of memory per turn in the second half".to_owned(), Spread::of(vec![growth]), Goal::AtMost(16.0)),
     ])
 }

@@ -1,58 +1,58 @@
-//! Many runs sleep, and one in a hundred of them wakes up in the same second. What do sagas notice that begin meanwhile?
+//! The effect on new sagas when 1% of many sleeping runs wake up in the same second.
 //!
-//! Decides the goals. Those that sleep were not begun one by one: their journals are copies of one that was.
+//! The sleeping runs are inserted directly, as copies of one real run.
 
-use super::{Goal, Measured, Place};
+use super::{Database, Figures, Goal};
 use crate::report::Spread;
-use crate::{Options, Outcome, closed_loop, lists, ours};
+use crate::{Options, Result, closed_loop, lists, sagas};
 use saga_core::decide::RunSummary;
 use saga_core::store::{Due, LeaseAction, NewEntry, NewRun, OperatorStore, RunRow, StoredEntry};
 use saga_core::{Engine, RunId};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-const AT_ONCE: usize = 16;
+const CONCURRENCY: usize = 16;
 
-/// One in so many wakes up.
-const WAKES: u32 = 100;
+/// One in this many sleeping runs wakes up.
+const WAKE_ONE_IN: u32 = 100;
 
-pub(super) async fn measure(options: &Options, place: &Place) -> Outcome<Measured> {
-    let store = place.open().await?;
-    let engine = ours::engine(store.clone(), AT_ONCE).await?;
-    let sleeper = Sleeper::watched(&engine, &*store).await?;
-    let wakes = (options.runs / WAKES).max(1);
+pub(super) async fn measure(options: &Options, database: &Database) -> Result<Figures> {
+    let store = database.open().await?;
+    let engine = sagas::engine(store.clone(), CONCURRENCY).await?;
+    let sleeper = Sleeper::record(&engine, &*store).await?;
+    let wakes = (options.runs / WAKE_ONE_IN).max(1);
     sleeper.copy(&*store, options.runs.saturating_sub(wakes), Due::After(Duration::from_secs(86_400))).await?;
     let (mut latencies, mut rates) = (Vec::new(), Vec::new());
     for _ in 0..options.rounds {
         let until = Instant::now() + options.length;
-        let calm = begin_others(&engine, move || Instant::now() < until).await?;
-        let all = ours::awake() + wakes;
-        sleeper.copy(&*store, wakes, Due::After(ours::NAP)).await?;
-        let first = ours::awake();
-        while ours::awake() == first {
+        let calm = run_foreground(&engine, move || Instant::now() < until).await?;
+        let all = sagas::awake() + wakes;
+        sleeper.copy(&*store, wakes, Due::After(sagas::SLEEP_TIME)).await?;
+        let first = sagas::awake();
+        while sagas::awake() == first {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
-        let wave = begin_others(&engine, move || ours::awake() < all).await?;
-        latencies.push(wave.slow / calm.slow);
+        let wave = run_foreground(&engine, move || sagas::awake() < all).await?;
+        latencies.push(wave.p99 / calm.p99);
         rates.push((wave.rate + f64::from(wakes) / wave.length) / calm.rate);
     }
-    let when = format!("while {wakes} of {} wake up, beside a calm time", options.runs);
+    let when = format!("while {wakes} of {} runs wake up vs. none", options.runs);
     Ok(vec![
         (format!("p99 of new sagas {when}"), Spread::of(latencies), Goal::AtMost(2.0)),
         (format!("sagas/s {when}"), Spread::of(rates), Goal::AtLeast(1.0)),
     ])
 }
 
-/// A run that sleeps.
+/// The stored form of a sleeping run, as a template for copies.
 struct Sleeper {
     row: RunRow,
     journal: Vec<NewEntry>,
 }
 
 impl Sleeper {
-    /// Begins one, and waits until it has woken up: its copies are known to do so.
-    async fn watched(engine: &Engine, store: &dyn OperatorStore) -> Outcome<Sleeper> {
-        let run = engine.start(ours::sleeps()).await?;
+    /// Starts a run and records it while it sleeps. Then waits for it to finish, which shows that the copies can too.
+    async fn record(engine: &Engine, store: &dyn OperatorStore) -> Result<Sleeper> {
+        let run = engine.start(sagas::sleeps()).await?;
         let row = loop {
             let row = store.run(run.run()).await?.ok_or("the run is gone")?;
             if row.worker.is_none() {
@@ -62,7 +62,7 @@ impl Sleeper {
         };
         let stored = store.journal(row.run, 0, u32::try_from(row.length)?).await?;
         let entry = |entry: StoredEntry| NewEntry {
-            // One for the whole process.
+            // `kind` must be `'static`. This leaks a few strings, once per process.
             kind: entry.kind.leak(),
             call: entry.call,
             step: entry.step,
@@ -72,11 +72,11 @@ impl Sleeper {
         Ok(Sleeper { row, journal: stored.into_iter().map(entry).collect() })
     }
 
-    async fn copy(&self, store: &dyn OperatorStore, runs: u32, due: Due) -> Outcome<()> {
-        lists::create(store, runs, |_| self.another(due)).await
+    async fn copy(&self, store: &dyn OperatorStore, runs: u32, due: Due) -> Result<()> {
+        lists::create(store, runs, |_| self.new_run(due)).await
     }
 
-    fn another(&self, due: Due) -> NewRun {
+    fn new_run(&self, due: Due) -> NewRun {
         let (row, run) = (self.row.clone(), RunId::fresh());
         NewRun {
             run,
@@ -101,34 +101,37 @@ impl Sleeper {
     }
 }
 
-/// What new sagas were like.
-struct Others {
-    /// In a second.
+/// The performance of new sagas during one period.
+struct Foreground {
+    /// Sagas per second.
     rate: f64,
-    /// How long one in a hundred took at least, in seconds.
-    slow: f64,
-    /// How long all went on, in seconds.
+    /// The 99th percentile of their latency, in seconds.
+    p99: f64,
+    /// The length of the period, in seconds.
     length: f64,
 }
 
-/// Begins sagas, so many at a time, as long as they are wanted.
-async fn begin_others(engine: &Arc<Engine>, wanted: impl Fn() -> bool + Copy + Send + 'static) -> Outcome<Others> {
+/// Runs new sagas in a closed loop, while `keep_going` returns true.
+async fn run_foreground(
+    engine: &Arc<Engine>,
+    keep_going: impl Fn() -> bool + Copy + Send + 'static,
+) -> Result<Foreground> {
     let (engine, all) = (engine.clone(), Arc::new(Mutex::new(Vec::new())));
-    let took = all.clone();
-    let one = move || {
-        let (engine, took) = (engine.clone(), took.clone());
+    let latencies = all.clone();
+    let operation = move || {
+        let (engine, latencies) = (engine.clone(), latencies.clone());
         async move {
-            let began = Instant::now();
-            ours::saga(engine).await?;
-            took.lock().unwrap_or_else(PoisonError::into_inner).push(began.elapsed().as_secs_f64());
+            let started = Instant::now();
+            sagas::saga(engine).await?;
+            latencies.lock().unwrap_or_else(PoisonError::into_inner).push(started.elapsed().as_secs_f64());
             Ok(())
         }
     };
-    let began = Instant::now();
-    let rate = closed_loop::as_long_as(AT_ONCE, wanted, Arc::new(one)).await?.rate;
-    let length = began.elapsed().as_secs_f64();
-    let mut took = all.lock().unwrap_or_else(PoisonError::into_inner);
-    took.sort_by(f64::total_cmp);
-    let slow = took.get(took.len() * 99 / 100).copied().ok_or("no saga ended meanwhile")?;
-    Ok(Others { rate, slow, length })
+    let started = Instant::now();
+    let rate = closed_loop::run_while(CONCURRENCY, keep_going, Arc::new(operation)).await?.rate;
+    let length = started.elapsed().as_secs_f64();
+    let mut latencies = all.lock().unwrap_or_else(PoisonError::into_inner);
+    latencies.sort_by(f64::total_cmp);
+    let p99 = latencies.get(latencies.len() * 99 / 100).copied().ok_or("no saga finished during the period")?;
+    Ok(Foreground { rate, p99, length })
 }

@@ -1,12 +1,12 @@
-//! The saga of the benchmarks as a service of Restate: three steps that do nothing and leave 64 bytes each.
+//! The benchmark's saga as a Restate service: three steps that do nothing and return 64 bytes each.
 //!
-//! Decides only that. Says on which port of this machine it listens, and is ended by whoever started it.
+//! It prints its port on the loopback interface, and runs until its parent kills it.
 
 use restate_sdk::prelude::*;
 use std::error::Error;
 use tokio::net::TcpListener;
 
-/// What a step leaves: a text of 62 letters and its quotes.
+/// Returns a step's output: 62 characters, which are 64 bytes as JSON.
 fn payload() -> String {
     "x".repeat(62)
 }

@@ -1,9 +1,10 @@
-//! The same saga as its author writes it: one step that can be undone, one that can be looked up, and the pivot. Each leaves 64 bytes.
+//! The sagas that the benchmarks run. The main one has a compensable step, a verifiable step and a pivot, each with 64
+//! bytes of output.
 
-#![allow(unreachable_pub, reason = "it is written as its author would write it in a library")]
+#![allow(unreachable_pub, reason = "the sagas are written as they would be in a library")]
 
-use crate::Outcome;
-use crate::closed_loop::{self, Measured};
+use crate::Result;
+use crate::closed_loop::{self, Measurement};
 use saga_core::store::Store;
 use saga_core::{
     Done, Engine, Failure, Found, RunOutcome, RunsOn, Saga, Settings, Signal, Start, StepCx, StepError, saga, signal,
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
-/// What a step leaves: a text of 62 letters and its quotes.
+/// Returns a step's output: 62 characters, which are 64 bytes as JSON.
 pub(crate) fn payload() -> String {
     "x".repeat(62)
 }
@@ -57,7 +58,7 @@ pub async fn three_steps(cx: &mut Saga, input: String) -> Result<(), StepError<N
     Ok(())
 }
 
-/// So many steps, one after the other.
+/// Runs `count` steps in sequence.
 #[saga(version = 1, owner = "benches")]
 pub async fn many_steps(cx: &mut Saga, count: u32) -> Result<(), StepError<Never>> {
     for _ in 0..count {
@@ -75,10 +76,10 @@ pub async fn waits(cx: &mut Saga) -> Result<(), StepError<Never>> {
     Ok(())
 }
 
-/// How long one of the many sleeps.
-pub(crate) const NAP: Duration = Duration::from_secs(5);
+/// The sleep time of [`sleeps`].
+pub(crate) const SLEEP_TIME: Duration = Duration::from_secs(5);
 
-/// How many have woken up.
+/// The number of sleeping runs that have woken up.
 static AWAKE: AtomicU32 = AtomicU32::new(0);
 
 pub(crate) fn awake() -> u32 {
@@ -94,22 +95,22 @@ pub async fn wake(cx: &StepCx) -> Result<String, Never> {
 
 #[saga(version = 1, owner = "benches")]
 pub async fn sleeps(cx: &mut Saga) -> Result<(), StepError<Never>> {
-    sleep(cx, NAP).await;
+    sleep(cx, SLEEP_TIME).await;
     wake(cx).await?;
     Ok(())
 }
 
-/// Whether `gate` answers.
-static SHUT: AtomicBool = AtomicBool::new(false);
-/// How many wait before it, or have passed it.
-static BEFORE: AtomicU32 = AtomicU32::new(0);
+/// If set, `gate` blocks forever.
+static GATE_CLOSED: AtomicBool = AtomicBool::new(false);
+/// The numbers of runs that are blocked at the gate, and that have passed it.
+static BLOCKED: AtomicU32 = AtomicU32::new(0);
 static PASSED: AtomicU32 = AtomicU32::new(0);
 
 #[step(compensable(undo = release), idempotent(key), timeout = "1h")]
 pub async fn gate(cx: &StepCx) -> Result<String, Never> {
     std::hint::black_box(cx.key());
-    if SHUT.load(Ordering::Relaxed) {
-        BEFORE.fetch_add(1, Ordering::Relaxed);
+    if GATE_CLOSED.load(Ordering::Relaxed) {
+        BLOCKED.fetch_add(1, Ordering::Relaxed);
         std::future::pending::<()>().await;
     }
     PASSED.fetch_add(1, Ordering::Relaxed);
@@ -122,80 +123,80 @@ pub async fn through_the_gate(cx: &mut Saga) -> Result<(), StepError<Never>> {
     Ok(())
 }
 
-/// For workers that are killed.
+/// The lease duration of workers that will be killed.
 pub(crate) const SHORT_LEASE: Duration = Duration::from_secs(3);
 
-/// A worker on this store.
-pub(crate) async fn engine(store: Arc<dyn Store>, at_once: usize) -> Outcome<Arc<Engine>> {
+/// Starts an engine with all sagas of this module.
+pub(crate) async fn engine(store: Arc<dyn Store>, at_once: usize) -> Result<Arc<Engine>> {
     engine_with(store, at_once, Settings::default()).await
 }
 
-pub(crate) async fn engine_with_short_leases(store: Arc<dyn Store>, at_once: usize) -> Outcome<Arc<Engine>> {
+pub(crate) async fn engine_with_short_leases(store: Arc<dyn Store>, at_once: usize) -> Result<Arc<Engine>> {
     let mut settings = Settings::default();
     (settings.lease, settings.renew) = (SHORT_LEASE, SHORT_LEASE / 4);
     engine_with(store, at_once, settings).await
 }
 
-async fn engine_with(store: Arc<dyn Store>, at_once: usize, mut settings: Settings) -> Outcome<Arc<Engine>> {
+async fn engine_with(store: Arc<dyn Store>, at_once: usize, mut settings: Settings) -> Result<Arc<Engine>> {
     settings.concurrency = at_once.max(128);
     let engine = Engine::builder(store, ()).saga::<three_steps>().saga::<many_steps>().saga::<waits>().saga::<sleeps>();
     Ok(Arc::new(engine.saga::<through_the_gate>().settings(settings).start().await?))
 }
 
-/// So many at a time on this store, as fast as they go.
-pub(crate) async fn measure(store: Arc<dyn Store>, at_once: usize, length: Duration) -> Outcome<Measured> {
+/// Measures the throughput of the three-step saga on a store.
+pub(crate) async fn measure(store: Arc<dyn Store>, at_once: usize, length: Duration) -> Result<Measurement> {
     let engine = engine(store, at_once).await?;
     closed_loop::measure(at_once, length, move |_| saga(engine.clone())).await
 }
 
-/// Starts one and waits for its end.
-pub(crate) async fn saga(engine: Arc<Engine>) -> Outcome<()> {
-    completed(engine.start(three_steps(payload())).await?.outcome().await?)
+/// Runs one three-step saga to completion.
+pub(crate) async fn saga(engine: Arc<Engine>) -> Result<()> {
+    expect_completed(engine.start(three_steps(payload())).await?.outcome().await?)
 }
 
-/// The same for a tenant.
-pub(crate) async fn saga_of(engine: Arc<Engine>, tenant: &str) -> Outcome<()> {
-    completed(engine.start(three_steps(payload())).tenant(tenant).await?.outcome().await?)
+/// Runs one three-step saga of a tenant to completion.
+pub(crate) async fn saga_for_tenant(engine: Arc<Engine>, tenant: &str) -> Result<()> {
+    expect_completed(engine.start(three_steps(payload())).tenant(tenant).await?.outcome().await?)
 }
 
-/// The same with so many steps.
-pub(crate) async fn steps(engine: Arc<Engine>, count: u32) -> Outcome<()> {
-    completed(engine.start(many_steps(count)).await?.outcome().await?)
+/// Runs one saga with `count` steps to completion.
+pub(crate) async fn steps(engine: Arc<Engine>, count: u32) -> Result<()> {
+    expect_completed(engine.start(many_steps(count)).await?.outcome().await?)
 }
 
-fn completed(outcome: RunOutcome<(), StepError<Never>>) -> Outcome<()> {
+fn expect_completed(outcome: RunOutcome<(), StepError<Never>>) -> Result<()> {
     match outcome {
         RunOutcome::Completed(()) => Ok(()),
         other => Err(format!("a saga ended as {other:?}").into()),
     }
 }
 
-/// How many have passed the gate in this process.
+/// Returns the number of runs that have passed the gate in this process.
 pub(crate) fn passed() -> u32 {
     PASSED.load(Ordering::Relaxed)
 }
 
-/// Has those that come wait before the gate.
-pub(crate) fn shut_the_gate() {
-    SHUT.store(true, Ordering::Relaxed);
+/// Makes all later runs block at the gate.
+pub(crate) fn close_gate() {
+    GATE_CLOSED.store(true, Ordering::Relaxed);
 }
 
-/// Starts so many that wait for a signal.
-pub(crate) async fn waiting(engine: &Arc<Engine>, runs: u32) -> Outcome<()> {
-    in_hundreds(engine, runs, waits).await
+/// Starts runs that wait for a signal.
+pub(crate) async fn start_waiting(engine: &Arc<Engine>, runs: u32) -> Result<()> {
+    start_in_batches(engine, runs, waits).await
 }
 
-/// Starts so many, and waits until all are before the gate.
-pub(crate) async fn held(engine: &Arc<Engine>, runs: u32) -> Outcome<()> {
-    in_hundreds(engine, runs, through_the_gate).await?;
-    while BEFORE.load(Ordering::Relaxed) < runs {
+/// Starts runs, and waits until all are blocked at the gate.
+pub(crate) async fn start_blocked(engine: &Arc<Engine>, runs: u32) -> Result<()> {
+    start_in_batches(engine, runs, through_the_gate).await?;
+    while BLOCKED.load(Ordering::Relaxed) < runs {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     Ok(())
 }
 
-/// Not all at once: what a start takes for a moment would be counted as if it stayed.
-async fn in_hundreds<S: RunsOn<()>>(engine: &Arc<Engine>, runs: u32, saga: fn() -> Start<S>) -> Outcome<()> {
+/// Starts runs in batches of 100. Starting all at once would count their temporary memory as permanent.
+async fn start_in_batches<S: RunsOn<()>>(engine: &Arc<Engine>, runs: u32, saga: fn() -> Start<S>) -> Result<()> {
     for _ in 0..runs / 100 {
         let starts = (0..100).map(|_| {
             let engine = engine.clone();
