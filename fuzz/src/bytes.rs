@@ -1,49 +1,47 @@
-//! Bytes as a source of choices. A byte more or less changes one choice, so that a fuzzer which keeps what reached new code
-//! climbs; where the bytes end every choice is the first one, so that everything ends.
+//! Reads the fuzzer's input as a sequence of choices.
+//!
+//! Changing one byte changes one choice, which suits coverage-guided mutation. After the input ends, every choice is
+//! the first option, so generation terminates.
 
-/// The bytes that are left.
+/// The unread input.
 #[derive(Debug, Clone)]
 pub(crate) struct Bytes<'a>(&'a [u8]);
 
 impl<'a> Bytes<'a> {
-    /// All of them.
     pub(crate) fn new(data: &'a [u8]) -> Bytes<'a> {
         Bytes(data)
     }
 
-    /// Whether none are left.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The next one, or 0.
+    /// Returns the next byte, or 0 at the end.
     pub(crate) fn byte(&mut self) -> u8 {
         let Some((first, rest)) = self.0.split_first() else { return 0 };
         self.0 = rest;
         *first
     }
 
-    /// A number below `bound`, which is 1 to 256.
+    /// Returns a number below `bound`, which must be in `1..=256`.
     pub(crate) fn below(&mut self, bound: usize) -> usize {
         usize::from(self.byte()) % bound.max(1)
     }
 
-    /// Yes or no.
     pub(crate) fn flag(&mut self) -> bool {
         self.byte() & 1 == 1
     }
 
-    /// One time in `times`, and never when the bytes have ended.
+    /// Returns true about once in `times` calls, and false at the end of the input.
     pub(crate) fn rarely(&mut self, times: usize) -> bool {
         self.below(times) == times - 1
     }
 
-    /// One of these.
     pub(crate) fn pick<T: Clone>(&mut self, from: &[T]) -> T {
         from[self.below(from.len())].clone()
     }
 
-    /// Mostly a small number; at times one at which arithmetic ends; at times any.
+    /// Returns a number: usually a small one, sometimes a boundary value, sometimes any.
     pub(crate) fn number(&mut self) -> u64 {
         match self.byte() {
             small @ 0..200 => u64::from(small % 10),
@@ -52,7 +50,7 @@ impl<'a> Bytes<'a> {
         }
     }
 
-    /// Mostly a short word; at times one that needs an escape somewhere; at times any text.
+    /// Returns a string: usually a short word, sometimes one that needs escaping, sometimes any.
     pub(crate) fn text(&mut self) -> String {
         const WORDS: [&str; 16] =
             ["", "a", "go", "kept", "look", "null", "0", "\"", "\\", "\n", "}}", "é🦀", "\0", "<b>", "\u{2028}", "a b"];
@@ -65,14 +63,14 @@ impl<'a> Bytes<'a> {
         }
     }
 
-    /// The next `length` bytes, or as many as there are.
+    /// Returns the next `length` bytes, or fewer at the end of the input.
     pub(crate) fn take(&mut self, length: usize) -> &'a [u8] {
         let (taken, rest) = self.0.split_at(length.min(self.0.len()));
         self.0 = rest;
         taken
     }
 
-    /// All that are left.
+    /// Returns all remaining bytes.
     pub(crate) fn rest(&mut self) -> &'a [u8] {
         self.take(usize::MAX)
     }

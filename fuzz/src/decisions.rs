@@ -1,7 +1,9 @@
-//! The core decision function over walks that the bytes steer, and over journals that no engine may ever have written.
+//! The `decide` target: the decision function on simulated runs, and on arbitrary journals that no engine would write.
 
 use crate::bytes::Bytes;
-use crate::entries::{call, calls, child_report, decision, entry, later, next_call, payload, report, span, started};
+use crate::entries::{
+    call, calls, child_report, decision, duration, entry, later, next_call, payload, report, started,
+};
 use crate::internals::{
     AFTER_PIVOT, BEFORE_PIVOT, Body, BodyRequest, PIVOTS, Script, Walk, ask, consistent, to_perform, world,
 };
@@ -10,13 +12,14 @@ use saga_core::journal::{Phase, Run};
 use saga_core::{CallNumber, Found, RunId, Timestamp};
 use uuid::Uuid;
 
-/// Panics where a decision breaks a promise.
+/// Fuzzes the decision function. Panics if a decision violates an invariant.
 pub fn decide(data: &[u8]) {
     let mut bytes = Bytes::new(data);
     if bytes.flag() { journal(&mut bytes) } else { walk(&mut bytes) }
 }
 
-/// The walk of the property tests; its script and all of its chances come from the bytes. Then once more from a prefix.
+/// Runs the random walk of the property tests with choices from the input, then resumes it from a prefix of its
+/// journal.
 fn walk(bytes: &mut Bytes<'_>) {
     let (contracts, definition) = world();
     let script = script(bytes);
@@ -33,7 +36,7 @@ fn walk(bytes: &mut Bytes<'_>) {
     assert!(resumed.run.ended().is_some());
 }
 
-/// A script; its chances are all bytes that are left.
+/// Generates a script. All remaining bytes become its random choices.
 pub(crate) fn script(bytes: &mut Bytes<'_>) -> Script {
     let mut steps: Vec<usize> = (0..bytes.below(4)).map(|_| bytes.below(BEFORE_PIVOT)).collect();
     let pivot = bytes.flag();
@@ -47,37 +50,37 @@ pub(crate) fn script(bytes: &mut Bytes<'_>) -> Script {
     Script { steps, branches, waits, child, refuses, choices: bytes.rest().to_vec() }
 }
 
-/// Entries of every kind; each is folded or refused without a trace, and between them the core is asked.
+/// Alternates arbitrary entries with decisions. An entry must either apply or leave the run unchanged.
 fn journal(bytes: &mut Bytes<'_>) {
     let mut now = Timestamp(0);
     let Ok(mut run) = Run::begin(RunId(Uuid::nil()), &started(bytes), now) else { unreachable!("it is `started`") };
     while !bytes.is_empty() && run.length < 200 {
         now = later(bytes, now);
         if bytes.flag() {
-            decided(bytes, &mut run, now);
+            apply_decision(bytes, &mut run, now);
         } else {
             let next = entry(bytes, &run);
             let before = run.clone();
             if run.apply(&next, now).is_err() {
-                assert_eq!(run, before, "a refused entry left a trace");
+                assert_eq!(run, before, "a rejected entry changed the run");
             }
         }
         consistent(&run);
     }
 }
 
-/// Asks, and mostly does what is decided.
-fn decided(bytes: &mut Bytes<'_>, run: &mut Run, now: Timestamp) {
+/// Asks for a decision, and usually applies it and the outcome of its attempt.
+fn apply_decision(bytes: &mut Bytes<'_>, run: &mut Run, now: Timestamp) {
     let definition = world().1;
     let inbox: Vec<Item> = (0..bytes.below(3)).map(|number| item(bytes, run, number as u64)).collect();
     let body = body(bytes, run);
-    let under_way: Vec<CallNumber> = run.running().filter(|_| bytes.rarely(8)).map(|(call, _)| call).collect();
-    let Some(entries) = ask(run, definition, &body, &inbox, &under_way, now) else { return };
+    let in_flight: Vec<CallNumber> = run.running().filter(|_| bytes.rarely(8)).map(|(call, _)| call).collect();
+    let Some(entries) = ask(run, definition, &body, &inbox, &in_flight, now) else { return };
     if bytes.rarely(4) {
         return;
     }
     for entry in &entries {
-        // `ask` has seen that they fold.
+        // `ask` has already checked that the entries apply.
         let _ = run.apply(entry, now.max(run.updated));
     }
     let Some((call, phase)) = entries.iter().find_map(to_perform) else { return };
@@ -85,15 +88,15 @@ fn decided(bytes: &mut Bytes<'_>, run: &mut Run, now: Timestamp) {
     if bytes.rarely(4) {
         return;
     }
-    let brought = brought(bytes, phase);
-    for entry in outcome(run, contract, call, phase, brought, now, f64::from(bytes.byte()) / 255.0) {
+    let result = attempt_outcome(bytes, phase);
+    for entry in outcome(run, contract, call, phase, result, now, f64::from(bytes.byte()) / 255.0) {
         let applied = run.apply(&entry, now.max(run.updated));
         applied.unwrap_or_else(|broken| panic!("an outcome cannot be recorded: {broken}: {entry:?} after {run:#?}"));
         consistent(run);
     }
 }
 
-fn brought(bytes: &mut Bytes<'_>, phase: Phase) -> Outcome {
+fn attempt_outcome(bytes: &mut Bytes<'_>, phase: Phase) -> Outcome {
     match (bytes.below(8), phase) {
         (0, _) => Outcome::Interrupted,
         (1..=3, _) => Outcome::Failed(report(bytes), bytes.flag().then(|| payload(bytes))),
@@ -122,8 +125,8 @@ fn request(bytes: &mut Bytes<'_>, run: &Run) -> BodyRequest {
     match bytes.below(8) {
         0 => BodyRequest::NOW,
         1 => BodyRequest::UUID,
-        2 => BodyRequest::sleep(span(bytes)),
-        3 => BodyRequest::signal(bytes.pick(&["go", "", "a"]), bytes.flag().then(|| span(bytes))),
+        2 => BodyRequest::sleep(duration(bytes)),
+        3 => BodyRequest::signal(bytes.pick(&["go", "", "a"]), bytes.flag().then(|| duration(bytes))),
         _ => {
             let name = if bytes.rarely(32) { "unheard_of" } else { bytes.pick(world().0).name };
             BodyRequest::step(name, payload(bytes), evidence(bytes, run), evidence(bytes, run))
@@ -131,11 +134,11 @@ fn request(bytes: &mut Bytes<'_>, run: &Run) -> BodyRequest {
     }
 }
 
-/// A body has evidence only of what completed and was not consumed: the compiler sees to that.
+/// Picks calls that completed and were not consumed. The compiler ensures that a body has no other evidence.
 fn evidence(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
-    let holds =
+    let is_valid =
         |call: &CallNumber| run.step(*call).is_some_and(|step| step.output().is_some() && step.consumed_by.is_none());
-    calls(bytes, run).into_iter().filter(holds).collect()
+    calls(bytes, run).into_iter().filter(is_valid).collect()
 }
 
 fn item(bytes: &mut Bytes<'_>, run: &Run, number: u64) -> Item {

@@ -1,44 +1,51 @@
-//! The order rules, the picture and the fingerprint of any machine. The rules are held against a walk of all paths, which is
-//! slow and plain where the rules themselves are a fixed point that the compiler must be able to compute.
+//! The `definition` target: the order rules, the diagram and the fingerprint of arbitrary graphs.
+//!
+//! The rules are a fixed-point computation that must run at compile time. A slow and simple enumeration of all paths is
+//! their oracle.
 
 use crate::bodies::body;
 use crate::bytes::Bytes;
+use crate::graphs::{graph, leak_graph};
 use crate::internals::{DEADLINE, compile_error, may_undo_too_late};
-use crate::machines::{leaked, machine};
 use crate::paths::{Arrivals, all_paths, bit, is_undo, may_end_refused};
 use saga_core::contract::{Reversibility, StepContract, StepName};
 use saga_core::definition::{Checked, Definition, Edge, Fault, Flow, Node, NodeKind, Returned};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Panics where a verdict, a picture or a fingerprint is wrong.
+/// Fuzzes saga definitions. Panics if a verdict, a diagram or a fingerprint is wrong.
 pub fn definition(data: &[u8]) {
     let Some((&change, data)) = data.split_first() else { return };
-    let one = of(data, 1);
-    verdicts(one, &all_paths(one), false);
-    picture(one);
-    names(one);
+    let original = generate(data, 1);
+    check_verdicts(original, &all_paths(original), false);
+    check_diagram(original);
+    check_names(original);
     let body = body(&mut Bytes::new(data));
-    let laid_out = leak(body.machine, 1);
-    verdicts(laid_out, &body.arrivals, body.has_a_pivot_in_a_branch);
-    late_errors(laid_out, body.may_fail_after_a_pivot);
-    picture(laid_out);
-    // The same bytes but for one: mostly the same machine but for one thing.
+    let structured = leak(body.graph, 1);
+    check_verdicts(structured, &body.arrivals, body.has_a_pivot_in_a_branch);
+    check_late_errors(structured, body.may_fail_after_a_pivot);
+    check_diagram(structured);
+    // Changing one byte usually changes one detail of the graph.
     let mut changed = data.to_vec();
     if let Some(byte) = changed.get_mut(usize::from(change)) {
         *byte = byte.wrapping_add(1);
     }
-    let other = of(&changed, 2);
-    assert_eq!(shape(one) == shape(other), one.fingerprint() == other.fingerprint(), "{one}\n{other}");
+    let variant = generate(&changed, 2);
+    assert_eq!(
+        shape(original) == shape(variant),
+        original.fingerprint() == variant.fingerprint(),
+        "{original}\n{variant}"
+    );
 }
 
-fn of(data: &[u8], version: u32) -> &'static Definition {
-    leak(machine(&mut Bytes::new(data)), version)
+fn generate(data: &[u8], version: u32) -> &'static Definition {
+    leak(graph(&mut Bytes::new(data)), version)
 }
 
-fn leak(machine: Vec<(NodeKind, Vec<Edge>)>, version: u32) -> &'static Definition {
-    let (nodes, edges) = leaked(machine);
-    // What may be tuned while runs are open differs between the two: the fingerprint must not see it.
+fn leak(graph: Vec<(NodeKind, Vec<Edge>)>, version: u32) -> &'static Definition {
+    let (nodes, edges) = leak_graph(graph);
+    // The owner and deadline may change while runs are open. They differ between the versions, and must not affect the
+    // fingerprint.
     let deadline = (version == 2).then_some(Duration::from_secs(9));
     Box::leak(Box::new(Definition {
         name: "fuzzed",
@@ -54,8 +61,8 @@ fn is_about_a_pivot(fault: Fault) -> bool {
     matches!(fault, Fault::SecondPivot(_) | Fault::RefusableAfterPivot(_) | Fault::ErrAfterPivot(_))
 }
 
-/// A body without other faults is refused if, and only if, it may fail after an irreversible step has completed.
-fn late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
+/// Checks that an otherwise valid body is rejected exactly if it may fail after an irreversible step has completed.
+fn check_late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
     let flow = Flow::of(definition);
     let faults = (0..definition.nodes.len()).map(|index| flow.fault(definition, index));
     let faults: Vec<Fault> = faults.filter(|fault| *fault != Fault::None).collect();
@@ -64,30 +71,38 @@ fn late_errors(definition: &Definition, may_fail_after_a_pivot: bool) {
     }
 }
 
-/// The paths do not say at which node a pivot in a branch is reported: [`late_errors`] checks those verdicts.
-fn verdicts(definition: &'static Definition, arrivals: &Arrivals, has_a_pivot_in_a_branch: bool) {
+/// Compares each node's verdict with the oracle's. The oracle cannot tell at which node a pivot in a branch is
+/// reported, so [`check_late_errors`] covers those.
+fn check_verdicts(definition: &'static Definition, arrivals: &Arrivals, has_a_pivot_in_a_branch: bool) {
     let flow = Flow::of(definition);
     let checked = Checked::of(definition);
     let none = BTreeSet::new();
     for (index, node) in definition.nodes.iter().enumerate() {
-        let here = arrivals.get(&index).unwrap_or(&none);
-        let said = flow.fault(definition, index);
-        let expected = if here.is_empty() { Fault::None } else { verdict(definition, index, here, said) };
+        let states = arrivals.get(&index).unwrap_or(&none);
+        let actual = flow.fault(definition, index);
+        let expected =
+            if states.is_empty() { Fault::None } else { expected_verdict(definition, index, states, actual) };
         let compared = |fault| if has_a_pivot_in_a_branch && is_about_a_pivot(fault) { Fault::None } else { fault };
-        assert_eq!(compared(said), compared(expected), "at node {index} of\n{definition}");
-        let words = compile_error(&checked, index, "its own words");
-        assert_eq!(words.is_empty(), said == Fault::None, "{said:?} is said as `{words}`");
-        if let (Some(contract), true) = (node.kind.contract(), said != Fault::None) {
-            assert!(words.contains(contract.name), "{said:?} of `{}` is said as `{words}`", contract.name);
+        assert_eq!(compared(actual), compared(expected), "at node {index} of\n{definition}");
+        let message = compile_error(&checked, index, "its own words");
+        assert_eq!(message.is_empty(), actual == Fault::None, "{actual:?} has the message `{message}`");
+        if let (Some(contract), true) = (node.kind.contract(), actual != Fault::None) {
+            assert!(message.contains(contract.name), "{actual:?} of `{}` has the message `{message}`", contract.name);
         }
     }
     assert_eq!(flow.fault(definition, definition.nodes.len()), Fault::None);
 }
 
-/// What all paths say. Where several pivots lead here any of them may be named: `said` shows which one was.
-fn verdict(definition: &Definition, index: usize, here: &BTreeSet<(Option<usize>, u32)>, said: Fault) -> Fault {
-    let pivots: BTreeSet<usize> = here.iter().filter_map(|(pivot, _)| *pivot).collect();
-    let named = match said {
+/// Returns the expected verdict for a node. If several pivots reach it, any may be reported, so the one in `actual` is
+/// preferred.
+fn expected_verdict(
+    definition: &Definition,
+    index: usize,
+    states: &BTreeSet<(Option<usize>, u32)>,
+    actual: Fault,
+) -> Fault {
+    let pivots: BTreeSet<usize> = states.iter().filter_map(|(pivot, _)| *pivot).collect();
+    let named = match actual {
         Fault::SecondPivot(pivot)
         | Fault::RefusableAfterPivot(pivot)
         | Fault::ErrAfterPivot(pivot)
@@ -99,7 +114,7 @@ fn verdict(definition: &Definition, index: usize, here: &BTreeSet<(Option<usize>
         (NodeKind::NotJournaled(_), _) => Fault::NotJournaled,
         (NodeKind::Signal { bounded: false, .. }, _) => Fault::EndlessWait,
         (NodeKind::Step(contract) | NodeKind::Child { contract, .. }, pivot) => {
-            match of_step(definition, index, contract, here, pivot) {
+            match expected_step_verdict(definition, index, contract, states, pivot) {
                 Fault::None if may_undo_too_late(definition, &definition.nodes[index].kind) => Fault::Missing(DEADLINE),
                 fault => fault,
             }
@@ -121,20 +136,20 @@ fn verdict(definition: &Definition, index: usize, here: &BTreeSet<(Option<usize>
     }
 }
 
-fn of_step(
+fn expected_step_verdict(
     definition: &Definition,
     index: usize,
     contract: &StepContract,
-    here: &BTreeSet<(Option<usize>, u32)>,
+    states: &BTreeSet<(Option<usize>, u32)>,
     pivot: Option<usize>,
 ) -> Fault {
-    let namesake = |kind: NodeKind| {
-        kind.contract().is_some_and(|other| other.name == contract.name && other.module != contract.module)
+    let has_same_name = |kind: NodeKind| {
+        kind.contract().is_some_and(|variant| variant.name == contract.name && variant.module != contract.module)
     };
-    if definition.nodes[..index].iter().any(|node| namesake(node.kind)) {
+    if definition.nodes[..index].iter().any(|node| has_same_name(node.kind)) {
         return Fault::SameName;
     }
-    let unmet = |required: &StepName| here.iter().any(|(_, completed)| completed & bit(*required) == 0);
+    let unmet = |required: &StepName| states.iter().any(|(_, completed)| completed & bit(*required) == 0);
     if let Some(missing) = contract.requires.iter().position(unmet) {
         return Fault::Missing(missing);
     }
@@ -145,18 +160,18 @@ fn of_step(
     }
 }
 
-/// One line for each node and arrow, and no word of the user's outside of quotes.
-fn picture(definition: &Definition) {
+/// Checks that the diagram has one line per node and edge, and that all user text is quoted.
+fn check_diagram(definition: &Definition) {
     let text = definition.to_string();
-    let arrows: usize = definition.edges.len();
-    assert_eq!(text.lines().count(), 1 + definition.nodes.len() + arrows, "{text}");
+    let edges: usize = definition.edges.len();
+    assert_eq!(text.lines().count(), 1 + definition.nodes.len() + edges, "{text}");
     for line in text.lines() {
-        assert!(line.matches('"').count().is_multiple_of(2), "an open quote: {line}");
-        assert!(line.split('"').step_by(2).all(|outside| !outside.contains('§')), "a bare word: {line}");
+        assert!(line.matches('"').count().is_multiple_of(2), "unbalanced quotes: {line}");
+        assert!(line.split('"').step_by(2).all(|outside| !outside.contains('§')), "unquoted user text: {line}");
     }
 }
 
-fn names(definition: &Definition) {
+fn check_names(definition: &Definition) {
     let steps = definition.steps();
     for node in definition.nodes {
         match node.kind {
@@ -172,15 +187,15 @@ fn names(definition: &Definition) {
     }
 }
 
-/// What a fingerprint covers, in words.
+/// Describes the properties that the fingerprint covers.
 fn shape(definition: &Definition) -> Vec<String> {
     let node = |kind: NodeKind| match kind {
         NodeKind::Step(step) => {
-            let promise = (step.reversibility, step.idempotency, step.verification.is_some(), step.retriable);
-            format!("step {} {promise:?} {:?}", step.name, step.inputs)
+            let contract = (step.reversibility, step.idempotency, step.verification.is_some(), step.retriable);
+            format!("step {} {contract:?} {:?}", step.name, step.inputs)
         }
         NodeKind::Branch(_) => "branch".to_owned(),
-        other => format!("{other:?}"),
+        variant => format!("{variant:?}"),
     };
     let to = |index: usize| definition.next(index).iter().map(|edge| edge.to).collect::<Vec<u16>>();
     let nodes = definition.nodes.iter().enumerate();

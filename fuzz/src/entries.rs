@@ -1,5 +1,7 @@
-//! Entries of every kind, from bytes. Mostly such as could follow the run at hand, at times any: a journal of nonsense alone
-//! is refused at its second entry and explores nothing.
+//! Generates journal entries of every kind.
+//!
+//! Most are plausible for the current run. A purely random journal would be rejected at its second entry, and cover
+//! little code.
 
 use crate::bytes::Bytes;
 use crate::internals::world;
@@ -12,20 +14,20 @@ use saga_core::{CallNumber, FailureReport, Payload, RunId, StepErrorRecord, Time
 use std::time::Duration;
 use uuid::Uuid;
 
-/// How many kinds of entries there are.
+/// The number of cases in [`entry`].
 pub(crate) const KINDS: usize = 25;
 
-/// The first entry of a journal.
+/// Generates the first entry of a journal.
 pub(crate) fn started(bytes: &mut Bytes<'_>) -> Entry {
     let (saga, version) = (bytes.text(), bytes.number() as u32);
     Entry::Started {
-        // Of no bytes of its own: the corpus was found before there were tenants.
+        // Derived without reading more bytes, which would change the meaning of the existing corpus.
         tenant: if version.is_multiple_of(4) { saga.clone() } else { String::new() },
         saga,
         version,
         fingerprint: Fingerprint(bytes.number()),
         inputs: payload(bytes),
-        deadline: maybe(bytes, span),
+        deadline: maybe(bytes, duration),
         parent: bytes.rarely(4).then(|| parent(bytes)),
     }
 }
@@ -34,7 +36,7 @@ fn parent(bytes: &mut Bytes<'_>) -> Parent {
     Parent { run: RunId(Uuid::nil()), call: CallNumber(bytes.number() as u32), holds: bytes.flag() }
 }
 
-/// An entry that may follow `run`.
+/// Generates an entry that could plausibly follow `run`.
 pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
     match bytes.below(KINDS) {
         0 => intended(bytes, run),
@@ -46,7 +48,7 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         }
         2 => {
             let (call, phase) = running(bytes, run);
-            let (report, error, again_in) = (report(bytes), maybe(bytes, payload), maybe(bytes, span));
+            let (report, error, again_in) = (report(bytes), maybe(bytes, payload), maybe(bytes, duration));
             match again_in {
                 Some(again_in) if again_in.as_micros() % 4 == 3 => {
                     Entry::AttemptDeferred { call, phase, report, error, again_in }
@@ -64,7 +66,7 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         }
         5 => {
             let found = bytes.pick(&[Look::NotApplied, Look::NotYet, Look::Pending, Look::CannotTell]);
-            Entry::Looked { call: running(bytes, run).0, found, again_in: maybe(bytes, span) }
+            Entry::Looked { call: running(bytes, run).0, found, again_in: maybe(bytes, duration) }
         }
         6 => Entry::StepDone { call: running(bytes, run).0, output: payload(bytes), by: by(bytes) },
         7 => Entry::StepFailed { call: call(bytes, run), error: error(bytes) },
@@ -77,7 +79,7 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
         14 => Entry::CancelTaken { request: bytes.number(), by: bytes.text(), reason: bytes.text() },
         15 => Entry::UnwindStarted { cause: cause(bytes) },
         16 => Entry::ReviewOpened {
-            review: number_of(bytes, run.reviews.len() as u32 + 1),
+            review: usually(bytes, run.reviews.len() as u32 + 1),
             call: maybe(bytes, |bytes| call(bytes, run)),
             reason: reason(bytes),
             owner: bytes.text(),
@@ -86,14 +88,14 @@ pub(crate) fn entry(bytes: &mut Bytes<'_>, run: &Run) -> Entry {
             actions: (0..bytes.below(4)).map(|_| action(bytes)).collect(),
         },
         17 => Entry::ReviewSettled {
-            review: number_of(bytes, run.reviews.len() as u32),
+            review: usually(bytes, run.reviews.len() as u32),
             request: bytes.number(),
             decision: decision(bytes),
             by: bytes.text(),
             note: bytes.text(),
         },
         18 => Entry::DecisionRefused {
-            review: number_of(bytes, run.reviews.len() as u32),
+            review: usually(bytes, run.reviews.len() as u32),
             request: bytes.number(),
             by: bytes.text(),
             why: bytes.text(),
@@ -134,17 +136,17 @@ fn maybe<'a, T>(bytes: &mut Bytes<'a>, make: impl FnOnce(&mut Bytes<'a>) -> T) -
     bytes.flag().then(|| make(bytes))
 }
 
-fn number_of(bytes: &mut Bytes<'_>, expected: u32) -> u32 {
+fn usually(bytes: &mut Bytes<'_>, expected: u32) -> u32 {
     if bytes.rarely(16) { bytes.number() as u32 } else { expected }
 }
 
-/// Calls that evidence is of.
+/// Generates the calls of a step's evidence.
 pub(crate) fn calls(bytes: &mut Bytes<'_>, run: &Run) -> Vec<CallNumber> {
     let count = if bytes.rarely(4) { bytes.below(3) } else { 0 };
     (0..count).map(|_| call(bytes, run)).collect()
 }
 
-/// A call of the run, or any.
+/// Usually picks one of the run's calls, and sometimes any number.
 pub(crate) fn call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
     match bytes.byte() {
         byte @ 0..240 => CallNumber(u32::from(byte) % (run.calls.len() as u32).max(1)),
@@ -152,12 +154,12 @@ pub(crate) fn call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
     }
 }
 
-/// The call that comes next, or any.
+/// Usually returns the next call number, and sometimes any.
 pub(crate) fn next_call(bytes: &mut Bytes<'_>, run: &Run) -> CallNumber {
-    CallNumber(number_of(bytes, run.calls.len() as u32))
+    CallNumber(usually(bytes, run.calls.len() as u32))
 }
 
-/// The attempt that is running, or any.
+/// Usually returns the attempt in flight, and sometimes any.
 fn running(bytes: &mut Bytes<'_>, run: &Run) -> (CallNumber, Phase) {
     match run.running().next() {
         Some(running) if !bytes.rarely(16) => running,
@@ -180,12 +182,12 @@ fn by(bytes: &mut Bytes<'_>) -> By {
     bytes.pick(&[By::Reply, By::Check, By::Person])
 }
 
-/// Whole microseconds: what a journal keeps.
-pub(crate) fn span(bytes: &mut Bytes<'_>) -> Duration {
+/// Generates a duration in whole microseconds, which is the journal's resolution.
+pub(crate) fn duration(bytes: &mut Bytes<'_>) -> Duration {
     Duration::from_micros(bytes.number())
 }
 
-/// Text as the engine writes it, or any bytes.
+/// Usually generates JSON, and sometimes arbitrary bytes.
 pub(crate) fn payload(bytes: &mut Bytes<'_>) -> Payload {
     const TEXTS: [&str; 8] = ["{}", "1", "null", "\"a\"", "[1,2.0]", "{\"b\":1,\"a\":2}", "{\"a\":2,\"b\":1}", ""];
     match bytes.byte() {
@@ -201,7 +203,7 @@ fn class(bytes: &mut Bytes<'_>) -> Class {
     bytes.pick(&[Class::Transient, Class::Refused, Class::Unknown])
 }
 
-/// A failure.
+/// Generates a failure report.
 pub(crate) fn report(bytes: &mut Bytes<'_>) -> FailureReport {
     FailureReport {
         class: class(bytes),
@@ -217,9 +219,9 @@ fn error(bytes: &mut Bytes<'_>) -> StepErrorRecord {
 
 fn wait(bytes: &mut Bytes<'_>) -> WaitKind {
     if bytes.flag() {
-        WaitKind::Signal { name: bytes.text(), within: maybe(bytes, span) }
+        WaitKind::Signal { name: bytes.text(), within: maybe(bytes, duration) }
     } else {
-        WaitKind::Sleep { length: span(bytes) }
+        WaitKind::Sleep { length: duration(bytes) }
     }
 }
 
@@ -257,7 +259,7 @@ fn action(bytes: &mut Bytes<'_>) -> Action {
     ])
 }
 
-/// What a person chose.
+/// Generates an operator's decision.
 pub(crate) fn decision(bytes: &mut Bytes<'_>) -> Decision {
     match action(bytes) {
         Action::Retry => Decision::Retry,
@@ -280,7 +282,7 @@ fn end(bytes: &mut Bytes<'_>, run: &Run) -> End {
     }
 }
 
-/// The time of the next entry: mostly a little later, at times far off, at times back.
+/// Generates the time of the next entry: usually the same or slightly later, sometimes far away or earlier.
 pub(crate) fn later(bytes: &mut Bytes<'_>, now: Timestamp) -> Timestamp {
     match bytes.byte() {
         0..128 => now,

@@ -20,8 +20,8 @@ pub(crate) fn may_undo_too_late(definition: &Definition, kind: &NodeKind) -> boo
     definition.may_undo_too_late(kind)
 }
 
-pub(crate) fn compile_error(checked: &Checked, index: usize, words: &str) -> String {
-    checked.words(index, words)
+pub(crate) fn compile_error(checked: &Checked, index: usize, source_text: &str) -> String {
+    checked.words(index, source_text)
 }
 
 pub(crate) fn encode(entry: &Entry, run: &Run) -> Result<NewEntry, String> {
@@ -36,7 +36,7 @@ pub(crate) fn fold(run: Option<Run>, id: RunId, page: &[StoredEntry]) -> Result<
     codec::fold(run, id, page, &Seal::default())
 }
 
-/// The entries that the core decides to write, if it does. Panics if the decision is not sound.
+/// Returns the entries that the decision function wants to write, if any. Panics if the decision is unsound.
 pub(crate) fn ask(
     run: &Run,
     definition: &Definition,
@@ -81,12 +81,12 @@ impl Body {
         Body(BodyState::Returned(result, CallNumber(u32::MAX)))
     }
 
-    pub(crate) fn stuck(why: String) -> Body {
-        Body(BodyState::Stuck(why))
+    pub(crate) fn stuck(reason: String) -> Body {
+        Body(BodyState::Stuck(reason))
     }
 
-    pub(crate) fn unfit(why: String) -> Body {
-        Body(BodyState::Unfit(why))
+    pub(crate) fn unfit(reason: String) -> Body {
+        Body(BodyState::Unfit(reason))
     }
 }
 

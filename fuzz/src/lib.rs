@@ -1,39 +1,35 @@
-//! What is fuzzed: the targets by name, and how a file is replayed. Knows nothing of what drives a target.
-#![allow(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a target is a proof: it ends with a panic where a promise is broken"
-)]
+//! The fuzz targets, independent of the fuzzer that drives them.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a target reports a violated invariant by panicking")]
 
 mod bodies;
 mod bytes;
-mod deciding;
+mod decisions;
 mod decoding;
 mod definitions;
 mod entries;
+mod graphs;
 mod internals;
-mod machines;
 mod paths;
 mod policy;
 
-// The parser of `#[step(..)]` and `#[saga(..)]`, from its own source: what is fuzzed is what compiles users' crates.
+// The parser of `#[step(..)]` and `#[saga(..)]` is included as source, so that the real code is fuzzed.
 #[path = "../../saga-macros/src/errors.rs"]
-#[allow(dead_code, reason = "the parser is one of several users")]
+#[allow(dead_code, reason = "the parser uses only some of these items")]
 mod errors;
 #[path = "../../saga-macros/src/lint.rs"]
-#[allow(dead_code, reason = "the parser is one of several users")]
+#[allow(dead_code, reason = "the parser uses only some of these items")]
 mod lint;
 #[path = "../../saga-macros/src/messages/mod.rs"]
-#[allow(dead_code, unused_imports, reason = "the parser is one of several users")]
+#[allow(dead_code, unused_imports, reason = "the parser uses only some of these items")]
 mod messages;
 #[path = "../../saga-macros/src/parse/mod.rs"]
-#[allow(dead_code, unused_imports, reason = "functions are parsed too, but not here")]
+#[allow(dead_code, unused_imports, reason = "only attribute parsing is fuzzed")]
 mod parse;
 #[path = "../../saga-macros/src/table.rs"]
-#[allow(dead_code, reason = "the parser is one of several users")]
+#[allow(dead_code, reason = "the parser uses only some of these items")]
 mod table;
 
-pub use deciding::decide;
+pub use decisions::decide;
 pub use decoding::journal_decode;
 pub use definitions::definition;
 pub use policy::policy;
@@ -41,16 +37,16 @@ pub use policy::policy;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Something that is fuzzed: it panics where a promise is broken.
+/// A fuzz target.
 #[derive(Debug, Clone, Copy)]
 pub struct Target {
-    /// Its name: of its binary, and of its folder in the corpus.
+    /// The name of its binary and of its corpus folder.
     pub name: &'static str,
-    /// Takes any bytes.
+    /// Accepts any input, and panics if an invariant is violated.
     pub run: fn(&[u8]),
 }
 
-/// All of them.
+/// All fuzz targets.
 pub const TARGETS: &[Target] = &[
     Target { name: "journal_decode", run: journal_decode },
     Target { name: "decide", run: decide },
@@ -58,7 +54,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "policy", run: policy },
 ];
 
-/// Gives a target the files that are named on the command line: what a fuzzer found is looked at with an ordinary build.
+/// Runs a target on the files named on the command line, to reproduce a finding in an ordinary build.
 pub fn replay(run: fn(&[u8])) -> ExitCode {
     for path in std::env::args_os().skip(1).map(PathBuf::from) {
         match std::fs::read(&path) {

@@ -1,14 +1,15 @@
-//! All paths through a definition, walked one by one: what may hold when a node is reached.
+//! The oracle for the order rules: it enumerates all paths through a definition.
 
-use crate::machines::contracts;
+use crate::graphs::contracts;
 use saga_core::contract::StepName;
 use saga_core::definition::{Definition, Edge, NodeKind, On, Returned};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// All that may hold when a node is reached: through which pivot, and which steps have completed.
+/// The possible states on arrival at each node: the pivot that was passed, if any, and a bit set of the completed
+/// steps.
 pub(crate) type Arrivals = BTreeMap<usize, BTreeSet<(Option<usize>, u32)>>;
 
-/// Walks every path from the start; a path that arrives with nothing new is not followed again.
+/// Follows every path from the start, until it reaches a node in a state that was already seen.
 pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
     let mut arrivals = Arrivals::new();
     let mut paths = vec![(0usize, None::<usize>, 0u32)];
@@ -19,7 +20,7 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
         let node = &definition.nodes[at];
         for edge in definition.next(at) {
             let Some(contract) = node.kind.contract() else {
-                // An undo after a pivot is reported, and its error is not.
+                // An undo after a pivot is reported once. Its error path must not cause a second report.
                 let pivot = pivot.filter(|_| edge.on != On::Refused || !is_undo(node.kind));
                 paths.push((edge.to.into(), pivot, completed & !undone(node.kind)));
                 continue;
@@ -27,8 +28,8 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
             match edge.on {
                 On::Refused if contract.retriable => {}
                 On::Refused => {
-                    let goes_on = pivot.filter(|_| !may_end_refused(definition, at));
-                    paths.push((edge.to.into(), goes_on, completed));
+                    let pivot_if_continuing = pivot.filter(|_| !may_end_refused(definition, at));
+                    paths.push((edge.to.into(), pivot_if_continuing, completed));
                 }
                 On::Done | On::Any => {
                     let pivot = pivot.or(contract.is_irreversible().then_some(at));
@@ -41,18 +42,18 @@ pub(crate) fn all_paths(definition: &Definition) -> Arrivals {
     arrivals
 }
 
-/// Whether the refusal of a call leads to an error that its completion does not lead to, without another refusal.
+/// Returns whether a call's refusal can reach an error return that its success cannot, without another refusal.
 pub(crate) fn ends_refused<'a>(
     kind: &dyn Fn(usize) -> NodeKind,
     next: &dyn Fn(usize) -> &'a [Edge],
     call: usize,
 ) -> bool {
     let errors = |not_first: On| {
-        let (mut seen, mut ahead) = (BTreeSet::from([call]), vec![call]);
-        while let Some(at) = ahead.pop() {
+        let (mut seen, mut pending) = (BTreeSet::from([call]), vec![call]);
+        while let Some(at) = pending.pop() {
             let never = if at == call { not_first } else { On::Refused };
             let targets = next(at).iter().filter(|edge| edge.on != never).map(|edge| usize::from(edge.to));
-            ahead.extend(targets.filter(|to| seen.insert(*to)));
+            pending.extend(targets.filter(|to| seen.insert(*to)));
         }
         seen.retain(|at| matches!(kind(*at), NodeKind::Return(Returned::Err)));
         seen
@@ -68,7 +69,7 @@ pub(crate) fn is_undo(kind: NodeKind) -> bool {
     matches!(kind, NodeKind::Value(name) if name != "now" && name != "new_uuid")
 }
 
-/// The steps that count as not completed behind an undo.
+/// Returns the bit set of the steps that no longer count as completed after an undo.
 pub(crate) fn undone(kind: NodeKind) -> u32 {
     match kind {
         NodeKind::Value("undo") => u32::MAX,

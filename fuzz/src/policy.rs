@@ -1,7 +1,7 @@
-//! Durations and retry policies: the grammar of the macros, that of the library, and the arithmetic of delays.
+//! The `policy` target: duration parsing, retry delays, and the properties of the macros.
 //!
-//! The two grammars are written twice, because a procedural macro cannot be called; here they are held against each other and
-//! against a third that is slow and plain.
+//! The macros and the library each have a duration parser, because a proc-macro crate cannot export functions. Both
+//! are compared with a simple reference parser.
 
 use crate::bytes::Bytes;
 use crate::errors::Errors;
@@ -16,19 +16,19 @@ use std::time::Duration;
 const UNITS: [(&str, u128); 6] =
     [("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000), ("d", 86_400_000_000)];
 
-/// Panics where a parser or a delay breaks a promise.
+/// Fuzzes the parsers and the retry delays. Panics if one violates an invariant.
 pub fn policy(data: &[u8]) {
     let mut bytes = Bytes::new(data);
     match bytes.below(4) {
         0 => duration(&String::from_utf8_lossy(bytes.rest())),
-        1 => duration(&spoken(&mut bytes)),
+        1 => duration(&duration_text(&mut bytes)),
         2 => delay(&mut bytes),
         _ => properties(&mut bytes),
     }
 }
 
-/// Mostly a duration, or nearly one.
-fn spoken(bytes: &mut Bytes<'_>) -> String {
+/// Generates a valid or nearly valid duration.
+fn duration_text(bytes: &mut Bytes<'_>) -> String {
     let before = bytes.pick(&["", "", "", "", "", "0", "00", "-", "+", " ", "٥"]);
     let between = bytes.pick(&["", "", "", "", "", " ", ".5", "_", "e1"]);
     let unit = bytes.pick(&["us", "ms", "s", "m", "h", "d", "", "S", "ns", "days", "µs"]);
@@ -36,13 +36,13 @@ fn spoken(bytes: &mut Bytes<'_>) -> String {
     format!("{before}{}{digits}{between}{unit}", bytes.number())
 }
 
-/// What a text means: digits, then one of the units, nothing else. In microseconds; too many digits are more than enough.
-fn meant(text: &str) -> Option<u128> {
+/// The reference parser, which accepts digits followed by a unit. Returns microseconds, saturating on overflow.
+fn reference_parse(text: &str) -> Option<u128> {
     UNITS.iter().find_map(|(unit, micros)| {
         let digits = text.strip_suffix(unit)?;
-        let right = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+        let is_valid = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
         let count = || digits.trim_start_matches('0').parse::<u128>();
-        right.then(|| {
+        is_valid.then(|| {
             if digits.bytes().all(|byte| byte == b'0') {
                 0
             } else {
@@ -58,29 +58,29 @@ fn duration(text: &str) {
     let mut errors = Errors::default();
     let settings = read(Place::Retry, quote!(base = #literal), &mut errors);
     let by_macro = settings.micros("base").copied();
-    assert_eq!(by_macro.is_some(), errors.is_empty(), "{text:?} is refused without a word, or accepted with one");
-    let words = errors.into_tokens().to_string();
-    match meant(text) {
+    assert_eq!(by_macro.is_some(), errors.is_empty(), "{text:?} must give either a value or an error");
+    let messages = errors.into_tokens().to_string();
+    match reference_parse(text) {
         None => {
             assert!(matches!(by_library, Err(DurationError::Malformed(_))), "{text:?}: {by_library:?}");
-            assert!(words.contains("is not a duration"), "{text:?}: {words}");
+            assert!(messages.contains("is not a duration"), "{text:?}: {messages}");
         }
         Some(0) => {
             assert!(matches!(by_library, Err(DurationError::Zero(_))), "{text:?}: {by_library:?}");
-            assert!(words.contains("is zero"), "{text:?}: {words}");
+            assert!(messages.contains("is zero"), "{text:?}: {messages}");
         }
         Some(micros) if micros > LONGEST.as_micros() => {
             assert!(matches!(by_library, Err(DurationError::TooLong(_))), "{text:?}: {by_library:?}");
-            assert!(words.contains("is too long"), "{text:?}: {words}");
+            assert!(messages.contains("is too long"), "{text:?}: {messages}");
         }
         Some(micros) => {
-            assert_eq!(by_library.map(|span| span.as_micros()), Ok(micros), "{text:?}");
+            assert_eq!(by_library.map(|parsed| parsed.as_micros()), Ok(micros), "{text:?}");
             assert_eq!(by_macro.map(u128::from), Some(micros), "{text:?}");
         }
     }
 }
 
-fn span(bytes: &mut Bytes<'_>) -> Duration {
+fn any_duration(bytes: &mut Bytes<'_>) -> Duration {
     let count = bytes.number();
     bytes.pick(&[
         Duration::from_nanos(count),
@@ -95,16 +95,19 @@ fn span(bytes: &mut Bytes<'_>) -> Duration {
 fn delay(bytes: &mut Bytes<'_>) {
     let any = bytes.number();
     let factor = bytes.pick(&[2.0, 1.0, 1_000.0, 0.0, -1.0, f64::MAX, f64::NAN, f64::INFINITY, f64::from_bits(any)]);
-    let (base, cap) = (span(bytes), span(bytes));
+    let (base, cap) = (any_duration(bytes), any_duration(bytes));
     let retry = Retry { times: any as u32, base, factor, cap, jitter: false };
-    let made = bytes.pick(&[0, 1, 2, 3, 10, 1_000, u32::MAX, any as u32]);
-    let full = retry.delay(made, 0.0);
-    assert!(base <= full && full <= cap.max(base), "{full:?} after {made} attempts of {retry:?}");
-    assert!(retry.delay(made.saturating_add(1), 0.0) >= full, "the delay shrinks after {made} attempts of {retry:?}");
-    let luck = f64::from(bytes.byte()) / 255.0;
-    let jittered = Retry { jitter: true, ..retry }.delay(made, luck);
+    let attempts = bytes.pick(&[0, 1, 2, 3, 10, 1_000, u32::MAX, any as u32]);
+    let full = retry.delay(attempts, 0.0);
+    assert!(base <= full && full <= cap.max(base), "{full:?} after {attempts} attempts of {retry:?}");
+    assert!(
+        retry.delay(attempts.saturating_add(1), 0.0) >= full,
+        "the delay shrinks after {attempts} attempts of {retry:?}"
+    );
+    let random = f64::from(bytes.byte()) / 255.0;
+    let jittered = Retry { jitter: true, ..retry }.delay(attempts, random);
     assert!(jittered <= full, "{jittered:?} is more than {full:?}: {retry:?}");
-    // A float holds 53 bits of it.
+    // Allow for rounding: an `f64` has 53 bits of precision.
     let half = full / 2;
     assert!(jittered >= half - half / 1_000_000_000, "{jittered:?} is less than half of {full:?}: {retry:?}");
     assert!(full.is_zero() || full < Duration::from_nanos(4) || !jittered.is_zero(), "no delay at all: {retry:?}");
@@ -113,40 +116,40 @@ fn delay(bytes: &mut Bytes<'_>) {
 const PLACES: [Place; 6] =
     [Place::Retry, Place::Verifiable, Place::Compensable, Place::Idempotent, Place::Step, Place::Saga];
 
-/// Properties as they are declared: those that are right are read as written, those that are not are refused in words.
+/// Checks that valid properties are parsed as written, and that invalid ones produce errors.
 fn properties(bytes: &mut Bytes<'_>) {
     let place = bytes.pick(&PLACES);
     let mut declared = Vec::new();
-    let mut all_right = true;
+    let mut all_valid = true;
     for _ in 0..bytes.below(6) {
         let name = pick_name(bytes, place);
         let known = table::find(place, &name);
-        all_right &= known.is_some() && declared.iter().all(|(other, _, _)| *other != name);
+        all_valid &= known.is_some() && declared.iter().all(|(other, _, _)| *other != name);
         let wanted = known.map_or(Takes::Nothing, |property| property.takes);
-        let wrongly = bytes.rarely(8);
-        all_right &= !wrongly;
-        let (text, value) = if wrongly { (noise(bytes), None) } else { form(bytes, wanted) };
+        let is_invalid = bytes.rarely(8);
+        all_valid &= !is_invalid;
+        let (text, value) = if is_invalid { (noise(bytes), None) } else { valid_value(bytes, wanted) };
         declared.push((name, text, value));
     }
     let text: Vec<String> = declared.iter().map(|(name, text, _)| format!("{name}{text}")).collect();
     let Ok(tokens) = text.join(", ").parse::<TokenStream>() else { return };
     let mut errors = Errors::default();
     let settings = read(place, tokens, &mut errors);
-    if all_right {
+    if all_valid {
         assert!(errors.is_empty(), "{} is refused: {}", text.join(", "), errors.into_tokens());
         for (name, text, value) in &declared {
             assert!(settings.get(name).is_some(), "`{name}{text}` is lost");
-            value.iter().for_each(|value| kept(&settings, name, value));
+            value.iter().for_each(|value| assert_parsed(&settings, name, value));
         }
     } else {
         let count = errors.count();
-        let words = errors.into_tokens().to_string();
-        assert_eq!(words.matches("compile_error").count(), count);
-        declared.iter().for_each(|(name, _, _)| in_bounds(&settings, name));
+        let messages = errors.into_tokens().to_string();
+        assert_eq!(messages.matches("compile_error").count(), count);
+        declared.iter().for_each(|(name, _, _)| assert_in_bounds(&settings, name));
     }
 }
 
-/// One that is legal here, one that is legal elsewhere, or none.
+/// Picks a property name: usually one that is valid here, sometimes one from another place, or an unknown one.
 fn pick_name(bytes: &mut Bytes<'_>, place: Place) -> String {
     let here: Vec<&str> = table::names(place).collect();
     match bytes.below(16) {
@@ -156,7 +159,7 @@ fn pick_name(bytes: &mut Bytes<'_>, place: Place) -> String {
     }
 }
 
-/// A value that was written.
+/// The value that the parser is expected to return.
 enum Value {
     Micros(u64),
     Number(u32),
@@ -165,8 +168,8 @@ enum Value {
     Text(String),
 }
 
-/// What stands behind the name of a property that takes this.
-fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
+/// Generates the valid text that follows a property's name, and its value if it has a simple one.
+fn valid_value(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
     match takes {
         Takes::Duration | Takes::MaybeNoTime => {
             let (unit, micros) = bytes.pick(&UNITS);
@@ -187,10 +190,9 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
             (format!(" = {on}"), Some(Value::Switch(on)))
         }
         Takes::Text => {
-            // A name: without control characters, and not too long.
-            let letters = bytes.text();
-            let text =
-                format!("a{}", letters.chars().filter(|letter| !letter.is_control()).take(60).collect::<String>());
+            // A valid name is short and has no control characters.
+            let characters = bytes.text();
+            let text = format!("a{}", characters.chars().filter(|c| !c.is_control()).take(60).collect::<String>());
             (format!(" = {}", Literal::string(&text)), Some(Value::Text(text)))
         }
         Takes::Path => (" = a::b::c".to_owned(), None),
@@ -206,7 +208,7 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
             let inner: Vec<&str> = table::names(place).collect();
             let name = bytes.pick(&inner);
             let takes = table::find(place, name).map_or(Takes::Nothing, |property| property.takes);
-            let (text, _) = form(bytes, takes);
+            let (text, _) = valid_value(bytes, takes);
             (format!("({name}{text})"), None)
         }
         Takes::Paths | Takes::Names => ("(one, two)".to_owned(), None),
@@ -214,7 +216,7 @@ fn form(bytes: &mut Bytes<'_>, takes: Takes) -> (String, Option<Value>) {
     }
 }
 
-/// Something that stands where it should not.
+/// Generates arbitrary tokens in place of a value.
 fn noise(bytes: &mut Bytes<'_>) -> String {
     const PIECES: [&str; 20] = [
         " = ",
@@ -241,7 +243,7 @@ fn noise(bytes: &mut Bytes<'_>) -> String {
     (0..bytes.below(6)).map(|_| if bytes.rarely(8) { bytes.text() } else { bytes.pick(&PIECES).to_owned() }).collect()
 }
 
-fn kept(settings: &Settings, name: &str, value: &Value) {
+fn assert_parsed(settings: &Settings, name: &str, value: &Value) {
     match value {
         Value::Micros(micros) => assert_eq!(settings.micros(name), Some(micros)),
         Value::Number(number) => assert_eq!(settings.number(name), Some(number)),
@@ -251,7 +253,7 @@ fn kept(settings: &Settings, name: &str, value: &Value) {
     }
 }
 
-fn in_bounds(settings: &Settings, name: &str) {
+fn assert_in_bounds(settings: &Settings, name: &str) {
     let longest = LONGEST.as_micros();
     assert!(settings.micros(name).is_none_or(|micros| *micros > 0 && u128::from(*micros) <= longest));
     assert!(settings.number(name).is_none_or(|number| *number > 0));

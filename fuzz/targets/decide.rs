@@ -1,4 +1,4 @@
-//! The target `decide` for libFuzzer; in an ordinary build, for the files that are named on the command line.
+//! The libFuzzer entry point of `decide`. An ordinary build replays the files named on the command line.
 #![cfg_attr(fuzzing, no_main)]
 
 #[cfg(fuzzing)]

@@ -1,4 +1,4 @@
-//! The target `policy` for libFuzzer; in an ordinary build, for the files that are named on the command line.
+//! The libFuzzer entry point of `policy`. An ordinary build replays the files named on the command line.
 #![cfg_attr(fuzzing, no_main)]
 
 #[cfg(fuzzing)]

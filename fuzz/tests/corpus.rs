@@ -1,5 +1,5 @@
-//! Every file of the corpus, and so every crash that was ever found, runs through its target on each test run.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test, and all of what it calls")]
+//! Replays the whole corpus, which includes every past crash, as a regression test.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "helpers of tests may panic")]
 
 use saga_fuzz::TARGETS;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -26,7 +26,7 @@ fn every_file_of_the_corpus_passes() {
             }
         }
     }
-    assert!(failed.is_empty(), "these fail; their words are above:\n{}", failed.join("\n"));
+    assert!(failed.is_empty(), "these inputs fail; see the panics above:\n{}", failed.join("\n"));
 }
 
 #[test]
@@ -41,6 +41,6 @@ fn every_folder_of_the_corpus_belongs_to_a_target() {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("corpus");
     for entry in std::fs::read_dir(root).unwrap() {
         let name = entry.unwrap().file_name();
-        assert!(TARGETS.iter().any(|target| *target.name == *name), "{} is nobody's", name.display());
+        assert!(TARGETS.iter().any(|target| *target.name == *name), "{} belongs to no target", name.display());
     }
 }

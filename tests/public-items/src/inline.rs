@@ -13,15 +13,15 @@ const IDS_PER_CRATE: u64 = 10_000_000;
 pub(crate) fn merge(crates: Vec<Value>) -> Option<Value> {
     let offsets = || (0..).map(|position| position * IDS_PER_CRATE);
     let mut defined = HashMap::new();
-    for (described, offset) in crates.iter().zip(offsets()) {
-        let own = paths(described).filter(|(_, summary)| summary["crate_id"] == 0);
+    for (docs, offset) in crates.iter().zip(offsets()) {
+        let own = paths(docs).filter(|(_, summary)| summary["crate_id"] == 0);
         defined.extend(own.map(|(id, summary)| (identity(summary), id + offset)));
     }
-    let renumbered = crates.into_iter().zip(offsets()).map(|(mut described, offset)| {
+    let renumbered = crates.into_iter().zip(offsets()).map(|(mut docs, offset)| {
         let known: HashMap<u64, u64> =
-            paths(&described).filter_map(|(id, summary)| Some((id, *defined.get(&identity(summary))?))).collect();
-        renumber(&mut described, &|id| known.get(&id).copied().unwrap_or(id + offset));
-        described
+            paths(&docs).filter_map(|(id, summary)| Some((id, *defined.get(&identity(summary))?))).collect();
+        renumber(&mut docs, &|id| known.get(&id).copied().unwrap_or(id + offset));
+        docs
     });
     renumbered.reduce(|mut merged, mut next| {
         for table in ["index", "paths"] {
@@ -38,8 +38,8 @@ pub(crate) fn merge(crates: Vec<Value>) -> Option<Value> {
     })
 }
 
-fn paths(described: &Value) -> impl Iterator<Item = (u64, &Value)> {
-    let entries = described["paths"].as_object().into_iter().flatten();
+fn paths(docs: &Value) -> impl Iterator<Item = (u64, &Value)> {
+    let entries = docs["paths"].as_object().into_iter().flatten();
     entries.filter_map(|(id, summary)| Some((id.parse().ok()?, summary)))
 }
 

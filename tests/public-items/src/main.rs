@@ -13,7 +13,7 @@ use rustdoc_types::{Attribute, Crate, Id, Item, ItemEnum, StructKind, Type, Vari
 use std::collections::BTreeSet;
 use std::error::Error;
 
-/// The traits of the compiler's own that a user can miss.
+/// The auto traits whose loss would break users.
 const AUTO_TRAITS: &[&str] = &["Send", "Sync"];
 
 const USAGE: &str = "usage: saga-items all|documented <list> <json>...";
@@ -23,39 +23,40 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [which, list, files @ ..] = &arguments[..] else { return Err(USAGE.into()) };
     let read = |file| Ok(serde_json::from_str(&std::fs::read_to_string(file)?)?);
     let crates = files.iter().map(read).collect::<Result<_, Box<dyn Error>>>()?;
-    let mut described: Crate = serde_json::from_value(inline::merge(crates).ok_or(USAGE)?)?;
+    let mut docs: Crate = serde_json::from_value(inline::merge(crates).ok_or(USAGE)?)?;
     match which.as_str() {
         "all" => {}
-        "documented" => described.index.retain(|_, item| !is_hidden(item)),
+        "documented" => docs.index.retain(|_, item| !is_hidden(item)),
         _ => return Err(USAGE.into()),
     }
     // `public-api` reads only files. The list replaces this one.
-    std::fs::write(list, serde_json::to_vec(&described)?)?;
+    std::fs::write(list, serde_json::to_vec(&docs)?)?;
     let items = Builder::from_rustdoc_json(list).omit_blanket_impls(true).build()?;
-    let lines: BTreeSet<String> = items.items().flat_map(|item| lines(&described, item)).collect();
+    let lines: BTreeSet<String> = items.items().flat_map(|item| lines(&docs, item)).collect();
     std::fs::write(list, lines.into_iter().collect::<Vec<_>>().join("\n") + "\n")?;
     Ok(())
 }
 
-fn lines(described: &Crate, public: &PublicItem) -> Vec<String> {
-    let Some(item) = described.index.get(&public.id()) else { return Vec::new() };
-    let parent = public.parent_id().and_then(|id| described.index.get(&id)).map(|parent| &parent.inner);
+fn lines(docs: &Crate, public: &PublicItem) -> Vec<String> {
+    let Some(item) = docs.index.get(&public.id()) else { return Vec::new() };
+    let parent = public.parent_id().and_then(|id| docs.index.get(&id)).map(|parent| &parent.inner);
     let text = public.to_string();
     match (&item.inner, parent) {
         (ItemEnum::Impl(block), _) => {
-            let Some(name) = block.trait_.as_ref().map(|path| last(&path.path)) else { return Vec::new() };
-            let is_said = if block.is_synthetic { AUTO_TRAITS.contains(&name) } else { name != "StructuralPartialEq" };
-            if is_said && !block.is_negative { vec![short(&text, false)] } else { Vec::new() }
+            let Some(name) = block.trait_.as_ref().map(|path| last_segment(&path.path)) else { return Vec::new() };
+            let is_listed =
+                if block.is_synthetic { AUTO_TRAITS.contains(&name) } else { name != "StructuralPartialEq" };
+            if is_listed && !block.is_negative { vec![shorten(&text, false)] } else { Vec::new() }
         }
-        // That the trait is implemented says it.
+        // The line of the trait implementation already covers its methods.
         (ItemEnum::Function(_), Some(ItemEnum::Impl(block))) if block.trait_.is_some() => Vec::new(),
         (_, None | Some(ItemEnum::Module(_))) => {
-            let mut lines = vec![short(&text, true)];
-            lines.extend(other_name(described, item, &text));
-            lines.extend(closed(described, item, &text));
+            let mut lines = vec![shorten(&text, true)];
+            lines.extend(alias_line(docs, item, &text));
+            lines.extend(exhaustive_line(docs, item, &text));
             lines
         }
-        _ => std::iter::once(short(&text, false)).chain(closed(described, item, &text)).collect(),
+        _ => std::iter::once(shorten(&text, false)).chain(exhaustive_line(docs, item, &text)).collect(),
     }
 }
 
@@ -63,42 +64,44 @@ fn is_hidden(item: &Item) -> bool {
     item.attrs.iter().any(|attribute| matches!(attribute, Attribute::Other(text) if text == "#[doc(hidden)]"))
 }
 
-fn last(path: &str) -> &str {
+fn last_segment(path: &str) -> &str {
     path.rsplit("::").next().unwrap_or(path)
 }
 
-/// That a name stands for another one: what was written with the one is then found under the other.
-fn other_name(described: &Crate, item: &Item, text: &str) -> Option<String> {
+/// Returns an `alias Old = New` line if the item is another name for one of our types.
+fn alias_line(docs: &Crate, item: &Item, text: &str) -> Option<String> {
     let target = match &item.inner {
         ItemEnum::TypeAlias(alias) => match &alias.type_ {
-            // What stands for a type of others says nothing about ours.
-            Type::ResolvedPath(path) if described.paths.get(&path.id)?.path.first()?.starts_with("saga_") => {
-                last(&path.path)
+            // An alias of a foreign type is not a rename.
+            Type::ResolvedPath(path) if docs.paths.get(&path.id)?.path.first()?.starts_with("saga_") => {
+                last_segment(&path.path)
             }
             _ => return None,
         },
-        // With `pub use New as Old` the item is shown with its path, and has its own name.
+        // With `pub use New as Old`, the item is printed with the path `Old`, but its name is `New`.
         ItemEnum::Struct(_) | ItemEnum::Enum(_) | ItemEnum::Trait(_) | ItemEnum::Union(_) => item.name.as_deref()?,
         _ => return None,
     };
     let own = text.split([' ', '<', '(']).find(|word| word.contains("::"))?;
-    let name = last(own.trim_end_matches(':'));
+    let name = last_segment(own.trim_end_matches(':'));
     (name != target).then(|| format!("alias {name} = {target}"))
 }
 
-/// What makes an addition a break: all that has to be implemented, matched or given.
-fn closed(described: &Crate, item: &Item, text: &str) -> Option<String> {
+/// Returns a line with everything that users must implement, match or provide, so that an addition shows as a change.
+///
+/// The released lists contain these lines, so their wording cannot change.
+fn exhaustive_line(docs: &Crate, item: &Item, text: &str) -> Option<String> {
     let name = item.name.as_deref()?;
     let is_open = item.attrs.contains(&Attribute::NonExhaustive);
     let names = |ids: &[Id]| {
-        let names: Option<BTreeSet<&str>> = ids.iter().map(|id| described.index.get(id)?.name.as_deref()).collect();
+        let names: Option<BTreeSet<&str>> = ids.iter().map(|id| docs.index.get(id)?.name.as_deref()).collect();
         names.map(|names| names.into_iter().collect::<Vec<_>>().join(" "))
     };
     match &item.inner {
-        ItemEnum::Trait(asked) => {
+        ItemEnum::Trait(definition) => {
             // Only the macros implement hidden items, and they belong to the same release.
-            let documented = |id: &Id| described.index.get(id).filter(|item| !is_hidden(item));
-            let has_to_be_given = |id: &Id| {
+            let documented = |id: &Id| docs.index.get(id).filter(|item| !is_hidden(item));
+            let is_required = |id: &Id| {
                 documented(id).is_some_and(|item| match &item.inner {
                     ItemEnum::Function(function) => !function.has_body,
                     ItemEnum::AssocType { type_, .. } => type_.is_none(),
@@ -106,22 +109,22 @@ fn closed(described: &Crate, item: &Item, text: &str) -> Option<String> {
                     _ => false,
                 })
             };
-            let ids: Vec<Id> = asked.items.iter().copied().filter(has_to_be_given).collect();
+            let ids: Vec<Id> = definition.items.iter().copied().filter(is_required).collect();
             Some(format!("to implement {name}: {}", names(&ids)?))
         }
-        ItemEnum::Enum(of) if !is_open && !of.has_stripped_variants => {
-            Some(format!("to match {name}: {}", names(&of.variants)?))
+        ItemEnum::Enum(definition) if !is_open && !definition.has_stripped_variants => {
+            Some(format!("to match {name}: {}", names(&definition.variants)?))
         }
-        ItemEnum::Struct(of) if !is_open => match &of.kind {
+        ItemEnum::Struct(definition) if !is_open => match &definition.kind {
             StructKind::Plain { fields, has_stripped_fields: false } => {
                 Some(format!("to give or match {name}: {}", names(fields)?))
             }
             _ => None,
         },
-        ItemEnum::Variant(of) if !is_open => match &of.kind {
+        ItemEnum::Variant(definition) if !is_open => match &definition.kind {
             VariantKind::Struct { fields, has_stripped_fields: false } => {
-                let whole = short(text, false);
-                Some(format!("to give or match {}: {}", whole.trim_start_matches("pub "), names(fields)?))
+                let variant = shorten(text, false);
+                Some(format!("to give or match {}: {}", variant.trim_start_matches("pub "), names(fields)?))
             }
             _ => None,
         },
@@ -129,8 +132,8 @@ fn closed(described: &Crate, item: &Item, text: &str) -> Option<String> {
     }
 }
 
-/// Paths become names; with `whole`, the first one stays, which is the item's own.
-fn short(text: &str, mut whole: bool) -> String {
+/// Removes the modules from all paths. With `keep_own_path`, the first path, which is the item's own, stays complete.
+fn shorten(text: &str, mut keep_own_path: bool) -> String {
     let mut short = String::new();
     let mut rest = text;
     while let Some(first) = rest.chars().next() {
@@ -150,7 +153,7 @@ fn short(text: &str, mut whole: bool) -> String {
             }
             end += 2;
         }
-        let is_own = path.len() > 1 && std::mem::take(&mut whole);
+        let is_own = path.len() > 1 && std::mem::take(&mut keep_own_path);
         let is_module = |word: &&&str| word.starts_with(|c: char| c.is_lowercase() || c == '_');
         let modules = if is_own { 0 } else { path[..path.len() - 1].iter().take_while(is_module).count() };
         short.push_str(&path[modules..].join("::"));
@@ -161,13 +164,13 @@ fn short(text: &str, mut whole: bool) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::short;
+    use super::shorten;
 
     #[test]
-    fn paths_become_names_and_an_items_own_path_stays() {
+    fn shortens_paths_except_the_items_own() {
         let text = "pub fn a::b::make(x: core::option::Option<&a::c::T>) -> <T as a::Step>::Output";
-        assert_eq!(short(text, true), "pub fn a::b::make(x: Option<&T>) -> <T as Step>::Output");
-        assert_eq!(short("pub fn a::b::T::make(&self)", false), "pub fn T::make(&self)");
-        assert_eq!(short("impl a::Site for a::site::now", false), "impl Site for now");
+        assert_eq!(shorten(text, true), "pub fn a::b::make(x: Option<&T>) -> <T as Step>::Output");
+        assert_eq!(shorten("pub fn a::b::T::make(&self)", false), "pub fn T::make(&self)");
+        assert_eq!(shorten("impl a::Site for a::site::now", false), "impl Site for now");
     }
 }
