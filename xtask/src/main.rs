@@ -12,7 +12,6 @@ mod compiler;
 #[cfg(test)]
 mod conventions;
 mod databases;
-mod dependencies;
 mod files;
 mod fuzz;
 mod install;

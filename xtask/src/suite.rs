@@ -9,7 +9,6 @@ use crate::bodies;
 use crate::book;
 use crate::compat;
 use crate::compiler;
-use crate::dependencies;
 use crate::fuzz;
 use crate::install;
 use crate::junit::{self, run_nextest};
@@ -43,10 +42,10 @@ const FORMAT: Stage = Stage {
 
 const DEPENDENCIES: Stage = Stage {
     name: "dependencies",
-    description: "sources and licences are those that CONTRIBUTING.md allows",
-    remedy: "take another crate, or bring the case for this one under \"Dependencies\" in CONTRIBUTING.md",
+    description: "licences, sources and duplicate versions follow deny.toml",
+    remedy: "choose another crate or version, or add an exception with its reason to deny.toml",
     overlap: Overlap::None,
-    run: |workspace| as_one_check(dependencies::check(workspace)),
+    run: |workspace| as_one_check(dependencies(workspace)),
 };
 
 const LINTS: Stage = Stage {
@@ -306,6 +305,12 @@ fn build(workspace: &Workspace) -> Result<()> {
         let built = compiler::build(workspace);
         built.and(installing.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })
+}
+
+fn dependencies(workspace: &Workspace) -> Result<()> {
+    let mut deny = tools::cargo_deny(workspace)?;
+    deny.args(["--locked", "check", "licenses", "bans", "sources"]);
+    run_command(deny)
 }
 
 fn tests(workspace: &Workspace) -> Result<Count, Failed> {

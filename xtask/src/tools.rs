@@ -31,6 +31,17 @@ const MDBOOK: Tool = Tool {
     conda_package: Some("mdbook=0.5"),
 };
 
+/// Checks the dependencies against `deny.toml`.
+const CARGO_DENY: Tool = Tool {
+    program: "cargo-deny",
+    version: "0.19.0",
+    // Its configuration format can change in any minor version.
+    accepted: |output| output.starts_with("cargo-deny 0.19."),
+    probe: &["--version"],
+    features: &[],
+    conda_package: Some("cargo-deny=0.19"),
+};
+
 /// A development tool that is published on crates.io.
 struct Tool {
     program: &'static str,
@@ -54,6 +65,12 @@ pub(crate) fn nextest(workspace: &Workspace) -> Result<()> {
 /// servers.
 pub(crate) fn test_threads() -> String {
     (std::thread::available_parallelism().map_or(1, std::num::NonZero::get) + 2).to_string()
+}
+
+/// Installs cargo-deny if it is missing, and returns a command for it.
+pub(crate) fn cargo_deny(workspace: &Workspace) -> Result<Command> {
+    CARGO_DENY.ensure_installed(workspace)?;
+    Ok(CARGO_DENY.command(workspace))
 }
 
 /// Installs mdbook if it is missing, and returns a command for it.
@@ -225,7 +242,7 @@ impl Tool {
 
     fn install_command(&self, workspace: &Workspace) -> Command {
         let mut install = workspace.cargo(&["install", "--locked", "--version", self.version, "--no-default-features"]);
-        install.args(["--features", &self.features.join(","), self.program]);
+        install.args(self.features.iter().flat_map(|feature| ["--features", feature])).arg(self.program);
         install.arg("--root").arg(workspace.tools()).arg("--target-dir").arg(self.build_folder(workspace));
         // The tools mostly wait for other processes, and a debug build takes a third of the time.
         install.arg("--debug").arg("--config").arg(workspace.root.join(".cargo/config.toml"));
