@@ -1,6 +1,6 @@
-//! Books two trips. The card refuses the second one, so its seat is released.
+//! Books two trips. The second payment is declined, so its seat is released.
 use std::{error::Error, sync::Arc};
-use typed_sagas::{Done, Engine, Made, PlainFailure, Saga, SqliteStore, StepCx, UndoCx, saga, step};
+use typed_sagas::prelude::*;
 
 #[step(compensable(undo = release_seat), idempotent(key))]
 async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
@@ -8,7 +8,7 @@ async fn reserve_seat(cx: &StepCx, city: &str) -> Result<u32, PlainFailure> {
     Ok(17)
 }
 
-/// Every undo gets what its step got, and what the step made, or that its reply was lost.
+/// An undo receives the step's inputs, and its output unless the reply was lost.
 async fn release_seat(_cx: &UndoCx, city: &str, _seat: Made<'_, u32>) -> Result<(), PlainFailure> {
     println!("release the seat to {city}");
     Ok(())

@@ -1,99 +1,170 @@
-//! Typed sagas: work whose steps change several systems, as an ordinary `async fn`. Each step declares how its effect is undone and whether it may
-//! be sent twice. The compiler refuses a forgotten undo or a wrong order, and the engine finishes or undoes every run, also after a crash.
+//! Sagas as ordinary `async fn`s. A saga is a workflow whose steps change several systems. Each step declares how to
+//! undo its effect and whether it is safe to retry. The compiler rejects a missing undo or a wrong order of steps, and
+//! the engine finishes or undoes every run, even after a crash.
 //!
 //! ```no_run
 #![doc = include_str!("../examples/trip.rs")]
 //! ```
 //!
-//! # Where to look
+//! The [`prelude`] has everything that a typical program needs.
 //!
-//! | for | see |
+//! # Write a saga
+//!
+//! | task | items |
 //! | --- | --- |
-//! | steps and sagas | [`macro@step`], [`macro@saga`] and [`macro@part`], with all their properties |
-//! | what a step is given, and gives | [`StepCx`], [`Done`], [`Found`], [`derive@Failure`], [`PlainFailure`] |
-//! | what a saga may await | steps, [`signal()`], [`sleep()`], [`sleep_until()`], [`now()`], [`new_uuid()`], [`child()`], [`start_detached()`], [`again()`], [`join!`], [`all`], [`first!`] |
-//! | what a saga tells others | [`show_state()`], [`request()`], [`answer_request()`] |
-//! | running sagas | [`Engine`], [`Client`], [`Handle`], [`Settings`] |
-//! | looking after runs | [`operator`], and the `saga` command |
-//! | limits for the other side | [`Limit`] |
-//! | a new version under open runs | [`since()`], [`replay()`] |
-//! | one trace for a run | [`trace`] |
-//! | large inputs and outputs | [`blobs`] |
-//! | messages to others | [`outbox`], [`participant`] |
+//! | declare steps and sagas | [`macro@step`], [`macro@saga`], [`macro@part`], [`Saga`] |
+//! | implement a step, its undo and its check | [`StepCx`], [`UndoCx`], [`Made`], [`Found`], [`derive@Environment`] |
+//! | require that an earlier step has completed | [`Done`] |
+//! | classify and handle errors | [`derive@Failure`], [`PlainFailure`], [`StepError`] |
+//! | undo early | [`undo()`], [`undo_on_error!`] |
+//! | wait | [`derive@Signal`], [`signal()`], [`SignalWait`], [`sleep()`], [`sleep_until()`], [`time`] |
+//! | get the time or an ID | [`now()`], [`Timestamp`], [`new_uuid()`] |
+//! | run branches concurrently | [`join!`], [`all!`], [`first!`] |
+//! | start other runs, or the next turn | [`child()`], [`start_detached()`], [`again()`] |
+//! | talk to callers | [`show_state()`], [`request()`], [`answer_request()`] |
+//! | limit the load on a remote service | [`Limit`] |
+//!
+//! # Run it
+//!
+//! | task | items |
+//! | --- | --- |
+//! | choose a store | [`MemoryStore`], `SqliteStore`, `PgStore` |
+//! | start a worker | [`Engine`], [`EngineBuilder`], [`Settings`], [`BuildError`], [`macro@main`] |
+//! | start runs | [`Client`], [`Start`], [`StartRun`], [`ClientError`] |
+//! | wait for a run, signal it or cancel it | [`Handle`], [`RunId`], [`RunOutcome`], [`OutcomeOrReview`] |
+//!
+//! # Operate it
+//!
+//! | task | items |
+//! | --- | --- |
+//! | inspect and list runs | [`Status`], [`RunState`], [`RunFilter`], [`Label`], [`Page`] |
+//! | decide reviews, and notify their owners | [`review`] |
+//! | build tools with roles and an audit log | [`operator`] |
+//! | change a saga while runs are open | [`since()`] |
+//! | trace runs | [`trace`] |
+//!
+//! # Test it
+//!
+//! | task | items |
+//! | --- | --- |
+//! | inject faults and operator actions | the `simulate` module |
+//! | check new code against a recorded run | [`replay()`] |
+//!
+//! # Integrate it
+//!
+//! | task | items |
+//! | --- | --- |
+//! | encrypt or compress payloads | [`PayloadCodec`] |
+//! | pass large inputs and outputs | [`blobs`] |
+//! | exchange messages with other services | [`outbox`], [`participant`] |
+//! | spread tenants over several stores | [`shards`] |
+//! | implement a store | [`store`] |
+//!
+//! Types that appear only in signatures and bounds are not listed here. The documentation of `saga-core` describes
+//! them, and this crate exports them under the same names.
 //!
 //! # Features
 //!
-//! | feature | gives |
+//! | feature | enables |
 //! | --- | --- |
-//! | `sqlite` (default) | `SqliteStore`: runs in one file |
-//! | `postgres` | `PgStore`: runs that workers on many machines share |
+//! | `sqlite` (default) | `SqliteStore`, which keeps runs in one file |
+//! | `postgres` | `PgStore`, for workers on several machines |
 //! | `postgres-tls` | encrypted connections to PostgreSQL |
-//! | `schedules` | `Client::schedule`, `cron!` and the module `schedule`: runs that start by the calendar |
-//! | `object-store` | `blobs::ObjectBlobs`: large payloads in S3, Google Cloud Storage, Azure or a folder |
-//! | `simulate` | the module `simulate`: a test plays faults and operator actions against a saga |
-//! | `console` | the module `console`: web pages for operators |
-//! | `webhook` | the module `webhook`: tells people that a run needs their decision, and receives what a provider reports |
-//! | `webhook-axum` | that receiver as a route of axum |
-//! | `nats` | the module `nats`: messages of an outbox go to NATS |
-//! | `conformance` | the suite that a store of your own must pass |
+//! | `schedules` | `Client::schedule`, `cron!` and the `schedule` module, which start runs at set times |
+//! | `object-store` | `blobs::ObjectBlobs`, for large payloads in S3, Google Cloud Storage, Azure or a folder |
+//! | `simulate` | the `simulate` module, which tests a saga with faults and operator actions |
+//! | `console` | the `console` module, a web console for operators |
+//! | `webhook` | the `webhook` module, which announces reviews and receives providers' reports |
+//! | `webhook-axum` | an axum route for those reports |
+//! | `nats` | the `nats` module, which publishes outbox messages to NATS |
+//! | `conformance` | the test suite that a custom store must pass |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
+#[doc(hidden)]
+#[path = "private.rs"]
+pub mod __private;
 mod macros;
+pub mod prelude;
+pub mod review;
 
 pub use macros::{Environment, Failure, Signal, main, part, saga, step};
-// What the macros write, and former names. The names below go first.
 #[doc(inline)]
 pub use saga_core::__private::documented::{
     Failure, Signal, again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep,
     sleep_until, start_detached, undo,
 };
 #[doc(inline)]
-pub use saga_core::Resolution;
-#[cfg(feature = "simulate")]
+pub use saga_core::decide::State as RunState;
 #[doc(inline)]
-pub use saga_core::simulate;
-#[doc(inline)]
-pub use saga_core::store::MemoryStore;
-#[doc(hidden)]
-pub use saga_core::*;
+pub use saga_core::store::{MemoryStore, Page, RunFilter};
 #[doc(inline)]
 pub use saga_core::{
-    Amount, Answers, AskedOf, Awaits, BodyFuture, BuildError, Call, CallNumber, CancelAnswer, Client, ClientError,
-    CodecError, DecodeError, Done, EncodeError, Engine, EngineBuilder, EngineStart, FailureReport, Fence, Found,
-    Handle, Journaled, KeyForm, LARGEST_PAYLOAD, Label, Labelled, Limit, Made, Matching, Notice, Notifier, NotifyError,
-    Ordered, OutcomeOrReview, Payload, PayloadCodec, PayloadError, PlainFailure, Provides, Replay, ReplayError, Reply,
-    Request, RunId, RunOutcome, RunsOn, Saga, SagaType, Sending, SentTo, Settings, Shows, SignalWait, Start, StartRun,
-    Status, Step, StepCx, StepError, StepErrorRecord, StepView, Timestamp, Unanswered, Uncommitted, UndoCx, UndoReason,
-    all, blobs, contract, decide, definition, first, inside, join, journal, operator, outbox, participant, replay,
-    shards, store, time, trace, undo_on_error,
+    BuildError, Client, ClientError, Done, Engine, EngineBuilder, Found, Handle, Label, Limit, Made, OutcomeOrReview,
+    PayloadCodec, PlainFailure, RunId, RunOutcome, Saga, Settings, SignalWait, Start, StartRun, Status, StepCx,
+    StepError, Timestamp, UndoCx, all, blobs, contract, first, join, operator, outbox, participant, replay, shards,
+    store, time, trace, undo_on_error,
 };
 
 #[cfg(feature = "console")]
 #[doc(inline)]
 pub use saga_console as console;
+#[cfg(feature = "simulate")]
+#[doc(inline)]
+pub use saga_core::simulate;
 #[cfg(feature = "schedules")]
 #[doc(inline)]
-pub use saga_core::{NewSchedule, Schedule, ScheduleStatus, cron, schedule};
+pub use saga_core::{Schedule, cron, schedule};
 #[cfg(feature = "nats")]
 #[doc(inline)]
 pub use saga_nats as nats;
 #[cfg(feature = "postgres")]
 #[doc(inline)]
-pub use saga_postgres::{self as postgres, PgOptions, PgStore, PgTransaction};
+pub use saga_postgres::{self as postgres, PgStore};
 #[cfg(feature = "sqlite")]
 #[doc(inline)]
-pub use saga_sqlite::{self as sqlite, SqliteOptions, SqliteStore, SqliteTransaction};
+pub use saga_sqlite::{self as sqlite, SqliteStore};
 #[cfg(feature = "webhook")]
 #[doc(inline)]
 pub use saga_webhook as webhook;
 
-/// Runs a program on a runtime of its own: what `#[typed_sagas::main]` writes.
-///
-/// # Panics
-/// When the system gives no threads.
+// Released names that programs rarely spell out. They are hidden only to keep the documentation short: they remain
+// supported, and `cargo xtask compat` checks them.
 #[doc(hidden)]
-#[allow(clippy::expect_used, reason = "a program without threads cannot begin")]
-pub fn block_on<T>(program: impl Future<Output = T>) -> T {
-    __private::speak_up();
-    tokio::runtime::Runtime::new().expect("the runtime gets its threads from the system").block_on(program)
+pub use saga_core::{
+    Amount, Answers, AskedOf, Awaits, BodyFuture, Call, CallNumber, CancelAnswer, CodecError, DecodeError, EncodeError,
+    EngineStart, FailureReport, Fence, Journaled, KeyForm, LARGEST_PAYLOAD, Labelled, Matching, Notice, Notifier,
+    NotifyError, Ordered, Payload, PayloadError, Provides, Replay, ReplayError, Reply, Request, Resolution, RunsOn,
+    SagaType, Sending, SentTo, Shows, Step, StepErrorRecord, StepView, Unanswered, Uncommitted, UndoReason, decide,
+    definition, inside, journal,
+};
+
+#[cfg(feature = "schedules")]
+#[doc(hidden)]
+pub use saga_core::{NewSchedule, ScheduleStatus};
+
+#[cfg(feature = "postgres")]
+#[doc(hidden)]
+pub use saga_postgres::{PgOptions, PgTransaction};
+
+#[cfg(feature = "sqlite")]
+#[doc(hidden)]
+pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
+
+#[doc(hidden)]
+#[allow(deprecated, reason = "released names")]
+pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
+
+#[doc(hidden)]
+pub use __private::block_on;
+
+// `#[saga]` identifies each built-in function by a marker type of the same name, so one `use` must import both. A glob
+// is the only way to export just the types: the documented functions above shadow the functions in it.
+#[doc(hidden)]
+pub use markers::*;
+
+mod markers {
+    pub use saga_core::{
+        again, answer_request, child, new_uuid, now, request, show_state, signal, since, sleep, sleep_until,
+        start_detached, undo,
+    };
 }

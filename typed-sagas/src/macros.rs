@@ -1,18 +1,21 @@
-//! The reference of the macros. Decides no behaviour: each is the macro of `saga-macros` that names this crate in what it writes.
+//! The reference documentation of the macros, which `saga-macros` implements.
 
-/// Declares a step: an `async fn` with an effect outside, what can be done about the effect, and whether it may be sent twice.
+/// Declares a step: an `async fn` with an external effect, and a contract that says how to undo and retry it.
 ///
-/// The function takes a [`StepCx`](crate::StepCx) and up to 12 inputs, and returns `Result<T, E>`, where `E` is a [`Failure`](crate::Failure). In a saga it is
-/// called with the [`Saga`](crate::Saga) in place of the context: `reserve(cx, &city).await?`.
+/// The function takes a [`StepCx`](crate::StepCx) and up to 12 inputs, and returns `Result<T, E>`, where `E` is a
+/// [`Failure`](crate::Failure). In a saga it is called with the [`Saga`](crate::Saga) in place of the context:
+/// `reserve(cx, &city).await?`.
 ///
-/// Each step has **exactly one** of `compensable`, `verifiable` (alone), `may_stay`, `irreversible` and `read_only`, and **exactly one** of `idempotent`,
-/// `not_idempotent` and `transactional`. The other properties are optional. Durations are texts such as `"200ms"`, `"5s"`, `"2m"`, `"4h"` and `"7d"`.
+/// Each step has **exactly one** of `compensable`, `verifiable` (alone), `may_stay`, `irreversible` and `read_only`,
+/// and **exactly one** of `idempotent`, `not_idempotent` and `transactional`. The other properties are optional.
+/// Durations are strings such as `"200ms"`, `"5s"`, `"2m"`, `"4h"` and `"7d"`.
 ///
-/// # What can be done about the effect
+/// # Reversibility
 ///
 /// ## `compensable(undo = f)`
-/// `f` neutralises the effect. Its context is an [`UndoCx`](crate::UndoCx). It takes the inputs, and what the step [`Made`](crate::Made): `Unknown` where the
-/// reply was lost and the effect may or may not exist. `retry(..)` inside has the attempts of the undo.
+/// `f` undoes the effect. It takes an [`UndoCx`](crate::UndoCx), the step's inputs, and its output as a
+/// [`Made`](crate::Made). That is `Unknown` if the reply was lost, so the effect may or may not exist. A nested
+/// `retry(..)` sets the undo's retry policy.
 /// ```
 /// # use typed_sagas::{Made, UndoCx, PlainFailure, StepCx, step};
 /// # struct Airline;
@@ -31,8 +34,8 @@
 /// ```
 ///
 /// ## `compensable(undo = f, needs = output)`
-/// `f` cannot work without what the step made. So an unknown outcome has to be cleared up first: the step is also `verifiable`, or `transactional`, or declares
-/// `unknown = review`.
+/// `f` requires the step's output, so an unknown outcome must be resolved first. The step must also be `verifiable` or
+/// `transactional`, or declare `unknown = review`.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, UndoCx, step};
 /// # struct Bank;
@@ -51,8 +54,10 @@
 /// ```
 ///
 /// ## `verifiable(check = g)`
-/// `g` looks the effect up and answers [`Found`](crate::Found). Alone it means that the effect may stay; it may also stand beside `compensable` and
-/// `irreversible`. `settle` says for how long after a lost reply "not found" is not believed (`"0s"` if it is certain at once); `retry(..)` has the lookups.
+/// `g` looks up the effect and returns [`Found`](crate::Found). On its own, `verifiable` means that the effect may
+/// stay. It can also be combined with `compensable` or `irreversible`. `settle` is the time after a lost reply during
+/// which "not found" is inconclusive (`"0s"` if lookups are immediately consistent). A nested `retry(..)` sets the
+/// retry policy of the lookups.
 /// ```
 /// # use typed_sagas::{Found, PlainFailure, StepCx, step};
 /// #[step(verifiable(check = find, settle = "10s", retry(times = 5)), idempotent)]
@@ -66,8 +71,8 @@
 /// ```
 ///
 /// ## `irreversible`
-/// The pivot: nothing can be done about the effect, so a saga only goes forward from here. After it, a step is `retriable`, or the saga goes on without it where
-/// it is refused.
+/// The pivot. The effect cannot be undone, so from here the saga can only go forward. Each later step must be
+/// `retriable`, or the saga must continue without it if it is refused.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(irreversible, idempotent)]
@@ -77,8 +82,8 @@
 /// ```
 ///
 /// ## `may_stay`
-/// The effect may stay when the run is undone, and nobody can look it up, as a mail. After a lost reply it may or may not exist, and nobody is asked.
-/// With `worth`, it causes the warning `money_may_stay`.
+/// The effect may stay when the run is undone, and cannot be looked up, like an email. After a lost reply it may or may
+/// not exist, and no review is opened. Combining it with `worth` causes the warning `money_may_stay`.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(may_stay, not_idempotent)]
@@ -89,7 +94,7 @@
 /// ```
 ///
 /// ## `read_only`
-/// The step has no effect outside.
+/// The step has no external effect.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(read_only, idempotent)]
@@ -98,10 +103,11 @@
 /// }
 /// ```
 ///
-/// # Whether it may be sent twice
+/// # Idempotency
 ///
 /// ## `idempotent`, `idempotent(key)`
-/// The engine may send the step again after an unknown outcome. With `key`, the other side drops duplicates by [`StepCx::key`](crate::StepCx::key), which the body must send.
+/// The engine may retry the step after an unknown outcome. With `key`, the remote service deduplicates by
+/// [`StepCx::key`](crate::StepCx::key), which the step must send.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// # struct Post;
@@ -113,7 +119,8 @@
 /// ```
 ///
 /// ## `not_idempotent`
-/// The engine never sends the step again on a guess. After an unknown outcome it looks the effect up, or asks a person: one of the two must be declared.
+/// The engine never retries the step while its effect may exist. After an unknown outcome it looks up the effect or
+/// opens a review, so the step must declare one of the two.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(irreversible, not_idempotent, unknown = review)]
@@ -123,8 +130,8 @@
 /// ```
 ///
 /// ## `transactional`
-/// The step writes tables in the engine's own store. Its effect and its outcome are one commit, so there is no unknown outcome. The second parameter is the
-/// transaction: `SqliteTransaction` or `PgTransaction`.
+/// The step writes to tables in the engine's own database. Its effect and its outcome commit together, so the outcome
+/// is never unknown. The second parameter is the transaction: `SqliteTransaction` or `PgTransaction`.
 #[cfg_attr(feature = "sqlite", doc = "```")]
 #[cfg_attr(not(feature = "sqlite"), doc = "```ignore")]
 /// # use typed_sagas::{Made, PlainFailure, SqliteStore, SqliteTransaction, StepCx, UndoCx, step};
@@ -147,11 +154,11 @@
 /// }
 /// ```
 ///
-/// # Attempts and time
+/// # Retries and timeouts
 ///
-/// `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several steps share.
-/// `retry(times, base, factor, cap, jitter)` repeats transient failures: by default 5 attempts, 200 ms, 2.0, 30 s, and jitter. `timeout` limits one
-/// attempt (30 s), `within` all of them together. `retriable` says that the step cannot be refused for good: it goes on until it succeeds, or a person decides, in every saga that calls it.
+/// `retry(times, base, factor, cap, jitter)` retries transient failures with exponential backoff. The defaults are 5 attempts, 200 ms, 2.0, 30 s, and jitter.
+/// `retry = CONSTANT` names a [`Retry`](crate::contract::Retry) that several steps share. `timeout` limits one
+/// attempt (default: 30 s), and `within` limits all attempts together. A `retriable` step is never finally refused: in every saga that calls it, it is retried until it succeeds or a person decides.
 /// ```
 /// # use typed_sagas::{PlainFailure, StepCx, step};
 /// #[step(
@@ -171,13 +178,13 @@
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `requires(step, ..)` | these steps have completed on every path to this one. Evidence says the same: a parameter `&Done<step>` needs the step; after a step with `Done<step>`, that step is no longer undone |
-/// | `unknown = review` | after an unknown outcome a person decides at once |
-/// | `owner = ".."` | who reviews this step; the saga's owner if not said |
-/// | `approval = "two"` | decisions of operators that cannot be taken back need a second person |
-/// | `redact(input, output)` | people who look at the run do not see these |
+/// | `requires(step, ..)` | these steps must have completed on every path to this one. A parameter `&Done<step>` requires the same. A parameter `Done<step>` also consumes the evidence, so that step is no longer undone |
+/// | `unknown = review` | an unknown outcome opens a review immediately |
+/// | `owner = ".."` | the owner of this step's reviews; defaults to the saga's owner |
+/// | `approval = "two"` | irreversible decisions of operators need a second person's approval |
+/// | `redact(input, output)` | hides these values from people who inspect the run |
 /// | `allow(misused_key, ..)` | turns off the named warnings for this step. Each warning shows its name |
-/// | `crate = path` | where the library is, if this crate does not depend on it directly |
+/// | `crate = path` | the path of the library, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, PlainFailure, StepCx, step};
 /// # mod inner { pub extern crate typed_sagas as library; }
@@ -206,9 +213,9 @@
 /// | property | means |
 /// | --- | --- |
 /// | `worth(amount = cents, currency = "EUR")` | the [`Amount`](crate::Amount) of the effect: expressions over the inputs, in the currency's smallest unit. It is stored in clear text |
-/// | `approval(above = 100_000)` | `approval = "two"`, only for an amount above this one |
-/// | `link = "https://.."` | where people find the effect. Behind the host it may have `{key}`, and `{reference}` for the reference of the last failure |
-/// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, with their checks and undos, over all workers |
+/// | `approval(above = 100_000)` | like `approval = "two"`, but only for amounts above this one |
+/// | `link = "https://.."` | a URL at which operators can find the effect. After the host it may contain `{key}`, and `{reference}` for the reference of the last failure |
+/// | `limit = CONSTANT` | a [`Limit`](crate::Limit) on the attempts of all steps that name it, including their checks and undos, across all workers |
 /// ```
 /// # use typed_sagas::{Limit, PlainFailure, StepCx, step, time::seconds};
 /// const BANK: Limit = Limit::named("bank").at_once(10).rate(100, seconds(1));
@@ -227,29 +234,29 @@
 /// ```
 pub use saga_macros::typed_step as step;
 
-/// Declares a saga: an `async fn` whose body is checked as a machine and resumes after a crash where it was.
+/// Declares a saga: an `async fn` whose control flow is checked at compile time, and that resumes after a crash.
 ///
 /// The function takes [`&mut Saga`](crate::Saga) and up to 12 inputs, and returns `Result<T, E>`. It may await steps, [`signal`](crate::signal()),
 /// [`sleep`](crate::sleep()), [`now`](crate::now()), [`new_uuid`](crate::new_uuid()), [`child`](crate::child()), [`undo`](crate::undo()),
 /// [`sleep_until`](crate::sleep_until()), [`start_detached`](crate::start_detached()), [`again`](crate::again()), [`join!`](crate::join), [`all`](crate::all),
 /// [`first!`](crate::first), [`request`](crate::request()), [`answer_request`](crate::answer_request()), [`show_state`](crate::show_state()),
-/// [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and [parts](macro@part), and nothing else. An `Err` that leaves the body undoes what
-/// the steps did, the last one first. Called from outside, the function gives a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
+/// [`since`](crate::since()), [`undo_on_error!`](crate::undo_on_error) and [parts](macro@part), and nothing else. If the body returns `Err`, the engine undoes
+/// the completed steps in reverse order. Calling the function from ordinary code returns a [`Start`](crate::Start) for [`Client::start`](crate::Client::start).
 /// An `.await` may be an argument of `vec!`, `format!` and `matches!`. For other macros, await into a variable first.
 ///
 /// | property | means |
 /// | --- | --- |
-/// | `version = 1` | required. Runs keep the version with which they began, so a changed body gets a new one |
-/// | `owner = ".."` | required. Who is asked when the engine cannot find out what happened |
-/// | `deadline = "7d"` | forward work ends after this time, and the run is undone. Without it a run may take for ever |
-/// | `keeps(charge)` | in an endless saga: the steps and children whose effects stay for good when the next turn begins |
+/// | `version = 1` | required. Runs keep the version with which they started, so a changed body needs a new one |
+/// | `owner = ".."` | required. The person or team that decides this saga's reviews |
+/// | `deadline = "7d"` | after this time, forward work stops and the run is undone. By default there is no deadline |
+/// | `keeps(charge)` | in an endless saga: the steps and children whose effects become permanent when the next turn starts |
 /// | `after_undo = \|why\| other(input, why)` | a saga that starts when a run has been undone. Its call may use the inputs, and a [`UndoReason`](crate::UndoReason) |
 /// | `parts(pay)` | the [parts](macro@part) that the body calls |
-/// | `labels(customer: String = order.customer)` | values from the inputs by which lists find its runs; see [`Label`](crate::Label) |
+/// | `labels(customer: String = order.customer)` | values from the inputs by which runs can be filtered; see [`Label`](crate::Label) |
 /// | `alone(account)`, `alone(account = order.account)` | one run at a time for each value of this input or expression, among all sagas that use this name |
-/// | `continues = v1::trip` | this version takes over the open runs of that one. It compiles only if they can go on; new calls stand behind [`since`](crate::since()) |
+/// | `continues = v1::trip` | this version takes over the open runs of that one. It compiles only if they can continue; guard new calls with [`since`](crate::since()) |
 /// | `allow(half_done, ..)` | turns off the named warnings for this saga. Each warning shows its name |
-/// | `crate = path` | where the library is, if this crate does not depend on it directly |
+/// | `crate = path` | the path of the library, if this crate does not depend on it directly |
 /// ```
 /// # use typed_sagas::{Done, Made, PlainFailure, Saga, StepCx, StepError, UndoCx, saga, step};
 /// # mod inner { pub extern crate typed_sagas as library; }
@@ -266,10 +273,10 @@ pub use saga_macros::typed_step as step;
 /// ```
 pub use saga_macros::typed_saga as saga;
 
-/// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it in each saga as if it stood there.
+/// Declares a part: an `async fn` of steps and waits that several sagas share. The compiler checks it as if it were inlined into each saga.
 ///
-/// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may take and return evidence. Whoever
-/// calls it names it in `parts(..)`: a saga, or another part. `#[part(allow(half_done, ..))]` turns off the named warnings.
+/// A part takes [`&mut Saga`](crate::Saga) and any other parameters, and returns a `Result`. It may borrow, and it may take and return evidence. A saga or
+/// part that calls it must list it in `parts(..)`. `#[part(allow(half_done, ..))]` turns off the named warnings.
 ///
 /// If a part returns `Err`, its completed steps keep their effects. Wrap the call in [`undo_on_error!`](crate::undo_on_error) before you retry it or try an alternative.
 ///
@@ -290,7 +297,7 @@ pub use saga_macros::typed_saga as saga;
 /// }
 /// ```
 ///
-/// A signal for which neither the saga nor one of its parts waits is refused by `cargo build`, and not yet by `cargo check`:
+/// Sending a signal that neither the saga nor its parts wait for is an error in `cargo build`, but not in `cargo check`:
 ///
 /// ```compile_fail,E0080
 /// # use typed_sagas::{Handle, PlainFailure, Saga, Signal, now, part, saga};
@@ -307,18 +314,18 @@ pub use saga_macros::typed_saga as saga;
 /// ```
 pub use saga_macros::typed_part as part;
 
-/// Says what each variant of a step's error proves about the effect. A variant without a class does not compile.
+/// Classifies each variant of a step's error by what it proves about the effect. A variant without a class does not compile.
 ///
 /// | attribute | means |
 /// | --- | --- |
 /// | `transient` | nothing was applied, and a later attempt may succeed |
 /// | `refused` | nothing was applied, and another attempt would not help |
 /// | `unknown` | the effect may exist |
-/// | `inner` | what the error in this variant proves: `#[failure(inner)] Bank(#[from] BankError)`. Its code and reference count too |
+/// | `inner` | uses the class, code and reference of the wrapped error: `#[failure(inner)] Bank(#[from] BankError)` |
 /// | `code = ".."` | a short code for operators and metrics |
-/// | `reference = field` | the other side's name for the request |
+/// | `reference = field` | the remote service's ID for the request |
 /// | `allow(overridden_class)` | turns off the named warning, for a variant or for the whole type |
-/// | `crate = path` | on the type: where the library is |
+/// | `crate = path` | on the type: the path of the library |
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::Failure;
@@ -340,15 +347,17 @@ pub use saga_macros::typed_part as part;
 /// ```
 pub use saga_macros::TypedFailure as Failure;
 
-/// Makes a type a message that a saga can wait for. `#[signal(name = "..")]` gives it another name than its type's, `#[signal(crate = path)]` says where the library is.
-/// `#[signal(answer = Type)]` makes it a request: the saga takes it with [`request`](crate::request()), and its sender waits for the answer.
+/// Makes a type a message that a saga can wait for.
+///
+/// `#[signal(name = "..")]` overrides its name, which defaults to the type's. `#[signal(crate = path)]` gives the path of the library.
+/// `#[signal(answer = Type)]` makes it a request: the saga receives it with [`request`](crate::request()), and the sender waits for the answer.
 /// `#[signal(allow(skipped_field))]` turns off the named warning.
 ///
-/// | for people | means |
+/// | property | means |
 /// | --- | --- |
 /// | `ask = "editors"` | while a run waits for the signal, this owner has a review. The type, with its doc comments, is the form for the answer |
-/// | `remind = "1d"` | the owner is told again after each such period |
-/// | `approval = "two"` | a second person has to agree to an operator's answer |
+/// | `remind = "1d"` | reminds the owner at this interval |
+/// | `approval = "two"` | a second person must approve an operator's answer |
 /// ```
 /// use serde::{Deserialize, Serialize};
 /// use typed_sagas::{Saga, Signal, saga, signal, time::days};
@@ -372,8 +381,9 @@ pub use saga_macros::TypedFailure as Failure;
 /// ```
 pub use saga_macros::TypedSignal as Signal;
 
-/// Lets each step ask for its part of an engine's environment: a step with `StepCx<Bank>` gets the field of type `Bank`. `#[environment(crate = path)]` says
-/// where the library is. A step that takes a plain `&StepCx` needs no field.
+/// Lets each step use one field of the engine's environment: a step with `StepCx<Bank>` gets the field of type `Bank`.
+///
+/// A step that takes a plain `&StepCx` needs no field. `#[environment(crate = path)]` gives the path of the library.
 /// ```
 /// use typed_sagas::{Environment, Provides};
 ///
@@ -391,7 +401,7 @@ pub use saga_macros::TypedSignal as Signal;
 /// ```
 pub use saga_macros::TypedEnvironment as Environment;
 
-/// Makes an `async fn main` a program: the library starts a tokio runtime for it. A program that depends on tokio can use `#[tokio::main]` as well.
+/// Runs an `async fn main` on a new tokio runtime. A program that depends on tokio can use `#[tokio::main]` instead.
 /// ```
 /// #[typed_sagas::main]
 /// async fn main() -> Result<(), Box<dyn std::error::Error>> {

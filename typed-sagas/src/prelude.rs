@@ -1,0 +1,16 @@
+//! The items that a typical program needs to write and run sagas: `use typed_sagas::prelude::*;`.
+
+#[cfg(feature = "postgres")]
+#[doc(no_inline)]
+pub use crate::PgStore;
+#[cfg(feature = "sqlite")]
+#[doc(no_inline)]
+pub use crate::SqliteStore;
+#[doc(no_inline)]
+pub use crate::time::{days, hours, millis, minutes, seconds};
+#[doc(no_inline)]
+pub use crate::{
+    Client, ClientError, Done, Engine, Environment, Failure, Found, Handle, Made, MemoryStore, OutcomeOrReview,
+    PlainFailure, RunId, RunOutcome, RunState, Saga, Signal, StepCx, StepError, Timestamp, UndoCx, all, child, first,
+    join, new_uuid, now, part, saga, signal, sleep, sleep_until, step, undo, undo_on_error,
+};
