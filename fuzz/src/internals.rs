@@ -1,10 +1,10 @@
 //! Thin wrappers around the internal crates, shared by the fuzz targets.
 
-use saga_engine::codec;
-use saga_engine::seal::Seal;
+use saga_engine::storage::codec;
+use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::{self, BodyState, Item, Next, Situation, walk};
 use saga_model::definition::{Checked, Definition, NodeKind};
-use saga_model::exchange::{Limit, Reads, Request, RequestKind, WrittenInputs};
+use saga_model::exchange::{Limit, Request, RequestKind, SignalReader, WrittenInputs};
 use saga_model::journal::{Broken, Entry, Phase, Run};
 use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId, Timestamp};
@@ -25,15 +25,15 @@ pub(crate) fn compile_error(checked: &Checked, index: usize, source_text: &str) 
 }
 
 pub(crate) fn encode(entry: &Entry, run: &Run) -> Result<NewEntry, String> {
-    codec::encode(&mut entry.clone(), Some(run), &Seal::default())
+    codec::encode(&mut entry.clone(), Some(run), &Encoding::default())
 }
 
 pub(crate) fn decode(stored: &StoredEntry) -> Result<Entry, Broken> {
-    codec::decode(stored, &Seal::default())
+    codec::decode(stored, &Encoding::default())
 }
 
 pub(crate) fn fold(run: Option<Run>, id: RunId, page: &[StoredEntry]) -> Result<Option<Run>, Broken> {
-    codec::fold(run, id, page, &Seal::default())
+    codec::fold(run, id, page, &Encoding::default())
 }
 
 /// Returns the entries that the decision function wants to write, if any. Panics if the decision is unsound.
@@ -74,7 +74,7 @@ impl Body {
     pub(crate) const UNKNOWN: Body = Body(BodyState::Unknown);
 
     pub(crate) fn asks(requests: impl Iterator<Item = (CallNumber, BodyRequest)>) -> Body {
-        Body(BodyState::Asks(requests.map(|(call, BodyRequest(kind))| Request { call, kind }).collect()))
+        Body(BodyState::Pending(requests.map(|(call, BodyRequest(kind))| Request { call, kind }).collect()))
     }
 
     pub(crate) fn returned(result: Result<Payload, (Payload, String)>) -> Body {
@@ -86,7 +86,7 @@ impl Body {
     }
 
     pub(crate) fn unfit(reason: String) -> Body {
-        Body(BodyState::Unfit(reason))
+        Body(BodyState::Incompatible(reason))
     }
 }
 
@@ -106,7 +106,7 @@ impl BodyRequest {
             name,
             matching: None,
             limit: within.map(Limit::After),
-            reads: Reads(|_| Ok(None)),
+            reads: SignalReader(|_| Ok(None)),
         })
     }
 

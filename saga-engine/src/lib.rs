@@ -25,7 +25,6 @@ pub mod replay;
 pub mod runtime;
 pub mod storage;
 pub mod telemetry;
-mod transitional;
 mod worker;
 
 pub use client::Client;
@@ -47,6 +46,5 @@ pub use runtime::completion::Completion;
 pub use runtime::settings::Settings;
 pub use storage::encoding::{CodecError, PayloadCodec};
 pub use storage::new_run::PreparedRun;
-pub use transitional::*;
 pub use worker::alerts::Resolution;
 pub use worker::notify::{Notifier, NotifyError};

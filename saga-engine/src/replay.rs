@@ -80,8 +80,8 @@ impl<S: SagaType> Replay<'_, S> {
         body.set_history(&run);
         loop {
             let requests = match body.poll() {
-                BodyState::Asks(requests) => requests,
-                BodyState::Stuck(why) | BodyState::Unfit(why) => return Err(why),
+                BodyState::Pending(requests) => requests,
+                BodyState::Stuck(why) | BodyState::Incompatible(why) => return Err(why),
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
             match recorded_answer(&run, &requests) {

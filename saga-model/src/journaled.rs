@@ -87,7 +87,7 @@ impl Payload {
     /// # Errors
     /// As [`Payload::of`] and [`Payload::read`].
     #[doc(hidden)]
-    pub fn proven<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
+    pub fn round_tripped<T: Journaled>(value: &T) -> Result<Payload, PayloadError> {
         let payload = Payload::of(value)?;
         if !always_reads_back::<T>() && std::mem::discriminant(&payload.read::<T>()?) != std::mem::discriminant(value) {
             let why =

@@ -139,7 +139,7 @@ pub fn as_text<S: Serializer>(at: &Timestamp, serializer: S) -> Result<S::Ok, S:
 }
 
 /// The same where there may be none.
-pub fn maybe_as_text<S: Serializer>(at: &Option<Timestamp>, serializer: S) -> Result<S::Ok, S::Error> {
+pub fn optional_as_text<S: Serializer>(at: &Option<Timestamp>, serializer: S) -> Result<S::Ok, S::Error> {
     match at {
         Some(at) => as_text(at, serializer),
         None => serializer.serialize_none(),

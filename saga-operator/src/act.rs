@@ -5,9 +5,9 @@ use super::family::Member;
 use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
-use saga_engine::{ClientError, codec, quarantine};
+use saga_engine::{ClientError, client::quarantine, storage::codec};
 use saga_model::decide::{Command, State};
-use saga_model::journal::{Action, Decision, Entry, QUARANTINE_REVIEW, Run, side};
+use saga_model::journal::{Action, Decision, Entry, QUARANTINE_REVIEW, ReviewKind, Run, Settlement};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::audit::AuditRecord;
 use saga_store::{
@@ -68,7 +68,7 @@ impl Operator {
                 let ended = Refused::AlreadyEnded { run, state: row.state };
                 return self.refuse(deed, ended_turn(&ended, current)).await;
             }
-            if let Some(post) = self.desk.client.cancel_of_a_paused_unwind(row, &self.id(), why).await? {
+            if let Some(post) = self.desk.client.cancel_for_paused_unwind(row, &self.id(), why).await? {
                 return self.act(Change::Post(post), deed).await;
             }
             if row.cancel_requested && !row.state.is_terminal() {
@@ -138,7 +138,7 @@ impl Operator {
                 return self.refuse(deed, why).await;
             }
             let mut command = Command::Decide { review, decision, by: self.id(), note: why.to_owned() };
-            let body = codec::post(&mut command, &self.desk.client.seal)?;
+            let body = codec::encode_command(&mut command, self.desk.client.encoding())?;
             let proposal = Proposal { by: self.id(), at: Timestamp(0), action, note: why.to_owned(), body };
             let change = Change::Propose { run, review, proposal };
             return Ok(match self.act(change, AuditRecord { action: "propose".to_owned(), ..deed }).await? {
@@ -330,7 +330,7 @@ impl Operator {
     /// When the store does not answer.
     pub async fn carried_out(&self, run: RunId, review: u32, seen: u64) -> Result<CarriedOut, ClientError> {
         for stored in self.desk.store.journal(run, seen, limits::LONGEST_BATCH).await? {
-            match codec::decode(&stored, &self.desk.client.seal) {
+            match codec::decode(&stored, self.desk.client.encoding()) {
                 Ok(Entry::ReviewSettled { review: settled, decision, .. }) if settled == review => {
                     return Ok(CarriedOut::Yes { action: decision.action() });
                 }
@@ -342,9 +342,9 @@ impl Operator {
         }
         let settled = self.desk.question(run, review).await?.and_then(|question| question.review.settled);
         let action = match settled.as_ref().map(|(decision, ..)| decision.as_str()) {
-            Some(side::CORRECTED) => Some(Action::MarkUndone),
+            Some(name) if name == Settlement::Corrected.name() => Some(Action::MarkUndone),
             // The store has escalated it at once.
-            None if side::is_discrepancy(review) => Some(Action::Escalate),
+            None if ReviewKind::of(review).is_discrepancy() => Some(Action::Escalate),
             decision => decision.and_then(Action::named),
         };
         Ok(action.map_or(CarriedOut::NotYet, |action| CarriedOut::Yes { action }))
@@ -360,10 +360,14 @@ impl Operator {
         why: &str,
         deed: AuditRecord,
     ) -> Result<Answer, ClientError> {
-        if side::is_discrepancy(review) {
+        if ReviewKind::of(review).is_discrepancy() {
             let change = match decision {
                 Decision::Escalate { owner } => ReviewChange::Escalate { review, owner },
-                _ => ReviewChange::Settle { review, decision: side::CORRECTED.to_owned(), by: by.to_owned() },
+                _ => ReviewChange::Settle {
+                    review,
+                    decision: Settlement::Corrected.name().to_owned(),
+                    by: by.to_owned(),
+                },
             };
             if let ReviewChange::Escalate { owner, .. } = &change
                 && let Err(refused) = limits::name("the new owner", owner)
@@ -373,7 +377,7 @@ impl Operator {
             return self.told(self.desk.store.change_review(run, change, deed).await?, run, review).await;
         }
         // What other branches do meanwhile changes nothing about what a wait asks.
-        let deed = AuditRecord { seen: deed.seen.filter(|_| !side::is_side(review)), ..deed };
+        let deed = AuditRecord { seen: deed.seen.filter(|_| !ReviewKind::of(review).is_non_blocking()), ..deed };
         let mut tries = 1;
         loop {
             let kind = if review == QUARANTINE_REVIEW {
@@ -404,7 +408,7 @@ impl Operator {
         why: &str,
         batch: Option<Uuid>,
     ) -> Result<InboxPost, ClientError> {
-        let body = codec::post(command, &self.desk.client.seal)?;
+        let body = codec::encode_command(command, self.desk.client.encoding())?;
         // Worked off twice, an item of a batch is in the inbox once.
         let once = batch.map(|batch| format!("batch {batch}"));
         Ok(InboxPost { run, kind, body, by: self.id(), note: why.to_owned(), once })
@@ -557,8 +561,8 @@ fn already(question: &ListedReview) -> Option<Answer> {
 /// What the audit records call a decision.
 fn name(review: u32, action: Action) -> &'static str {
     match action {
-        Action::MarkApplied if side::is_side(review) => "answer",
-        Action::MarkUndone if side::is_side(review) => "mark_corrected",
+        Action::MarkApplied if ReviewKind::of(review).is_non_blocking() => "answer",
+        Action::MarkUndone if ReviewKind::of(review).is_non_blocking() => "mark_corrected",
         action => action.name(),
     }
 }

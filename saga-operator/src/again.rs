@@ -5,7 +5,7 @@ use super::act::NO_CODEC;
 use super::answer::Answer;
 use super::role::Right;
 use super::start::Typed;
-use saga_engine::{ClientError, codec};
+use saga_engine::{ClientError, storage::codec};
 use saga_model::journal::Entry;
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -112,7 +112,7 @@ impl Operator {
         for restart in self.restarts(run).await? {
             let first = self.desk.store.journal(restart.run, 0, 1).await?;
             if let Some(Ok(Entry::Started { inputs: theirs, .. })) =
-                first.first().map(|first| codec::decode(first, &self.desk.client.seal))
+                first.first().map(|first| codec::decode(first, self.desk.client.encoding()))
                 && theirs.same_value(&inputs)
             {
                 return Ok(Some(restart));
@@ -140,8 +140,9 @@ impl Operator {
             return self.refuse(deed, why).await.map(Err);
         }
         let stored = self.desk.store.journal(run, 0, 1).await?;
-        let seal = &self.desk.client.seal;
-        let Some(Ok(Entry::Started { deadline, parent, .. })) = stored.first().map(|first| codec::decode(first, seal))
+        let encoding = self.desk.client.encoding();
+        let Some(Ok(Entry::Started { deadline, parent, .. })) =
+            stored.first().map(|first| codec::decode(first, encoding))
         else {
             return self.refuse(deed, "its beginning cannot be read".to_owned()).await.map(Err);
         };
@@ -158,7 +159,7 @@ impl Operator {
             return self.refuse(deed, NO_CODEC.to_owned()).await.map(Err);
         }
         let RunRow { definition, owner, tenant, .. } = row;
-        let new = Typed { run: fresh, definition, owner, deadline, tenant, key, inputs }.new_run(seal)?;
+        let new = Typed { run: fresh, definition, owner, deadline, tenant, key, inputs }.new_run(encoding)?;
         match self.desk.store.act(Change::Begin(Box::new(new)), deed).await? {
             Ok(_) => {
                 // The new run's page names the old one, too.

@@ -1,7 +1,7 @@
 //! What the effects of runs are worth, and where people find them at the other side. Reads journals only for sagas that declare an amount.
 
 use super::{Amounts, Operator, ReviewView, StepPage};
-use saga_engine::{ClientError, Status, amounts, codec};
+use saga_engine::{ClientError, Status, client::amounts, storage::codec};
 use saga_model::decide::State;
 use saga_model::definition::Values;
 use saga_model::journal::Amount;
@@ -51,7 +51,7 @@ impl Operator {
         for saga in self.sagas_with_amounts().await? {
             if filter.saga.as_ref().is_none_or(|wanted| *wanted == saga) {
                 let filter = RunFilter { saga: Some(saga.clone()), ..filter.clone() };
-                sums.push((saga, amounts::total(&*self.desk.store, &self.desk.client.seal, &filter).await?));
+                sums.push((saga, amounts::total(&*self.desk.store, self.desk.client.encoding(), &filter).await?));
             }
         }
         Ok(sums)
@@ -70,8 +70,8 @@ impl Operator {
             rows.extend(store.run(run.run).await?);
         }
         let mut found: BTreeMap<RunId, Amounts> = BTreeMap::new();
-        for rows in rows.chunks(codec::TOGETHER) {
-            for run in codec::load_many(store, &self.desk.client.seal, rows).await?.iter().flatten() {
+        for rows in rows.chunks(codec::LOAD_BATCH) {
+            for run in codec::load_many(store, self.desk.client.encoding(), rows).await?.iter().flatten() {
                 found.entry(run.id).or_default().add(run);
             }
         }

@@ -4,12 +4,12 @@
 //! settled, such as a second bounce of a debit that was collected again, opens another one.
 
 use super::{Answer, Effect, Operator, Reported, Right};
-use saga_engine::{ClientError, side_reviews, telemetry};
+use saga_engine::{ClientError, storage::reviews, telemetry::metrics::count_reviews};
 use saga_model::contract::Class;
 use saga_model::decide::directive::EffectReport;
-use saga_model::decide::reported::{contradiction, is_abandoned_in_doubt, news_of_abandoned};
+use saga_model::decide::effect_reports::{abandoned_report, contradiction, is_abandoned_in_doubt};
 use saga_model::exchange::FailureReport;
-use saga_model::journal::{Discrepancy, Reason, Run, side};
+use saga_model::journal::{Discrepancy, Reason, ReviewKind, Run};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;
 use saga_store::{Page, ReviewFilter, ReviewRow, limits, rules};
@@ -49,7 +49,7 @@ impl Operator {
             return self.refuse(record, why).await;
         }
         let run = self.desk.client.inspect(effect.run).await?;
-        let message = FailureReport::seen(Class::Unknown, kind.name(), words);
+        let message = FailureReport::internal(Class::Unknown, kind.name(), words);
         let finding = Finding { call: effect.call, kind, message, pauses: false };
         Ok(self.review_finding(&run, &finding, |_| false, record).await?.1)
     }
@@ -62,7 +62,7 @@ impl Operator {
         kind: Discrepancy,
         record: AuditRecord,
     ) -> Result<Reported, ClientError> {
-        let words = if is_abandoned_in_doubt(run, report.call) { news_of_abandoned } else { contradiction };
+        let words = if is_abandoned_in_doubt(run, report.call) { abandoned_report } else { contradiction };
         let mut message = words(run.step(report.call).map_or("", |step| &step.step), kind, &report.by);
         message.reference = Some(report.evidence.clone()).filter(|evidence| !evidence.is_empty());
         let finding = Finding { call: report.call, kind, message, pauses: kind == Discrepancy::OnlyHere };
@@ -97,7 +97,7 @@ impl Operator {
         let current = latest.filter(|review| review.settled.is_none() || !has_recurred(&earlier));
         let number = match (current, latest) {
             (Some(review), _) => review.review,
-            (None, Some(_)) => side::recurrence_after(all.iter().map(|review| review.review)),
+            (None, Some(_)) => ReviewKind::number_for_recurrence(all.iter().map(|review| review.review)),
             (None, None) => kind.review(*call),
         };
         // The pause comes first: if this process is lost in between, the repeated request finds no review.
@@ -119,11 +119,11 @@ impl Operator {
         let promise = blueprint.as_ref().zip(run.step(*call)).and_then(|(known, step)| known.step(&step.step));
         let owner = promise.and_then(|promise| promise.owner.as_ref()).or(blueprint.as_ref().map(|known| &known.owner));
         let owner = owner.map_or(rules::OPERATORS, String::as_str);
-        let change = side_reviews::discrepancy(run, *call, number, owner, message.clone());
+        let change = reviews::discrepancy(run, *call, number, owner, message.clone());
         let record = AuditRecord { review: Some(number), ..record };
         let answer = super::act::answered(self.desk.store.change_review(run.id, change, record).await?);
         if answer.is_accepted() {
-            telemetry::count_reviews(Reason::Discrepancy, 1);
+            count_reviews(Reason::Discrepancy, 1);
             paused?;
         }
         Ok((number, answer))

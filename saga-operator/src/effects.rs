@@ -1,7 +1,7 @@
 //! The effects of one step, as the journals have them, for a comparison with the other side's books. Decides when an effect counts as in doubt.
 
 use super::Operator;
-use saga_engine::{ClientError, codec, key_of};
+use saga_engine::{ClientError, key_of, storage::codec};
 use saga_model::journal::{Amount, Phase, Run, StepState, StepStatus};
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::payload::Payload;
@@ -132,15 +132,15 @@ impl Effects<'_> {
     /// # Errors
     /// When the store does not answer.
     pub async fn next_with_details(&mut self) -> Result<Option<Vec<EffectDetails>>, ClientError> {
-        let (store, seal) = (&*self.operator.desk.store, &self.operator.desk.client.seal);
+        let (store, encoding) = (&*self.operator.desk.store, self.operator.desk.client.encoding());
         let Some(walk) = self.walks.last_mut() else { return Ok(None) };
         let (mut rows, mut effects) = (walk.next(store).await?, Vec::new());
         if rows.is_empty() {
             self.walks.pop();
         }
         rows.retain(|row| row.updated >= self.period.start);
-        for rows in rows.chunks(codec::TOGETHER) {
-            for (row, run) in rows.iter().zip(codec::load_many(store, seal, rows).await?) {
+        for rows in rows.chunks(codec::LOAD_BATCH) {
+            for (row, run) in rows.iter().zip(codec::load_many(store, encoding, rows).await?) {
                 let Some(run) = run else {
                     self.unreadable += 1;
                     continue;

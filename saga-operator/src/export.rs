@@ -2,7 +2,7 @@
 //! masked, and that a run is removed only by name, after its copy is safe.
 
 use super::{Answer, Operator, Right};
-use saga_engine::{ClientError, codec};
+use saga_engine::{ClientError, storage::codec};
 use saga_model::run::RunId;
 use saga_store::audit::AuditRecord;
 use saga_store::limits::LONGEST_BATCH;
@@ -80,7 +80,7 @@ impl Export<'_> {
         }
         let mut found = Some(false);
         for mut entry in
-            run.journal.iter().filter_map(|stored| codec::decode(stored, &self.operator.desk.client.seal).ok())
+            run.journal.iter().filter_map(|stored| codec::decode(stored, self.operator.desk.client.encoding()).ok())
         {
             match entry.payload_mut().filter(|payload| payload.coded().is_some()).map(|payload| payload.plain()) {
                 Some(Ok(text)) if run.is_blob_in(text) => return Some(true),

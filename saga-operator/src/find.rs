@@ -2,7 +2,7 @@
 //! so that an answer is quick with a million runs, and says so.
 
 use super::{Operator, open_states};
-use saga_engine::{ClientError, Status, status::Around};
+use saga_engine::{ClientError, Status, client::status::StatusContext};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{Page, RunFilter, RunRow};
 use serde::Serialize;
@@ -21,7 +21,7 @@ pub struct SearchResult {
     /// The runs, at most 50. First the one that the text names, then the newest.
     pub runs: Vec<Status>,
     /// Runs that ended and started before this instant were searched by their identity and their keys alone. `None`: all were searched by everything.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub since: Option<Timestamp>,
     /// Whether the same holds for runs that are open: there are too many of them.
     pub many_open: bool,
@@ -68,8 +68,8 @@ impl Operator {
                 rows.push(row);
             }
         }
-        let around = Around::of(&**store).await?;
-        let runs = rows.into_iter().map(|row| Status::seen(row, Some(&around))).collect();
+        let around = StatusContext::of(&**store).await?;
+        let runs = rows.into_iter().map(|row| Status::from_row(row, Some(&around))).collect();
         Ok(SearchResult { runs, since, many_open })
     }
 

@@ -2,9 +2,9 @@
 //!
 //! The JSON of the `saga` command has these words, so programs may know them. An entry that cannot be read does not hide the others.
 
-use saga_engine::codec;
-use saga_engine::seal::Seal;
-use saga_engine::view::{MASK, inputs};
+use saga_engine::client::step_view::{MASK, inputs};
+use saga_engine::storage::codec;
+use saga_engine::storage::encoding::Encoding;
 use saga_model::definition::StoredDefinition;
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Entry, Phase, describe};
@@ -56,14 +56,14 @@ pub struct AttemptView {
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub began: Timestamp,
     /// When the journal recorded its end.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub ended: Option<Timestamp>,
     /// How it ended, in a word or two.
     pub outcome: String,
     /// What went wrong.
     pub failure: Option<FailureReport>,
     /// When the engine tries again.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub again: Option<Timestamp>,
 }
 
@@ -121,9 +121,9 @@ pub(crate) fn readable(payload: &Payload) -> String {
 }
 
 /// The entries in words.
-pub(crate) fn history(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Vec<HistoryEntry> {
+pub(crate) fn history(page: &[StoredEntry], encoding: &Encoding, shown: Shown<'_>) -> Vec<HistoryEntry> {
     let describe = |stored: &StoredEntry| {
-        let (words, payload) = match codec::decode(stored, seal) {
+        let (words, payload) = match codec::decode(stored, encoding) {
             Ok(mut entry) => (describe::entry(&entry), shown.of(&mut entry)),
             Err(broken) => (format!("cannot be read: {broken}"), None),
         };
@@ -136,11 +136,11 @@ pub(crate) fn history(page: &[StoredEntry], seal: &Seal, shown: Shown<'_>) -> Ve
 }
 
 /// The attempts of each call, in their order.
-pub(crate) fn attempts(page: &[StoredEntry], seal: &Seal) -> BTreeMap<CallNumber, Vec<AttemptView>> {
+pub(crate) fn attempts(page: &[StoredEntry], encoding: &Encoding) -> BTreeMap<CallNumber, Vec<AttemptView>> {
     let mut all: BTreeMap<CallNumber, Vec<AttemptView>> = BTreeMap::new();
     let mut made_by = None;
     for stored in page {
-        let Ok(entry) = codec::decode(stored, seal) else { continue };
+        let Ok(entry) = codec::decode(stored, encoding) else { continue };
         made_by = entry.worker().map(str::to_owned).or(made_by);
         let Some(call) = entry.call() else { continue };
         let of = all.entry(call).or_default();

@@ -47,7 +47,7 @@ pub use page::{RunPage, StepPage};
 pub use report::Report;
 pub use rewind::{RewindPreview, RewindProposal};
 pub use role::{Principal, Right, Role, is_sensitive, open_states};
-pub use saga_engine::amounts::{Amounts, Sums};
+pub use saga_engine::client::amounts::{Amounts, Sums};
 pub use saga_model::shape::form::{Field, FieldError, FieldKind, Form};
 pub use start::NewStart;
 pub use typed::Expected;
@@ -87,7 +87,7 @@ pub struct Operator {
 impl OperatorClient {
     /// Makes an operator client for this store. Call it within a tokio runtime.
     pub fn new(store: Arc<dyn OperatorStore>) -> OperatorClient {
-        let client = Client::new(store.clone() as Arc<dyn Store>).reading_what_it_can();
+        let client = Client::new(store.clone() as Arc<dyn Store>).lenient();
         OperatorClient { store, client, machines: Arc::default() }
     }
 
@@ -95,7 +95,7 @@ impl OperatorClient {
     /// shown, and everything else works.
     #[must_use]
     pub fn with_codec(self, codec: impl PayloadCodec) -> OperatorClient {
-        OperatorClient { client: self.client.with_codec(codec).reading_what_it_can(), ..self }
+        OperatorClient { client: self.client.with_codec(codec).lenient(), ..self }
     }
 
     /// The store.

@@ -6,10 +6,10 @@ use super::offers::{CANCELLED, hinders_sending, sends_forward};
 use super::role::{Right, is_sensitive};
 use super::{Operator, OperatorClient};
 use saga_engine::authoring::FailureReport;
-use saga_engine::{ClientError, Status, view::MASK};
+use saga_engine::{ClientError, Status, client::step_view::MASK};
 use saga_model::decide::{Command, Plan, Planned, State};
 use saga_model::definition::StoredDefinition;
-use saga_model::journal::{Action, Decision, Reason, Run, side};
+use saga_model::journal::{Action, Decision, Reason, ReviewKind, Run};
 use saga_model::run::{CallNumber, RunId, Timestamp};
 use saga_store::audit::{AuditEntry, AuditFilter};
 use saga_store::{DescriptionRow, Health, ListedReview, Page, PausedRow, Proposal, ReviewFilter, RunFilter, WorkerRow};
@@ -240,12 +240,12 @@ impl Operator {
                 .map(Answer::to_string)
                 .or_else(|| self.hindrance(Right::of(*action), "none needed")),
         };
-        let proposed = proposal.filter(|_| review.settled.is_none() || !side::is_side(review.review)).map(
-            |Proposal { by, at, action, note, body }| {
+        let proposed = proposal
+            .filter(|_| review.settled.is_none() || !ReviewKind::of(review.review).is_non_blocking())
+            .map(|Proposal { by, at, action, note, body }| {
                 let output = self.proposed_output(&body, blueprint, review.step.as_deref());
                 Proposed { action, by, at, why: note, output }
-            },
-        );
+            });
         let offers = if review.settled.is_some() { Vec::new() } else { review.actions.iter().map(offer).collect() };
         ReviewView {
             run: review.run,
@@ -281,7 +281,7 @@ impl Operator {
             .zip(blueprint)
             .is_some_and(|(step, known)| known.step(step).is_none_or(|promise| promise.shows("output")));
         let shown = Shown { blueprint, payloads: self.who.payloads, most: MOST_SHOWN };
-        let is_open = self.desk.client.seal.open(&mut output).is_ok();
+        let is_open = self.desk.client.encoding().decode(&mut output).is_ok();
         Some(shown.text(if shows && is_open { readable(&output) } else { MASK.to_owned() }))
     }
 }

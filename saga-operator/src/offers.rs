@@ -1,6 +1,6 @@
 //! What stands against sending a step again: a cancel, and a key that may be forgotten.
 
-use saga_model::decide::has_forgotten;
+use saga_model::decide::is_key_expired;
 use saga_model::definition::Values;
 use saga_model::journal::{Action, Reason, Run};
 use saga_model::run::{CallNumber, Timestamp};
@@ -20,5 +20,5 @@ const FORGOTTEN: &str = "the other side may have forgotten the key of the reques
 pub(crate) fn hinders_sending(run: &Run, call: CallNumber, values: Option<&Values>, now: Timestamp) -> Option<String> {
     let step = run.step(call)?;
     let memory = *values?.keys.get(&step.step)?;
-    has_forgotten(run, step, memory, now).then(|| FORGOTTEN.to_owned())
+    is_key_expired(run, step, memory, now).then(|| FORGOTTEN.to_owned())
 }

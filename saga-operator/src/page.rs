@@ -3,8 +3,8 @@
 use super::Operator;
 use super::history::{AttemptView, HistoryEntry, MOST_SHOWN, Shown, attempts, history, readable};
 use super::look::ReviewView;
-use saga_engine::view::{self, MASK, StepView};
-use saga_engine::{ClientError, Status, codec, key_of};
+use saga_engine::client::step_view::{self, MASK, StepView};
+use saga_engine::{ClientError, Status, key_of, storage::codec};
 use saga_model::definition::{Fingerprint, Promise, StoredDefinition};
 use saga_model::journal::{End, Phase, Run};
 use saga_model::key::{KeyForm, KeyTarget};
@@ -31,7 +31,7 @@ pub struct RunPage {
     /// The run that it is a child of.
     pub parent: Option<RunId>,
     /// Its deadline: until then, the run may go forward.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub deadline: Option<Timestamp>,
     /// Its input, as JSON text.
     pub inputs: Option<String>,
@@ -118,10 +118,10 @@ impl Operator {
         let (owner, fingerprint) = (row.owner.clone(), row.definition.fingerprint);
         let status = Status::of(store, row).await?;
         let entries = journal(store, run).await?;
-        let seal = &self.desk.client.seal;
+        let encoding = self.desk.client.encoding();
         let most = if whole { usize::MAX } else { MOST_SHOWN };
         let shown = Shown { blueprint: blueprint.as_deref(), payloads: self.who.payloads, most };
-        let (folded, broken) = match codec::fold(None, run, &entries, seal) {
+        let (folded, broken) = match codec::fold(None, run, &entries, encoding) {
             Ok(folded) => (folded, None),
             Err(broken) => (None, Some(broken.to_string())),
         };
@@ -135,7 +135,7 @@ impl Operator {
         for question in &mut questions {
             self.desk.withdraw(question, &status, folded.as_ref()).await?;
         }
-        let mut moments = history(&entries, seal, shown);
+        let mut moments = history(&entries, encoding, shown);
         // A rewind has no value of its own: it shows the state that it has restored.
         if let Some(last) = moments.iter_mut().rfind(|entry| sets_state(entry)).filter(|last| last.kind == "went_back")
         {
@@ -154,7 +154,7 @@ impl Operator {
                 Some(End::Refused { error }) => Some(value(error)),
                 _ => None,
             },
-            steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, seal, shown)),
+            steps: folded.as_ref().map_or_else(Vec::new, |run| steps(run, &entries, encoding, shown)),
             questions,
             moments,
             deeds: deeds.into_iter().map(|entry| entry.recorded).collect(),
@@ -163,8 +163,13 @@ impl Operator {
     }
 }
 
-fn steps(run: &Run, entries: &[StoredEntry], seal: &saga_engine::seal::Seal, shown: Shown<'_>) -> Vec<StepPage> {
-    let mut tries = attempts(entries, seal);
+fn steps(
+    run: &Run,
+    entries: &[StoredEntry],
+    encoding: &saga_engine::storage::encoding::Encoding,
+    shown: Shown<'_>,
+) -> Vec<StepPage> {
+    let mut tries = attempts(entries, encoding);
     let page = |mut step: StepView| {
         step.inputs = step.inputs.into_iter().map(|(name, text)| (name, shown.text(text))).collect();
         step.output = step.output.map(|output| shown.text(output));
@@ -178,7 +183,7 @@ fn steps(run: &Run, entries: &[StoredEntry], seal: &saga_engine::seal::Seal, sho
             view: step,
         }
     };
-    view::steps(run, shown.blueprint).into_iter().map(page).collect()
+    step_view::steps(run, shown.blueprint).into_iter().map(page).collect()
 }
 
 async fn journal(store: &dyn Store, run: RunId) -> Result<Vec<StoredEntry>, ClientError> {

@@ -1,7 +1,7 @@
 //! Lists of runs, reviews and batches, a page at a time. What happens between two pages moves no row from one to the other.
 
 use super::{Operator, ReviewView};
-use saga_engine::{ClientError, Status, status::Around};
+use saga_engine::{ClientError, Status, client::status::StatusContext};
 use saga_model::run::{RunId, Timestamp};
 use saga_store::limits::LONGEST_BATCH;
 use saga_store::{BatchRow, ListedReview, Page, Quarantined, Refused, ReviewFilter, RunFilter, RunRow, after, rules};
@@ -34,8 +34,8 @@ impl Operator {
     }
 
     async fn seen(&self, rows: Vec<RunRow>) -> Result<Vec<Status>, ClientError> {
-        let around = Around::of(&*self.desk.store).await?;
-        Ok(rows.into_iter().map(|row| Status::seen(row, Some(&around))).collect())
+        let around = StatusContext::of(&*self.desk.store).await?;
+        Ok(rows.into_iter().map(|row| Status::from_row(row, Some(&around))).collect())
     }
 
     /// Lists reviews, oldest first, a page at a time. For the next page use [`Operator::questions_after`]: `page` counts rows, and reviews are settled

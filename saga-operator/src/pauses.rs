@@ -7,7 +7,7 @@ use super::act::ended_turn;
 use super::{Answer, Operator, OperatorClient, Right};
 use saga_engine::ClientError;
 use saga_model::decide::directive::Directive;
-use saga_model::decide::reported::missing_effect;
+use saga_model::decide::effect_reports::missing_effect;
 use saga_model::journal::{Discrepancy, End, PauseCause, Reason, Run, RunPhase, StepState, StepStatus};
 use saga_model::run::{CallNumber, RunId};
 use saga_store::audit::AuditRecord;

@@ -7,7 +7,7 @@ use saga_engine::ClientError;
 use saga_engine::authoring::Step;
 use saga_model::contract::Idempotency;
 use saga_model::decide::directive::{Directive, EffectReport};
-use saga_model::decide::reported::{Verdict, is_abandoned_in_doubt, judge, judge_abandoned};
+use saga_model::decide::effect_reports::{Verdict, is_abandoned_in_doubt, judge, judge_abandoned};
 use saga_model::exchange::cut;
 use saga_model::journal::{Run, StepState};
 use saga_model::payload::Payload;
@@ -34,7 +34,7 @@ pub struct Report {
 impl Report {
     /// The effect that the step `S` sent under this key is there, and the step would have returned `output`.
     pub fn applied<S: Step>(key: impl Into<String>, output: &S::Output) -> Report {
-        let output = Payload::proven(output).map_err(|error| error.to_string());
+        let output = Payload::round_tripped(output).map_err(|error| error.to_string());
         Report { applied: Some(output), ..Report::not_applied::<S>(key) }
     }
 
@@ -176,7 +176,7 @@ impl Operator {
         let attempts = run.step(report.call).map_or(0, |step| step.forward.started);
         let id = format!("report {}", Payload::written(&(run.id, attempts, &report))?.digest());
         let item = self.desk.client.directive_item(run.id, &Directive::Report(report), &self.id())?;
-        let once = (!self.desk.client.seal.has_codec()).then_some(id);
+        let once = (!self.desk.client.encoding().has_codec()).then_some(id);
         Ok(InboxPost { once, note: record.why.clone(), ..item })
     }
 }

@@ -189,7 +189,7 @@ impl Operator {
                 (format!("{} and {}", first.by, self.id()), first.why)
             }
         };
-        self.direct(run, &Directive::GoBack { to: way.to, calls: way.calls, by, why }, deed).await
+        self.direct(run, &Directive::Rewind { to: way.to, calls: way.calls, by, why }, deed).await
     }
 
     /// Withdraws one's own proposal to go back, or, as an approver, turns down that of another.

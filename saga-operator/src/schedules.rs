@@ -4,9 +4,9 @@ use super::Operator;
 use super::answer::Answer;
 use super::role::Right;
 use saga_engine::ClientError;
-use saga_engine::schedules::ScheduleStatus;
-use saga_engine::schedules::stored::existing;
-use saga_engine::schedules::view::OVERDUE;
+use saga_engine::client::schedules::ScheduleStatus;
+use saga_engine::client::schedules::status::OVERDUE;
+use saga_engine::client::schedules::stored::existing;
 use saga_model::exchange::cut;
 use saga_model::schedule::ScheduleAction;
 use saga_store::audit::AuditRecord;
@@ -59,7 +59,7 @@ impl Operator {
         }
         let added = async {
             let (row, now) = (existing(&*self.desk.store, name).await?, self.desk.now().await?);
-            let after = self.desk.client.schedule_after(&row, action, ("", ""), now).await?;
+            let after = self.desk.client.preview_schedule_action(&row, action, ("", ""), now).await?;
             Ok(after.map_or(0, |after| after.plan.added))
         };
         match added.await {

@@ -6,7 +6,7 @@ use saga_engine::ClientError;
 use saga_model::decide::Command;
 use saga_model::definition::Values;
 use saga_model::exchange::cut;
-use saga_model::journal::{CallState, Decision, WaitKind, side};
+use saga_model::journal::{CallState, Decision, ReviewKind, WaitKind};
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::audit::AuditRecord;
@@ -33,7 +33,7 @@ impl Operator {
     /// When there is no such run, or the store does not answer.
     pub async fn answer_form(&self, run: RunId, review: u32) -> Result<Option<Form>, ClientError> {
         let signal = self.desk.question(run, review).await?.and_then(|row| row.review.step);
-        let (Some(call), Some(signal)) = (side::asked_by(review), signal) else { return Ok(None) };
+        let (Some(call), Some(signal)) = (ReviewKind::of(review).wait(), signal) else { return Ok(None) };
         let values = self.desk.values_of(run).await?;
         let Some(form) = signal_form(&values, &signal) else { return Ok(None) };
         let Some(field) = values.signal_notes.get(&signal).and_then(|notes| notes.matching.as_ref()) else {
@@ -58,7 +58,7 @@ impl Operator {
     /// # Errors
     /// When the store does not answer; then nothing was done.
     pub async fn answer(&self, run: RunId, review: u32, value: &str, why: &str) -> Result<Answer, ClientError> {
-        if side::asked_by(review).is_none() {
+        if ReviewKind::of(review).wait().is_none() {
             let deed = AuditRecord { review: Some(review), ..self.deed("answer", Some(run), why) };
             let other = || format!("review {review} asks for a decision, and not for a signal");
             return self.refuse(deed, self.may_not(Right::Decide).unwrap_or_else(other)).await;

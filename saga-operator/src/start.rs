@@ -2,8 +2,8 @@
 
 use super::act::NO_CODEC;
 use super::{Answer, Form, Operator, OperatorClient, Right};
-use saga_engine::seal::Seal;
-use saga_engine::{ClientError, children, codec};
+use saga_engine::storage::encoding::Encoding;
+use saga_engine::{ClientError, storage::codec, storage::new_run};
 use saga_model::decide::RunSummary;
 use saga_model::exchange::cut;
 use saga_model::journal::{Entry, Run};
@@ -48,10 +48,10 @@ pub(crate) struct Typed<'a> {
 }
 
 impl Typed<'_> {
-    pub(crate) fn new_run(self, seal: &Seal) -> Result<NewRun, ClientError> {
+    pub(crate) fn new_run(self, encoding: &Encoding) -> Result<NewRun, ClientError> {
         let Typed { run, definition, owner, deadline, tenant, key, inputs } = self;
         let mut inputs = Payload::from_bytes(inputs.trim().as_bytes());
-        seal.seal("the input", &mut inputs)?;
+        encoding.encode("the input", &mut inputs)?;
         let DefinitionRow { saga, version, fingerprint } = definition.clone();
         let mut first = Entry::Started {
             saga,
@@ -69,9 +69,9 @@ impl Typed<'_> {
             key: key.map_or_else(|| run.to_string(), str::to_owned),
             definition,
             owner,
-            input_digest: children::digest(seal, &inputs),
-            input_size: Seal::size(&inputs),
-            entries: vec![codec::encode(&mut first, Some(&state), seal).map_err(ClientError::Journal)?],
+            input_digest: new_run::input_digest(encoding, &inputs),
+            input_size: Encoding::stored_size(&inputs),
+            entries: vec![codec::encode(&mut first, Some(&state), encoding).map_err(ClientError::Journal)?],
             head: RunSummary::of(&state),
             claim: None,
             then: LeaseAction::Release(Due::Now),
@@ -131,7 +131,7 @@ impl Operator {
             None => Some(
                 "a worker with an older version of the library has registered the saga: update that worker".to_owned(),
             ),
-            Some(values) if values.is_coded && !self.desk.client.seal.has_codec() => Some(NO_CODEC.to_owned()),
+            Some(values) if values.is_coded && !self.desk.client.encoding().has_codec() => Some(NO_CODEC.to_owned()),
             Some(_) => self.desk.input_refused(&definition, &start.input).await?,
         };
         let misnamed = || {
@@ -170,7 +170,7 @@ impl Operator {
             key: start.key.as_deref(),
             inputs: &start.input,
         };
-        match self.desk.store.act(Change::Begin(Box::new(typed.new_run(&self.desk.client.seal)?)), deed).await? {
+        match self.desk.store.act(Change::Begin(Box::new(typed.new_run(self.desk.client.encoding())?)), deed).await? {
             Ok(_) => Ok(Ok(run)),
             Err(Refused::KeyTaken { key, run, .. }) => self.taken(&key, run).await.map(Err),
             Err(refused) => Ok(Err(Answer::Refused { why: refused.to_string() })),

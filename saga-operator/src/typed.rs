@@ -124,7 +124,7 @@ impl OperatorClient {
         let Decision::MarkApplied { output } = decision else { return Ok(None) };
         let mut output = output.clone();
         // What cannot be opened here is for a worker to judge.
-        drop(self.client.seal.open(&mut output));
+        drop(self.client.encoding().decode(&mut output));
         let (Ok(text), Some((whole, shape))) = (output.plain(), self.output(question).await?) else { return Ok(None) };
         Ok(refusal(&shape, text, &whole))
     }

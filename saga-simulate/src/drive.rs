@@ -152,7 +152,7 @@ impl<'a> Play<'a> {
         let blobs = |above| Encoding::default().with_blobs(Blobs::new(MemoryBlobs::default()).above(above));
         let encoding = setup.blobs_above.map_or_else(Encoding::default, blobs);
         let mut operators = OperatorClient::new(store.clone());
-        operators.client.seal = encoding.clone().lenient();
+        operators.client.encoding = encoding.clone().lenient();
         let stage = Arc::new(Stage {
             cast: cast.clone(),
             director,

@@ -11,7 +11,7 @@ use super::stage::Message;
 use super::verdict::End;
 use super::world::World;
 use saga_engine::authoring::{Awaits, RunsOn, SagaType, Signal, Start, Step};
-use saga_engine::storage::codec::post;
+use saga_engine::storage::codec::encode_command;
 use saga_engine::storage::encoding::Encoding;
 use saga_model::decide::Command;
 use saga_model::payload::Payload;
@@ -173,9 +173,14 @@ impl<S: SagaType, P> Explore<S, P> {
     fn arrives<M: Signal>(&mut self, message: &M) {
         let encoded = |payload: Payload| {
             let mut command = Command::Signal { name: M::NAME.to_owned(), payload: payload.clone() };
-            Ok(Message { name: M::NAME, payload, body: post(&mut command, &Encoding::default())?, times: None })
+            Ok(Message {
+                name: M::NAME,
+                payload,
+                body: encode_command(&mut command, &Encoding::default())?,
+                times: None,
+            })
         };
-        match Payload::proven(message).and_then(encoded) {
+        match Payload::round_tripped(message).and_then(encoded) {
             Ok(message) => self.setup.messages.push(message),
             Err(error) => self.wrong = Some(format!("signal `{}`: {error}", M::NAME)),
         }

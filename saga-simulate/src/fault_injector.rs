@@ -101,7 +101,7 @@ impl FaultInjector {
             false => 0,
         };
         let lost =
-            |class, words: &str| Ok(Outcome::Failed(FailureReport::seen(class, "simulated", words), None).into());
+            |class, words: &str| Ok(Outcome::Failed(FailureReport::internal(class, "simulated", words), None).into());
         let mut options = options(contract, phase);
         options.extend(self.may_lag(phase, &cx).await.then_some(Choice::Lags));
         if stage.goes_on_beside(cx.run, cx.call).await {
@@ -279,7 +279,7 @@ impl FaultInjector {
         let outcome = match wrong {
             Ok(outcome) => outcome,
             Err(words) => {
-                let report = FailureReport::seen(Class::Unknown, "simulated", words.clone());
+                let report = FailureReport::internal(Class::Unknown, "simulated", words.clone());
                 self.is_wrong(words);
                 return Ok(Outcome::Failed(report, None).into());
             }

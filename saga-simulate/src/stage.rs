@@ -10,7 +10,7 @@ use super::record::Record;
 use super::runs::{Runs, Stored, effect_key};
 use super::world::{KEY, World};
 use saga_engine::Engine;
-use saga_engine::storage::codec::{LoadError, decode, load_remaining, post};
+use saga_engine::storage::codec::{LoadError, decode, encode_command, load_remaining};
 use saga_engine::storage::encoding::Encoding;
 use saga_model::contract::{Limit, StepContract};
 use saga_model::decide::Command;
@@ -271,7 +271,8 @@ impl Stage {
         let (kind, body) = match choice {
             Choice::Cancel => (
                 InboxKind::Cancel,
-                post(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Encoding::default()).ok()?,
+                encode_command(&mut Command::Cancel { by: by.clone(), reason: note.clone() }, &Encoding::default())
+                    .ok()?,
             ),
             Choice::Post(message) | Choice::Receive(message) => {
                 let Message { name, body, .. } = self.messages.get(message)?.clone();

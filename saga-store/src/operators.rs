@@ -145,7 +145,7 @@ pub struct UndeliveredRow {
     /// Why it did not arrive the last time.
     pub error: String,
     /// When it became a dead letter; nothing while a relay tries again.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub dead_since: Option<Timestamp>,
     /// Whether the next messages of its key wait for it.
     pub holds_key: bool,

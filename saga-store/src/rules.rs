@@ -11,7 +11,7 @@ use super::writes::{Append, Due, InboxKind, InboxPost, LeaseAction, QuarantineDe
 use saga_model::contract::{Class, Retry};
 use saga_model::decide::{State, actions_aside};
 use saga_model::exchange::{FailureReport, cut};
-use saga_model::journal::{Reason, side};
+use saga_model::journal::{Reason, ReviewKind};
 use saga_model::run::{RunId, Timestamp};
 use std::time::Duration;
 
@@ -142,7 +142,7 @@ impl Standing {
     /// # Errors
     /// `AlreadyEnded`, `ReviewNotOpen` or `AlreadyRequested`.
     pub fn arrange(&self, review: u32, question: Option<Option<(String, Timestamp)>>) -> Result<(), Refused> {
-        if !side::is_discrepancy(review) {
+        if !ReviewKind::of(review).is_discrepancy() {
             self.open()?;
         }
         match question {
@@ -280,7 +280,7 @@ pub fn open_review(run: RunId, review: u32, there: bool) -> Result<(), Refused> 
     if review == QUARANTINE_REVIEW {
         return Err(Refused::Rejected(format!("review {QUARANTINE_REVIEW} is kept for runs that are set aside")));
     }
-    if there && !side::is_side(review) {
+    if there && !ReviewKind::of(review).is_non_blocking() {
         return Err(Refused::Rejected(format!("run {run} has a review {review} already")));
     }
     Ok(())
@@ -355,7 +355,7 @@ pub fn set_aside_review(run: RunId, saga: &str, owner: &str, reason: Reason, wor
         reason,
         owner: if owner.is_empty() { OPERATORS } else { owner }.to_owned(),
         level: 0,
-        last: FailureReport::seen(Class::Unknown, reason.name(), words),
+        last: FailureReport::internal(Class::Unknown, reason.name(), words),
         first: None,
         actions: actions_aside(reason),
         opened: at,

@@ -12,7 +12,7 @@ use super::step::Step;
 use super::step_table::StepTable;
 use saga_model::contract::StepContract;
 use saga_model::definition::NodeKind;
-use saga_model::exchange::Reads;
+use saga_model::exchange::SignalReader;
 use saga_model::shape::JsonShape;
 use std::marker::PhantomData;
 
@@ -94,7 +94,7 @@ impl<M: Signal> signal<M> {
     pub const NODE: NodeKind = NodeKind::Signal { name: M::NAME, bounded: true };
     /// Its name and its shape. Found before that of [`NotASignal`] likewise.
     pub const SHAPE: SignalShape =
-        SignalShape { name: M::NAME, shape: M::shape, reads: Reads(super::waits::reads::<M>), form: M::FORM };
+        SignalShape { name: M::NAME, shape: M::shape, reads: SignalReader(super::waits::reads::<M>), form: M::FORM };
 }
 
 /// The type behind [`crate::authoring::request()`].
@@ -107,7 +107,7 @@ pub trait NotASignal {
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
     /// Any shape.
     const SHAPE: SignalShape =
-        SignalShape { name: "", shape: || JsonShape::Any, reads: Reads(|_| Ok(None)), form: SignalForm::NONE };
+        SignalShape { name: "", shape: || JsonShape::Any, reads: SignalReader(|_| Ok(None)), form: SignalForm::NONE };
 }
 
 impl<M> NotASignal for signal<M> {}

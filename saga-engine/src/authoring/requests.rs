@@ -3,7 +3,7 @@
 use super::saga_type::SagaType;
 use super::signals::Signal;
 use super::waits::{SignalWait, Wait, ask, cannot_ask, nothing, reads, received};
-use saga_model::exchange::{EncodeError, Reads, RequestKind, Saga};
+use saga_model::exchange::{EncodeError, RequestKind, Saga, SignalReader};
 use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
@@ -51,7 +51,7 @@ pub struct Reply<M> {
 /// It is stored with the run's next commit, which comes before the next step or wait. [`Handle::shown_state`](crate::Handle::shown_state) reads it from the
 /// store, without a worker. A saga shows one type.
 pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
-    match Payload::proven(&state) {
+    match Payload::round_tripped(&state) {
         Ok(state) => ask(saga, RequestKind::Show { state }, nothing),
         Err(source) => cannot_ask(saga, "show_state", EncodeError::Whole(source)),
     }
@@ -64,12 +64,12 @@ pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     let read = |request, payload| {
         Ok(received::<M>(request, payload)?.map(|message| (message, Reply { request, of: PhantomData })))
     };
-    SignalWait { saga, name: M::NAME, matching: None, read, reads: Reads(reads::<M>) }
+    SignalWait { saga, name: M::NAME, matching: None, read, reads: SignalReader(reads::<M>) }
 }
 
 /// Answers a request. Whoever asked gets the answer when the run's next commit has stored it.
 pub fn answer_request<M: Request>(saga: &mut Saga, reply: Reply<M>, answer: M::Answer) -> Wait<'_, ()> {
-    match Payload::proven(&answer) {
+    match Payload::round_tripped(&answer) {
         Ok(answer) => ask(saga, RequestKind::Reply { to: reply.request, answer }, nothing),
         Err(source) => cannot_ask(saga, "answer_request", EncodeError::Whole(source)),
     }

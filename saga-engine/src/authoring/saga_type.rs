@@ -8,7 +8,7 @@ use super::step_table::StepTable;
 use saga_model::definition::notes::SinceCalls;
 use saga_model::definition::outline::Chain;
 use saga_model::definition::{Checked, Definition, NodeKind};
-use saga_model::exchange::{DecodeError, EncodeError, Exchange, Reads, Saga};
+use saga_model::exchange::{DecodeError, EncodeError, Exchange, Saga, SignalReader};
 use saga_model::journaled::Journaled;
 use saga_model::payload::Payload;
 use saga_model::run::RunId;
@@ -24,7 +24,7 @@ use std::pin::Pin;
 pub struct SignalShape {
     pub name: &'static str,
     pub(crate) shape: fn() -> JsonShape,
-    pub(crate) reads: Reads,
+    pub(crate) reads: SignalReader,
     pub(crate) form: SignalForm,
 }
 

@@ -134,13 +134,13 @@ pub(crate) fn undone<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>
 }
 
 fn recorded<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> StepReply) -> StepReply {
-    Payload::proven(output).map_or_else(StepReply::Unrecordable, answer)
+    Payload::round_tripped(output).map_or_else(StepReply::Unrecordable, answer)
 }
 
 impl StepReply {
     /// A failed attempt of the effect, with the step's own error where that can be kept.
     pub(crate) fn failed<E: Failure>(error: &E) -> StepReply {
-        let value = catch_panic(|| Payload::proven(error).ok()).flatten();
+        let value = catch_panic(|| Payload::round_tripped(error).ok()).flatten();
         StepReply::Failed(FailureReport::of(error), value, error.retry_after())
     }
 

@@ -238,11 +238,11 @@ pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
         }
         _ => format!("the step answered, but {error}"),
     };
-    Outcome::Failed(FailureReport::seen(Class::Unknown, UNRECORDABLE, words), None)
+    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, words), None)
 }
 
 fn missing(phase: Phase) -> Outcome {
     let what = phase.name();
     let text = format!("the step has no {what}, or the {what} needs an output that is not known");
-    Outcome::Failed(FailureReport::seen(Class::Refused, "missing", text), None)
+    Outcome::Failed(FailureReport::internal(Class::Refused, "missing", text), None)
 }

@@ -89,11 +89,11 @@ fn ran_in_a_transaction<'a, S: Step, T: Send + 'static>(
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
-            Ok((open, Ok(output))) => match Payload::proven(&output) {
+            Ok((open, Ok(output))) => match Payload::round_tripped(&output) {
                 Ok(output) => committed(open, StepReply::Done(output)),
                 Err(error) => {
                     let words = format!("the step answered, but {error}");
-                    let report = FailureReport::seen(Class::Refused, "unrecordable_output", words);
+                    let report = FailureReport::internal(Class::Refused, "unrecordable_output", words);
                     OperationResult::of(StepReply::Failed(report, None, None))
                 }
             },
@@ -136,7 +136,7 @@ fn without(none: NoTransaction) -> OperationResult {
     OperationResult::of(match none {
         NoTransaction::OtherStore => StepReply::OtherStore,
         NoTransaction::Store(error) => {
-            let report = FailureReport::seen(Class::Transient, "no_transaction", error.to_string());
+            let report = FailureReport::internal(Class::Transient, "no_transaction", error.to_string());
             match error {
                 StoreError::Unavailable(_) | StoreError::Replaced(_) => {
                     StepReply::StoreFailed(StoreFailure::Before, report, None)

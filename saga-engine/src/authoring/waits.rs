@@ -9,7 +9,7 @@ use super::signals::{Matching, Signal, compared};
 use super::step::Step;
 use saga_model::contract::duration::LONGEST;
 use saga_model::exchange::{
-    Answer, BodyFault, DecodeError, EncodeError, Limit, Reads, RequestKind, Saga, StepError, StepErrorRecord,
+    Answer, BodyFault, DecodeError, EncodeError, Limit, RequestKind, Saga, SignalReader, StepError, StepErrorRecord,
     Unanswered, WrittenInputs,
 };
 use saga_model::payload::{Payload, PayloadError};
@@ -53,7 +53,7 @@ pub(super) fn ask<'a, T: Send + 'a>(
 ///
 /// The store keeps signals when they arrive. The run gets each signal once, in order, also one that came before the wait began.
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
-    SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: Reads(reads::<M>) }
+    SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: SignalReader(reads::<M>) }
 }
 
 /// A wait for a signal that still needs its limit: call [`SignalWait::within`], [`SignalWait::until`] or [`SignalWait::forever`].
@@ -64,7 +64,7 @@ pub struct SignalWait<'a, M> {
     pub(super) name: &'static str,
     pub(super) matching: Option<String>,
     pub(super) read: fn(CallNumber, Option<Payload>) -> Result<Option<M>, BodyFault>,
-    pub(super) reads: Reads,
+    pub(super) reads: SignalReader,
 }
 
 impl<'a, M: Send + 'a> SignalWait<'a, M> {

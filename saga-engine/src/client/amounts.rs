@@ -81,7 +81,7 @@ pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -
         while let rows = walk.next(store).await?
             && !rows.is_empty()
         {
-            for rows in rows.chunks(codec::TOGETHER) {
+            for rows in rows.chunks(codec::LOAD_BATCH) {
                 codec::load_many(store, encoding, rows).await?.iter().flatten().for_each(|run| total.add(run));
             }
         }

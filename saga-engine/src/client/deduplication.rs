@@ -22,7 +22,7 @@ pub(crate) struct Message {
 impl Message {
     pub(crate) fn of<M: Signal>(message: &M) -> Result<Message, ClientError> {
         let normalize = |stored: &Payload| Payload::of(&stored.read::<M>().ok()?).ok();
-        Ok(Message { name: M::NAME, payload: Payload::proven(message)?, normalize })
+        Ok(Message { name: M::NAME, payload: Payload::round_tripped(message)?, normalize })
     }
 
     #[cfg(feature = "simulate")]

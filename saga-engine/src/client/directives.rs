@@ -73,7 +73,7 @@ impl Client {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
         let rewinds =
             later.iter().filter_map(|stored| match codec::decode_item(stored, self.encoding()).ok()?.directive()? {
-                Directive::GoBack { to, .. } => Some(to),
+                Directive::Rewind { to, .. } => Some(to),
                 _ => None,
             });
         let Some(to) = rewinds.min() else { return Ok(false) };
@@ -88,7 +88,7 @@ impl Client {
 
     /// If the run is unwinding and paused, returns the item with which a cancel ends the pause.
     #[doc(hidden)]
-    pub async fn cancel_of_a_paused_unwind(
+    pub async fn cancel_for_paused_unwind(
         &self,
         row: &RunRow,
         by: &str,

@@ -49,8 +49,9 @@ pub struct Client {
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
     pub(crate) signal_shapes: Arc<SignalShapeCache>,
+    /// The simulator replaces it; everything else uses [`Client::encoding()`].
     #[doc(hidden)]
-    pub seal: Encoding,
+    pub encoding: Encoding,
 }
 
 impl fmt::Debug for Client {
@@ -71,20 +72,20 @@ impl Client {
             completions: Arc::default(),
             leases: None,
             signal_shapes: Arc::default(),
-            seal: Encoding::default(),
+            encoding: Encoding::default(),
         }
     }
 
     /// Sets the codec that encodes payloads. It must be the codec of the engines that use the same store.
     #[must_use]
     pub fn with_codec(self, codec: impl PayloadCodec) -> Client {
-        Client { seal: self.seal.with_codec(codec), ..self }
+        Client { encoding: self.encoding.with_codec(codec), ..self }
     }
 
     /// Sets the place for large inputs and outputs. It must be that of the engines that use the same store.
     #[must_use]
     pub fn with_blobs(self, blobs: Blobs) -> Client {
-        Client { seal: self.seal.with_blobs(blobs.for_store(self.store.clone())), ..self }
+        Client { encoding: self.encoding.with_blobs(blobs.for_store(self.store.clone())), ..self }
     }
 
     /// Begins to read a blob, such as one that a saga has returned.
@@ -93,19 +94,19 @@ impl Client {
     /// When the client has no blob store, that does not answer, or the blob is missing or damaged.
     pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
         // A reader needs no run of its own.
-        BlobReader::open(self.seal.blob_access(RunId(uuid::Uuid::nil()), false), blob).await
+        BlobReader::open(self.encoding.blob_access(RunId(uuid::Uuid::nil()), false), blob).await
     }
 
     /// The same client, for looking at runs also where a payload cannot be decoded.
     #[doc(hidden)]
-    pub fn reading_what_it_can(self) -> Client {
-        Client { seal: self.seal.lenient(), ..self }
+    pub fn lenient(self) -> Client {
+        Client { encoding: self.encoding.lenient(), ..self }
     }
 
     /// Returns the codec and the blob store that payloads pass through.
     #[doc(hidden)]
     pub fn encoding(&self) -> &Encoding {
-        &self.seal
+        &self.encoding
     }
 
     /// The store.
@@ -147,7 +148,7 @@ impl Client {
         if self.store.run(run).await?.is_none() {
             return Err(Refused::NoSuchRun(run).into());
         }
-        Ok(codec::load(&*self.store, &self.seal, run).await?)
+        Ok(codec::load(&*self.store, &self.encoding, run).await?)
     }
 
     /// Puts a signal into a run's inbox whose type is known to whoever calls.
@@ -178,7 +179,7 @@ impl Client {
         by: &str,
         note: &str,
     ) -> Result<InboxPost, ClientError> {
-        let body = codec::post(&mut command, &self.seal)?;
+        let body = codec::encode_command(&mut command, &self.encoding)?;
         Ok(InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once: None })
     }
 

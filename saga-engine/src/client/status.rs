@@ -33,7 +33,7 @@ pub struct Status {
     /// The last error. For a run that was undone, the reason for that.
     pub error: Option<String>,
     /// When the run goes on by itself, if it waits for a time.
-    #[serde(serialize_with = "saga_model::run::maybe_as_text")]
+    #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub until: Option<Timestamp>,
     /// Whether it can still be cancelled.
     pub cancellable: bool,
@@ -53,22 +53,22 @@ pub struct Status {
 
 /// What lies outside of a run and may be why it is not moving.
 #[derive(Debug)]
-pub struct Around {
+pub struct StatusContext {
     now: Timestamp,
     workers: Vec<WorkerRow>,
     paused: Vec<PausedRow>,
     trouble: Option<String>,
 }
 
-impl Around {
+impl StatusContext {
     /// Reads the store's clock, its health, its workers and its paused sagas.
-    pub async fn of(store: &dyn Store) -> Result<Around, StoreError> {
+    pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
         if trouble.is_some() {
             // What else there is to know may not be readable.
-            return Ok(Around { now, workers: Vec::new(), paused: Vec::new(), trouble });
+            return Ok(StatusContext { now, workers: Vec::new(), paused: Vec::new(), trouble });
         }
-        Ok(Around { now, workers: store.workers().await?, paused: store.paused().await?, trouble })
+        Ok(StatusContext { now, workers: store.workers().await?, paused: store.paused().await?, trouble })
     }
 }
 
@@ -79,13 +79,13 @@ impl Status {
     /// When the store does not answer.
     pub async fn of(store: &dyn Store, row: RunRow) -> Result<Status, ClientError> {
         let may_be_outside = !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some();
-        let around = if may_be_outside { Some(Around::of(store).await?) } else { None };
-        Ok(Status::seen(row, around.as_ref()))
+        let context = if may_be_outside { Some(StatusContext::of(store).await?) } else { None };
+        Ok(Status::from_row(row, context.as_ref()))
     }
 
     #[doc(hidden)]
-    pub fn seen(row: RunRow, around: Option<&Around>) -> Status {
-        let outside = outside(&row, around);
+    pub fn from_row(row: RunRow, context: Option<&StatusContext>) -> Status {
+        let outside = outside(&row, context);
         let rests_by_itself = outside.is_none() && row.worker.is_none() && !row.state.is_terminal();
         let why = outside.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
         let unwinding = row.state == State::Unwinding;
@@ -113,14 +113,14 @@ impl Status {
 }
 
 /// Reasons that lie outside the run: it is quarantined, or nobody is there to work on it.
-fn outside(row: &RunRow, around: Option<&Around>) -> Option<String> {
+fn outside(row: &RunRow, context: Option<&StatusContext>) -> Option<String> {
     if row.state.is_terminal() {
         return None;
     }
     if let Some(cause) = &row.quarantined {
         return Some(format!("set aside: {cause}"));
     }
-    let Around { now, workers, paused, trouble } = around?;
+    let StatusContext { now, workers, paused, trouble } = context?;
     if let Some(trouble) = trouble {
         return Some(trouble.clone());
     }

@@ -246,7 +246,7 @@ impl UntypedHandle {
         Box::pin(async move {
             // A head in review does not say what was under way before it; the journal does, and it cannot change its mind.
             let row = self.row().await?;
-            if let Some(item) = self.client.cancel_of_a_paused_unwind(&row, by, reason).await? {
+            if let Some(item) = self.client.cancel_for_paused_unwind(&row, by, reason).await? {
                 return CancelAnswer::of(self.client.post(item).await.map(drop));
             }
             if row.state == State::Review && self.client.inspect(row.run).await?.cause.is_some() {

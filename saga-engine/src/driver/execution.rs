@@ -50,12 +50,12 @@ async fn timed(
                 Phase::Check => "the check",
                 Phase::Undo => "the undo",
             };
-            let report = FailureReport::seen(Class::Unknown, "panicked", format!("{who} panicked: {words}"));
+            let report = FailureReport::internal(Class::Unknown, "panicked", format!("{who} panicked: {words}"));
             Ok(Outcome::Failed(report, None).into())
         }
         Err(_) => {
             let report =
-                FailureReport::seen(Class::Unknown, "timed_out", format!("no answer within {:?}", limit(contract)));
+                FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {:?}", limit(contract)));
             Ok(Outcome::Failed(report, None).into())
         }
     };
@@ -79,7 +79,7 @@ fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     metrics::counter!("saga_blob_store_failures_total").increment(1);
     tracing::warn!(%error, "the attempt failed because of the blob store");
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
-    let seen = FailureReport::seen(class, BLOB_STORE_FAILED, error.to_string());
+    let seen = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
     *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..seen }, None);
 }
 

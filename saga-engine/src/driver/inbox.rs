@@ -34,7 +34,7 @@ impl Inbox {
 
     /// Leaves out the signals for which the body waits, and which it cannot read.
     pub(super) fn skip_unreadable(&mut self, run: RunId, at: &BodyState) {
-        let BodyState::Asks(requests) = at else { return };
+        let BodyState::Pending(requests) = at else { return };
         if self.items.is_empty() {
             return;
         }

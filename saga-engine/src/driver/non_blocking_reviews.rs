@@ -95,7 +95,7 @@ impl RunDriver {
             call,
             name,
             form.ask?,
-            FailureReport::seen(Class::Transient, Reason::AnswerWanted.name(), words),
+            FailureReport::internal(Class::Transient, Reason::AnswerWanted.name(), words),
         ))
     }
 
@@ -105,7 +105,7 @@ impl RunDriver {
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
         let message = match (&step.status, step.undone.is_some(), kind) {
             (StepStatus::Open, false, Discrepancy::OnlyThere) => {
-                effect_reports::news_of_abandoned(&step.step, *kind, by)
+                effect_reports::abandoned_report(&step.step, *kind, by)
             }
             _ => effect_reports::contradiction(&step.step, *kind, by),
         };

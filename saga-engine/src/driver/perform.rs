@@ -78,7 +78,7 @@ impl RunDriver {
             let is_running = self.run.running().any(|running| running == (call, phase));
             let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
             let contract = step.contract();
-            let report = FailureReport::seen(Class::Transient, "not_sent", why);
+            let report = FailureReport::internal(Class::Transient, "not_sent", why);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
             let asked = shared.clock.now();
             for entry in outcome(&self.run, contract, call, phase, unsent, asked, shared.jitter()) {
@@ -274,7 +274,7 @@ impl RunDriver {
         match commit(append).await {
             Ok(Err(Refused::Rejected(words))) => {
                 let AttemptInfo { call, phase, contract, asked, .. } = ended;
-                let failed = Outcome::Failed(FailureReport::seen(Class::Refused, "rejected", words), None);
+                let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", words), None);
                 ended.spans.record(&failed);
                 beside.extend(outcome(&self.run, contract, call, phase, failed, asked, 0.0));
                 Err(Stop::Reload(beside))

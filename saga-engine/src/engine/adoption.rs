@@ -297,7 +297,7 @@ impl UntypedAdoption {
         let mut inputs = inputs;
         encoding.encode("the input", &mut inputs)?;
         let new = NewRun {
-            input_digest: crate::storage::new_run::digest(encoding, &inputs),
+            input_digest: crate::storage::new_run::input_digest(encoding, &inputs),
             input_size: crate::storage::encoding::Encoding::stored_size(&inputs),
             entries: encoded,
             head: RunSummary::of(&run),

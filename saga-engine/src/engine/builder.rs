@@ -273,7 +273,7 @@ impl EngineBuilder<()> {
             completions: shared.completions.clone(),
             leases: Some(shared.leases.clone()),
             signal_shapes: Arc::default(),
-            seal: shared.encoding.clone(),
+            encoding: shared.encoding.clone(),
         };
         let worker = Worker::new(shared.clone());
         let mut loops = vec![tokio::spawn(claim_loop(worker.clone())), tokio::spawn(renew_loop(shared.clone()))];

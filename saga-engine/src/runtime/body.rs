@@ -30,7 +30,7 @@ pub(crate) const NO_ERROR: &[u8] = b"null";
 /// The error of a saga, and its words. Whatever is wrong with it, what the saga did is undone.
 fn serialize_error<E: Journaled + Display>(error: &E) -> (Payload, String) {
     let words = display_safely(error);
-    let why = match catch_panic(|| Payload::proven(error)) {
+    let why = match catch_panic(|| Payload::round_tripped(error)) {
         Some(Ok(payload)) => return (payload, cut(&words)),
         Some(Err(why)) => why.to_string(),
         None => "its `Serialize` panicked".to_owned(),
@@ -54,7 +54,7 @@ impl Body {
         let future: Pin<Box<dyn Future<Output = Returned> + Send>> = Box::pin(async move {
             let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(NotTaken::Inputs)?;
             let returned = match body.await {
-                Ok(output) => Payload::proven(&output).map(Ok),
+                Ok(output) => Payload::round_tripped(&output).map(Ok),
                 Err(error) => Ok(Err(serialize_error(&error))),
             };
             returned.map_err(NotTaken::Value)
@@ -93,7 +93,7 @@ impl Body {
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
         let fault = match polled {
             Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned, self.exchange.next_call()),
-            Ok(Poll::Ready(Err(NotTaken::Inputs(error)))) => return BodyState::Unfit(error.to_string()),
+            Ok(Poll::Ready(Err(NotTaken::Inputs(error)))) => return BodyState::Incompatible(error.to_string()),
             Ok(Poll::Ready(Err(NotTaken::Value(error)))) => {
                 return BodyState::Stuck(format!("what the body returned: {error}"));
             }
@@ -107,7 +107,7 @@ impl Body {
                         self.unanswered = self.unanswered.iter().cloned().chain(requests).collect();
                     }
                     if !self.unanswered.is_empty() {
-                        return BodyState::Asks(self.unanswered.clone());
+                        return BodyState::Pending(self.unanswered.clone());
                     }
                     BodyFault::NotJournaled
                 }
@@ -116,7 +116,7 @@ impl Body {
             Err(panic) => BodyFault::Panicked(panic_message(panic.as_ref())),
         };
         match fault {
-            BodyFault::Recorded { .. } | BodyFault::Mismatch { .. } => BodyState::Unfit(fault.to_string()),
+            BodyFault::Recorded { .. } | BodyFault::Mismatch { .. } => BodyState::Incompatible(fault.to_string()),
             _ => BodyState::Stuck(fault.to_string()),
         }
     }

@@ -116,7 +116,7 @@ pub async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<Stor
 }
 
 /// So many runs are folded together by whoever reads many.
-pub const TOGETHER: usize = 100;
+pub const LOAD_BATCH: usize = 100;
 
 /// These runs, for whoever only looks. None for one that cannot be read, or is gone.
 pub async fn load_many(
@@ -149,7 +149,7 @@ pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &
 }
 
 /// As an inbox takes it.
-pub fn post(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
+pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
     // Only the output of a child may be large: a signal can move on to another run.
     let encoding = if matches!(command, Command::ChildReported { .. }) { encoding } else { &encoding.without_blobs() };
     if let Some(payload) = command.payload_mut() {
@@ -167,7 +167,14 @@ pub(crate) fn directive_post(
 ) -> Result<InboxPost, PayloadError> {
     let mut command = directive.to_command()?;
     let kind = InboxKind::Signal { name: Directive::SIGNAL_NAME.to_owned() };
-    Ok(InboxPost { run, kind, body: post(&mut command, encoding)?, by: by.to_owned(), note: String::new(), once: None })
+    Ok(InboxPost {
+        run,
+        kind,
+        body: encode_command(&mut command, encoding)?,
+        by: by.to_owned(),
+        note: String::new(),
+        once: None,
+    })
 }
 
 /// Deserializes an inbox item, and decodes its payload.

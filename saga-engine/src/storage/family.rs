@@ -45,6 +45,6 @@ pub(crate) fn messages_at_end(run: &Run, end: &Entry, encoding: &Encoding) -> Re
 
 fn message(run: RunId, kind: InboxKind, mut command: Command, encoding: &Encoding) -> Result<RelatedWrite, String> {
     let by = if matches!(kind, InboxKind::Parent) { "its parent" } else { "its child" }.to_owned();
-    let body = codec::post(&mut command, encoding).map_err(|error| error.to_string())?;
+    let body = codec::encode_command(&mut command, encoding).map_err(|error| error.to_string())?;
     Ok(RelatedWrite::Tell(Box::new(InboxPost { run, kind, body, by, note: String::new(), once: None })))
 }

@@ -15,7 +15,7 @@ use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
 const CODED_INPUT: &str = "coded";
 
 /// What tells a start with the same key and another input.
-pub fn digest(encoding: &Encoding, inputs: &Payload) -> String {
+pub fn input_digest(encoding: &Encoding, inputs: &Payload) -> String {
     if encoding.has_codec() { CODED_INPUT.to_owned() } else { inputs.digest() }
 }
 
@@ -120,7 +120,7 @@ pub(crate) fn prepare_run(
         key,
         definition: row,
         owner: definition.owner.to_owned(),
-        input_digest: digest(encoding, inputs),
+        input_digest: input_digest(encoding, inputs),
         input_size: Encoding::stored_size(inputs),
         entries: vec![encoded],
         head: RunSummary::of(&begun),

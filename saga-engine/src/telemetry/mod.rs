@@ -6,6 +6,3 @@ pub mod metrics;
 pub(crate) mod spans;
 pub mod terminal;
 pub mod trace;
-
-// Remove together with `transitional`.
-pub use self::metrics::count_reviews;

@@ -49,7 +49,8 @@ pub enum Directive {
         reason: String,
     },
     /// Rewinds the run to a step.
-    GoBack {
+    #[serde(rename = "go_back")]
+    Rewind {
         /// The first call to undo and repeat.
         to: CallNumber,
         /// The number of calls in the preview. The rewind is dismissed if the run has made more.

@@ -124,11 +124,11 @@ pub fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> 
 }
 
 /// The message of the review about it.
-pub fn news_of_abandoned(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
+pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
     let state = if kind == Discrepancy::OnlyHere { "is not there" } else { "is there" };
     let message =
         format!("{by} reports that the effect of `{step}` {state}. It was in doubt when the run was abandoned");
-    FailureReport::seen(Class::Unknown, kind.name(), message)
+    FailureReport::internal(Class::Unknown, kind.name(), message)
 }
 
 /// The message of the review about a contradiction.
@@ -140,7 +140,7 @@ pub fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
             "has another output, or comes from another attempt, than the journal says: it may be there twice"
         }
     };
-    FailureReport::seen(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {claim}"))
+    FailureReport::internal(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {claim}"))
 }
 
 /// The reason for a pause with the cause [`PauseCause::MissingEffect`].

@@ -13,7 +13,7 @@ pub(super) fn last_failure(step: &StepState) -> FailureReport {
 /// What a person is told of such an effect.
 pub(super) fn forgotten(last: &FailureReport) -> FailureReport {
     let words = "the other side may have forgotten the key of the request, and would carry it out once more";
-    FailureReport::seen(
+    FailureReport::internal(
         Class::Unknown,
         "key_forgotten",
         format!("{words}: look there whether it took effect ({})", last.message),
@@ -32,7 +32,7 @@ pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> 
         "{lost} times in a row a worker was lost while {what} was under way, since {} and the last time before {last}: does `{}` end the process?",
         step.intended, step.step
     );
-    FailureReport::seen(Class::Unknown, "worker_lost", words)
+    FailureReport::internal(Class::Unknown, "worker_lost", words)
 }
 
 /// What the body is told of a step that did not come about.
@@ -50,5 +50,5 @@ pub(super) fn too_late(step: &StepState, over: Timestamp) -> FailureReport {
         "`{}` could be undone until {over}, and that is over: look at the other side what became of its effect",
         step.step
     );
-    FailureReport::seen(Class::Refused, "undo_too_late", words)
+    FailureReport::internal(Class::Refused, "undo_too_late", words)
 }

@@ -81,14 +81,14 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         // A body that can only wait for what rests need not be there.
         BodyState::Unknown if idle || at.definition.has_branches() => Next::Poll,
         BodyState::Unknown => rest,
-        BodyState::Asks(requests) => {
+        BodyState::Pending(requests) => {
             match requests::recorded_answer(at.run, requests).or_else(|| requests::new(at, requests)) {
                 Some(next) if !(attempting && opens_review(&next)) => next,
                 _ => rest,
             }
         }
         _ if !idle => rest,
-        BodyState::Unfit(why) => Next::Diverged(why.clone()),
+        BodyState::Incompatible(why) => Next::Diverged(why.clone()),
         BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::returned(at.run, output)]),
         BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
             Next::Write(vec![Entry::UnwindStarted {
@@ -98,14 +98,14 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         BodyState::Returned(Err((_, message)), _) => at.review(
             None,
             Reason::ForwardExhausted,
-            FailureReport::seen(
+            FailureReport::internal(
                 Class::Refused,
                 "err_after_pivot",
                 format!("the body returned an error after its pivot: {message}"),
             ),
         ),
         BodyState::Stuck(why) => {
-            at.review(None, Reason::ForwardExhausted, FailureReport::seen(Class::Unknown, "body_stuck", why))
+            at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", why))
         }
     }
 }

@@ -35,10 +35,6 @@ mod waits;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod walk;
 
-// The former name, which saga-operator still uses.
-#[doc(hidden)]
-pub use effect_reports as reported;
-
 pub use actions::{actions_aside, legal_actions};
 pub use children::child_effects;
 pub use command::{ChildEffect, Command, Item};
@@ -48,7 +44,7 @@ pub use permits::{Blocker, LimitedCall, Permits};
 pub use preview::{Plan, Planned, preview};
 pub use requests::{check_open_call, recorded_answer};
 pub use summary::{RunSummary, State};
-pub use unknown_outcome::has_forgotten;
+pub use unknown_outcome::is_key_expired;
 
 use crate::contract::StepContract;
 use crate::definition::Definition;
@@ -105,13 +101,13 @@ pub enum BodyState {
     /// Not polled since the last answer, or not built at all.
     Unknown,
     /// It asks, and was not answered: for one thing, or for several where branches go on side by side.
-    Asks(Arc<[Request]>),
+    Pending(Arc<[Request]>),
     /// It returned. The second value is the number that its next call would have had.
     Returned(Result<Payload, (Payload, String)>, CallNumber),
     /// It cannot go on: it panicked, or asked for something that cannot be journaled.
     Stuck(String),
     /// It cannot read what the journal answers: its code is not the code that wrote it.
-    Unfit(String),
+    Incompatible(String),
 }
 
 /// What to do now.
@@ -301,12 +297,12 @@ impl Situation<'_> {
 fn report_of(cause: &Cause) -> FailureReport {
     use crate::contract::Class;
     match cause {
-        Cause::Refused { message, .. } => FailureReport::seen(Class::Refused, "refused", message),
+        Cause::Refused { message, .. } => FailureReport::internal(Class::Refused, "refused", message),
         Cause::Cancelled { by, reason } => {
-            FailureReport::seen(Class::Refused, "cancelled", format!("cancelled by {by}: {reason}"))
+            FailureReport::internal(Class::Refused, "cancelled", format!("cancelled by {by}: {reason}"))
         }
-        Cause::DeadlineExceeded => FailureReport::seen(Class::Refused, "deadline", "the saga's deadline passed"),
-        Cause::Decided { by } => FailureReport::seen(Class::Refused, "decided", format!("{by} decided to unwind")),
+        Cause::DeadlineExceeded => FailureReport::internal(Class::Refused, "deadline", "the saga's deadline passed"),
+        Cause::Decided { by } => FailureReport::internal(Class::Refused, "decided", format!("{by} decided to unwind")),
     }
 }
 

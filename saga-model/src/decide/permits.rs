@@ -59,7 +59,7 @@ impl Permits<'_> {
 
 /// Suspends the run until `until`. `blocked` lists the journaled calls that wait for permits.
 pub(super) fn wait(at: &Situation<'_>, mut blocked: Vec<LimitedCall>, until: Option<Timestamp>) -> Next {
-    if let BodyState::Asks(asked) = at.body
+    if let BodyState::Pending(asked) = at.body
         && !at.permits.limited.is_empty()
     {
         let new = asked.iter().filter(|request| requests::is_new(at, request));
@@ -103,7 +103,7 @@ fn review_of_starvation(at: &Situation<'_>, holder: RunId) -> Next {
         "the run needs its `alone` key, which the endless saga of run {holder} keeps from turn to turn: end that saga, \
          then retry"
     );
-    at.review(None, reason, FailureReport::seen(Class::Transient, "key_held", message))
+    at.review(None, reason, FailureReport::internal(Class::Transient, "key_held", message))
 }
 
 fn begins_work(at: &Situation<'_>, entry: &Entry) -> bool {

@@ -12,7 +12,7 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),
-        BodyState::Asks(asked) => requests::recorded_answer(at.run, asked).or_else(|| {
+        BodyState::Pending(asked) => requests::recorded_answer(at.run, asked).or_else(|| {
             let is_decided = |request: &Request| {
                 matches!(request.kind, RequestKind::Withdraw { .. }) && requests::is_new(at, request)
             };
@@ -24,7 +24,7 @@ pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
 
 /// Begins all that the body asks for, and then ends the wait that was over first.
 pub(super) fn before_retries(at: &Situation<'_>) -> Option<Next> {
-    let BodyState::Asks(asked) = at.body else { return None };
+    let BodyState::Pending(asked) = at.body else { return None };
     requests::new(at, asked).or_else(|| first_wait_to_end(at))
 }
 

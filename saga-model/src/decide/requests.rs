@@ -46,7 +46,7 @@ pub(super) fn is_new(at: &Situation<'_>, request: &Request) -> bool {
 /// What a person is told of a journal that is full. There is still room to undo.
 pub(super) fn journal_limit(at: &Situation<'_>) -> Option<FailureReport> {
     let words = || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
-    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::seen(Class::Refused, "journal_limit", words()))
+    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::internal(Class::Refused, "journal_limit", words()))
 }
 
 fn begun(at: &Situation<'_>, request: &Request) -> Next {
@@ -70,7 +70,7 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
                 return at.review(
                     None,
                     Reason::ForwardExhausted,
-                    FailureReport::seen(Class::Unknown, "body_stuck", message),
+                    FailureReport::internal(Class::Unknown, "body_stuck", message),
                 );
             }
             if contract.is_irreversible() && at.run.parent.is_some_and(|parent| parent.holds) && !at.run.released {

@@ -290,7 +290,7 @@ fn a_closed_service_is_asked_later_each_time_once_a_day_at_least_and_not_for_eve
     let mut waits = Vec::new();
     for attempt in 1..=6 {
         let wait = if attempt < 6 { Duration::ZERO } else { Duration::MAX };
-        let closed = Outcome::Deferred(FailureReport::seen(Class::Transient, "closed", "closed"), None, wait);
+        let closed = Outcome::Deferred(FailureReport::internal(Class::Transient, "closed", "closed"), None, wait);
         let entry = outcome(&run, &PAY, CallNumber(0), Phase::Forward, closed, Timestamp(0), 0.0).remove(0);
         let Entry::AttemptDeferred { again_in, .. } = &entry else { panic!("{entry:?}") };
         waits.push(*again_in);

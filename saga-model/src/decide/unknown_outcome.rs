@@ -42,11 +42,11 @@ pub(super) fn resolve_doubt(at: &Situation<'_>, call: CallNumber, step: &StepSta
 /// Whether the effect may be there, and the other side may have forgotten its key: a request with it would be a new one, and an undo would find
 /// nothing.
 pub(super) fn is_forgotten(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
-    KeyMemory::of(contract).is_some_and(|memory| has_forgotten(at.run, step, memory, at.now))
+    KeyMemory::of(contract).is_some_and(|memory| is_key_expired(at.run, step, memory, at.now))
 }
 
 /// The same for whoever has no contract. It is counted from when the step began, before the first request.
-pub fn has_forgotten(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
+pub fn is_key_expired(run: &Run, step: &StepState, memory: KeyMemory, now: Timestamp) -> bool {
     let lasts = memory.lasts(run.rules < RulesVersion::EXPIRING_KEYS);
     step.doubt.is_some() && lasts.is_some_and(|lasts| now > step.intended.plus(lasts))
 }

@@ -43,7 +43,7 @@ pub(super) fn one(at: &Situation<'_>, call: CallNumber, step: &StepState, contra
             Reversibility::Irreversible => Some(at.review(
                 Some(call),
                 Reason::UndoFailed,
-                FailureReport::seen(Class::Refused, "irreversible", format!("`{}` cannot be undone", step.step)),
+                FailureReport::internal(Class::Refused, "irreversible", format!("`{}` cannot be undone", step.step)),
             )),
         },
     }

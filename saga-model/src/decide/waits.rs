@@ -42,7 +42,7 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
     let chosen = match at.body {
         // Only the body knows how to read it.
         BodyState::Unknown => return Some(Next::Poll),
-        BodyState::Asks(requests) => {
+        BodyState::Pending(requests) => {
             match requests.iter().find(|request| request.call == call).map(|asked| &asked.kind) {
                 Some(RequestKind::Signal { matching, reads, .. }) => {
                     let fits = |payload: &Payload| {

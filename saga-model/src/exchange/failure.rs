@@ -83,7 +83,7 @@ impl FailureReport {
 
     /// A failure that the runtime saw itself: a timeout, a panic, a lost worker.
     #[doc(hidden)]
-    pub fn seen(class: Class, code: &str, message: impl AsRef<str>) -> FailureReport {
+    pub fn internal(class: Class, code: &str, message: impl AsRef<str>) -> FailureReport {
         FailureReport { class, code: Some(code.to_owned()), reference: None, message: cut(message.as_ref()) }
     }
 }

@@ -57,7 +57,7 @@ pub enum RequestKind {
         /// The end of the wait; `None` to wait forever.
         limit: Option<Limit>,
         /// Deserializes a candidate signal.
-        reads: Reads,
+        reads: SignalReader,
     },
     /// Sleeps.
     Sleep {
@@ -117,17 +117,17 @@ pub enum Limit {
 
 /// Reads a message as the type that a wait is for, and answers with the value by which waits choose.
 #[derive(Clone, Copy)]
-pub struct Reads(pub fn(&Payload) -> Result<Option<String>, PayloadError>);
+pub struct SignalReader(pub fn(&Payload) -> Result<Option<String>, PayloadError>);
 
-impl fmt::Debug for Reads {
+impl fmt::Debug for SignalReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Reads")
     }
 }
 
 /// It follows from the name of the signal.
-impl PartialEq for Reads {
-    fn eq(&self, _: &Reads) -> bool {
+impl PartialEq for SignalReader {
+    fn eq(&self, _: &SignalReader) -> bool {
         true
     }
 }

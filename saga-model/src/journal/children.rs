@@ -117,5 +117,5 @@ impl Run {
 
 /// What is known of a child that a person gave up.
 fn abandoned(by: &str, child: RunId) -> FailureReport {
-    FailureReport::seen(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
+    FailureReport::internal(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
 }

@@ -218,7 +218,7 @@ impl Run {
                 let attempts = step.attempts_mut(*phase);
                 attempts.running = false;
                 attempts.urge = RetryCause::Repeat;
-                let report = FailureReport::seen(
+                let report = FailureReport::internal(
                     Class::Unknown,
                     "interrupted",
                     "the worker was asked to stop before the step answered",
@@ -536,5 +536,5 @@ impl StepState {
 
 /// The report of an attempt whose worker is gone.
 pub(crate) fn lost() -> FailureReport {
-    FailureReport::seen(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
+    FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
 }

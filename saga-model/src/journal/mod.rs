@@ -22,7 +22,6 @@ mod payloads;
 mod queued_steps;
 mod review;
 mod rewind;
-pub mod side;
 mod starts;
 mod state;
 mod state_and_answers;

@@ -21,7 +21,7 @@ fn directives_are_stored_as_reserved_signals() {
         (Directive::Pause { by: by(), why: why() }, r#"{"pause":{"by":"anna","why":"typo"}}"#),
         (Directive::Resume { by: by() }, r#"{"resume":{"by":"anna"}}"#),
         (
-            Directive::GoBack { to: call, calls: 5, by: by(), why: why() },
+            Directive::Rewind { to: call, calls: 5, by: by(), why: why() },
             r#"{"go_back":{"to":2,"calls":5,"by":"anna","why":"typo"}}"#,
         ),
         (

@@ -35,7 +35,7 @@ fn take_failed_calls(stage: &Stage, run: &Run) -> Vec<CallNumber> {
     let Some(build) = stage.declarations(run).and_then(|saga| saga.body_with_compounds) else { return Vec::new() };
     let mut body = build(run.id, run.inputs.clone());
     body.set_history(run);
-    while let BodyState::Asks(requests) = body.poll()
+    while let BodyState::Pending(requests) = body.poll()
         && let Some(Next::Answer(call, answer)) = recorded_answer(run, &requests)
     {
         body.answer(call, answer);

@@ -8,7 +8,7 @@ use super::super::writes::{
 use super::super::{Due, InboxItem, Refused, ReviewRow, RunRow, limits};
 use super::state::{Held, Item, Runs};
 use saga_model::decide::RunSummary;
-use saga_model::journal::side;
+use saga_model::journal::ReviewKind;
 use saga_model::run::{RunId, Timestamp};
 
 impl Runs {
@@ -166,12 +166,14 @@ impl Runs {
     ) -> Result<(), Refused> {
         let saga = self.runs.get(&run).ok_or(Refused::NoSuchRun(run))?.row.definition.saga.clone();
         match &change {
-            ReviewChange::Open(new) if side::is_discrepancy(new.review) => {
+            ReviewChange::Open(new) if ReviewKind::of(new.review).is_discrepancy() => {
                 if self.reviews.contains_key(&(run, new.review)) {
                     return Err(Refused::Rejected(format!("run {run} has a review {} already", new.review)));
                 }
             }
-            ReviewChange::Settle { review, .. } | ReviewChange::Escalate { review, .. } if side::is_side(*review) => {
+            ReviewChange::Settle { review, .. } | ReviewChange::Escalate { review, .. }
+                if ReviewKind::of(*review).is_non_blocking() =>
+            {
                 let open = self.open_review(run, *review).ok_or(Refused::ReviewNotOpen { run, review: *review })?;
                 if let Some((by, at)) = open.requested.clone() {
                     return Err(Refused::AlreadyRequested { run, review: *review, by, at });
@@ -291,7 +293,7 @@ impl Runs {
                 self.hand(run, None, None);
                 let open: Vec<u32> =
                     self.reviews.range((run, 0)..=(run, u32::MAX)).map(|((_, number), _)| *number).collect();
-                for review in open.into_iter().filter(|review| !side::is_discrepancy(*review)) {
+                for review in open.into_iter().filter(|review| !ReviewKind::of(*review).is_discrepancy()) {
                     self.settle(run, review, action, by, at);
                 }
                 // Nobody is begun by an end.

@@ -59,7 +59,7 @@ impl Client {
 
     /// The schedule after an action, which is not stored yet.
     #[doc(hidden)]
-    pub async fn schedule_after(
+    pub async fn preview_schedule_action(
         &self,
         row: &ScheduleRow,
         action: ScheduleAction,
@@ -87,7 +87,7 @@ impl Client {
         let now = self.store.now().await?;
         loop {
             let before = existing(&*self.store, name).await?;
-            let after = self.schedule_after(&before, action, who, now).await?;
+            let after = self.preview_schedule_action(&before, action, who, now).await?;
             let row = after.as_ref().map(|after| after.row(name, now)).transpose()?;
             let write = ScheduleWrite { record: record.clone(), ..replace(name, Some(before), row) };
             if table(&*self.store, name)?.write_schedule(write).await? {

@@ -5,7 +5,7 @@
 use super::world::{BEFORE_PIVOT, Script};
 use crate::contract::StepContract;
 use crate::decide::BodyState;
-use crate::exchange::{Answer, Limit, Reads, Request, RequestKind, WrittenInputs};
+use crate::exchange::{Answer, Limit, Request, RequestKind, SignalReader, WrittenInputs};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 use std::collections::VecDeque;
@@ -32,7 +32,7 @@ impl Body {
             inputs: WrittenInputs { payload: Payload::from_bytes(*b"{}"), needs: Vec::new(), consumes: Vec::new() },
         };
         let wait = || {
-            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), Reads(|_| Ok(None)));
+            let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader(|_| Ok(None)));
             RequestKind::Signal { name: "go", matching: None, limit, reads }
         };
         let (mut beside, mut alone) = (Vec::new(), Vec::new());
@@ -71,7 +71,7 @@ impl Body {
             let mut asks: Vec<Request> = stage.iter().filter_map(|branch| branch.asking.clone()).collect();
             if !asks.is_empty() {
                 asks.sort_by_key(|request| request.call);
-                return BodyState::Asks(asks.into());
+                return BodyState::Pending(asks.into());
             }
             if self.failed {
                 return BodyState::Returned(Err((returned(), "a step failed".to_owned())), CallNumber(self.asked));

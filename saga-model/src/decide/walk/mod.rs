@@ -117,7 +117,7 @@ impl Walk {
         let contract = self.definition.step(&step.step).unwrap();
         let had_output = step.output().is_some();
         let asked = self.now;
-        let fail = |class| Outcome::Failed(FailureReport::seen(class, "walk", "walk"), None);
+        let fail = |class| Outcome::Failed(FailureReport::internal(class, "walk", "walk"), None);
         let choice = self.choose(8);
         let brought = match phase {
             Phase::Forward => {
