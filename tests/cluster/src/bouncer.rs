@@ -1,48 +1,49 @@
-//! PgBouncer before a server: the real one, as Debian has it, gone with whoever started it.
+//! A PgBouncer process in front of a [`Cluster`].
 
 use crate::{Cluster, Port, Server, folder, server_program};
 use std::ffi::OsString;
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
 
-/// A running pooler. It is stopped when this is dropped, or when this process ends in whatever way.
+/// A running PgBouncer. It stops when this value is dropped or this process exits, even by SIGKILL.
 #[derive(Debug)]
 pub struct Bouncer {
-    /// Removed with it.
+    /// Holds the configuration and the log, and is removed on drop.
     _folder: tempfile::TempDir,
     port: Port,
     server: Option<Server>,
 }
 
 impl Bouncer {
-    /// Starts one before this server, with more settings, like `pool_mode = transaction`.
+    /// Starts PgBouncer in front of `cluster` with extra settings, such as `pool_mode = transaction`.
     ///
     /// # Errors
-    /// In words: that the program is missing, or what it said.
+    /// Returns an error if PgBouncer is not installed or does not start. The error includes its log.
     pub fn before(cluster: &Cluster, settings: &[&str]) -> Result<Bouncer, String> {
         let (folder, reserved) = (folder()?, Port::reserve()?);
         let port = reserved.number();
-        let place = folder.path().join("pgbouncer.ini");
+        let config_file = folder.path().join("pgbouncer.ini");
         let text = format!(
             "[databases]\n* = host=127.0.0.1 port={} user=postgres\n\
              [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n{}\n",
             cluster.port(),
             settings.join("\n")
         );
-        fs::write(&place, text).map_err(|error| error.to_string())?;
-        let mut server = Server::start(&server_program("pgbouncer")?, &[OsString::from(&place)], folder.path())?;
-        let answers = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
-        let started = server.wait_until(answers, folder.path());
+        fs::write(&config_file, text).map_err(|error| error.to_string())?;
+        let mut server = Server::start(&server_program("pgbouncer")?, &[OsString::from(&config_file)], folder.path())?;
+        let is_listening = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok();
+        let started = server.wait_until(is_listening, folder.path());
         let bouncer = Bouncer { _folder: folder, port: reserved, server: Some(server) };
         started.map(|()| bouncer)
     }
 
-    /// Starts one that gives each client a server session of its own, and resets it for the next client.
+    /// Starts PgBouncer in session mode: each client gets its own server session, which is reset and reused afterwards.
     ///
-    /// A new session costs the server a process, which is most of the work in a test that opens hundreds of stores.
+    /// PostgreSQL forks a process for each new session, which is most of the work in a test that opens hundreds of
+    /// stores.
     ///
     /// # Errors
-    /// As [`Bouncer::before`].
+    /// See [`Bouncer::before`].
     pub fn reusing_sessions(cluster: &Cluster) -> Result<Bouncer, String> {
         let settings = [
             "pool_mode = session",
@@ -53,7 +54,7 @@ impl Bouncer {
         Bouncer::before(cluster, &settings)
     }
 
-    /// The address of the database `postgres` behind it.
+    /// Returns the URL of the `postgres` database through the pooler.
     pub fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres", self.port.number())
     }
@@ -62,7 +63,7 @@ impl Bouncer {
 impl Drop for Bouncer {
     fn drop(&mut self) {
         if let Some(server) = self.server.take() {
-            server.end("kill");
+            server.stop("kill");
         }
     }
 }

@@ -1,6 +1,7 @@
-//! A PostgreSQL server of one's own: the real one, in a temporary folder, as an unprivileged user, gone with whoever started it.
+//! Temporary PostgreSQL servers for tests and examples.
 //!
-//! Decides where its programs are found and how it is started, stopped and killed. Knows nothing of sagas.
+//! Each server runs in its own temporary folder as an unprivileged user, and stops when the process that started it
+//! exits.
 
 mod bouncer;
 mod patroni;
@@ -25,7 +26,8 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
 use template::Template;
 
-/// A running server. It is stopped and removed when this is dropped, or when this process ends in whatever way.
+/// A running PostgreSQL server. It is stopped and removed when this value is dropped or this process exits, even by
+/// SIGKILL.
 #[derive(Debug)]
 pub struct Cluster {
     programs: PathBuf,
@@ -35,59 +37,59 @@ pub struct Cluster {
     server: Option<Server>,
 }
 
-/// A shell that holds a server: it lives as long as somebody holds its input.
+/// A server process under a supervising shell, which stops the server when its standard input closes.
 #[derive(Debug)]
 struct Server {
     shell: Child,
-    held: Option<ChildStdin>,
+    stdin: Option<ChildStdin>,
 }
 
 impl Server {
-    /// Starts a program in this folder, which is removed with it when this process ends in whatever way.
+    /// Starts `program` in `folder`. If this process dies, the shell stops the program and removes the folder.
     fn start(program: &Path, arguments: &[OsString], folder: &Path) -> Result<Server, String> {
         let mut shell = as_user(Path::new("/bin/sh"));
-        shell.args(["-c", HOLD, "sh"]).arg(program).args(arguments);
+        shell.args(["-c", SUPERVISOR, "sh"]).arg(program).args(arguments);
         shell.env("LOG", folder.join("log")).env("FOLDER", folder).current_dir(folder);
-        // It would say that the server was killed, and keep the output of a test open after its end.
+        // The shell would report the killed server, and would keep a test's output pipes open after the test ends.
         shell.stdout(Stdio::null()).stderr(Stdio::null());
         let mut shell = shell.stdin(Stdio::piped()).spawn().map_err(|error| format!("/bin/sh: {error}"))?;
-        let held = shell.stdin.take();
-        Ok(Server { shell, held })
+        let stdin = shell.stdin.take();
+        Ok(Server { shell, stdin })
     }
 
-    /// Waits until it answers.
-    fn wait_until(&mut self, answers: impl Fn() -> bool, folder: &Path) -> Result<(), String> {
-        let began = Instant::now();
-        while !answers() {
-            if !matches!(self.shell.try_wait(), Ok(None)) || began.elapsed() > PATIENCE {
-                let said = fs::read_to_string(folder.join("log")).unwrap_or_default();
-                return Err(format!("the server does not answer: {said}"));
+    /// Polls until `is_ready` returns true. Fails with the server's log if it exits or times out first.
+    fn wait_until(&mut self, is_ready: impl Fn() -> bool, folder: &Path) -> Result<(), String> {
+        let started = Instant::now();
+        while !is_ready() {
+            if !matches!(self.shell.try_wait(), Ok(None)) || started.elapsed() > START_TIMEOUT {
+                let log = fs::read_to_string(folder.join("log")).unwrap_or_default();
+                return Err(format!("the server did not become ready: {log}"));
             }
             std::thread::sleep(Duration::from_millis(20));
         }
         Ok(())
     }
 
-    fn end(mut self, word: &str) {
-        if let Some(mut held) = self.held.take() {
+    fn stop(mut self, command: &str) {
+        if let Some(mut stdin) = self.stdin.take() {
             // If the shell is gone, so is the server.
-            drop(writeln!(held, "{word}"));
+            drop(writeln!(stdin, "{command}"));
         }
         drop(self.shell.wait());
     }
 }
 
-/// Runs the server until nothing can be read any more: then whoever started it is gone, and so is the folder. The words `stop`, `quit`
-/// and `kill` end it and leave the folder.
-const HOLD: &str = r#""$@" >>"$LOG" 2>&1 & server=$!
-held=no
-while read -r word; do
-    held=yes
-    case $word in
+/// The supervising shell script. The commands `stop`, `quit` and `kill` on its standard input stop the server and keep
+/// the folder. End of input means that the parent process is gone, so the script also removes the folder.
+const SUPERVISOR: &str = r#""$@" >>"$LOG" 2>&1 & server=$!
+keep_folder=no
+while read -r request; do
+    keep_folder=yes
+    case $request in
     kill)
         all="$server $(cat "/proc/$server/task/$server/children")"
         kill -KILL $all
-        # What one of them still has mapped, the next server would find in use.
+        # Wait for them to exit: the next server does not start while their shared memory is still mapped.
         for process in $all; do
             for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
                 grep -q "^State:.[^ZX]" "/proc/$process/status" || break
@@ -101,55 +103,56 @@ while read -r word; do
 done
 kill -INT "$server" 2>/dev/null
 wait "$server"
-[ $held = yes ] || { cd / && rm -rf "$FOLDER"; }"#;
+[ $keep_folder = yes ] || { cd / && rm -rf "$FOLDER"; }"#;
 
 const INITDB: [&str; 5] = ["--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"];
 
-/// How long a server may take to answer.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// How long a server may take to accept connections.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Cluster {
-    /// Makes a new server and starts it.
+    /// Creates and starts a server.
     ///
     /// # Errors
-    /// In words: where the programs were looked for, or what they said.
+    /// Returns an error if PostgreSQL is not installed or does not start. The error includes its output.
     pub fn start() -> Result<Cluster, String> {
         Cluster::with(&[])
     }
 
-    /// Makes a new server with more settings, like `max_connections=30`, and starts it.
+    /// Creates and starts a server with extra settings, such as `max_connections=30`.
     ///
     /// # Errors
-    /// As [`Cluster::start`].
+    /// See [`Cluster::start`].
     pub fn with(settings: &[&str]) -> Result<Cluster, String> {
         let settings = settings.iter().map(|setting| (*setting).to_owned()).collect();
-        Cluster::made(settings, Cluster::initialize)
+        Cluster::create(settings, Cluster::initialize)
     }
 
-    /// Makes a server that is no copy of another one. The others begin as copies of one template, and so have its system identifier.
+    /// Creates and starts a server with its own system identifier. Other servers are copies of one template and share
+    /// its identifier.
     ///
     /// # Errors
-    /// As [`Cluster::start`].
+    /// See [`Cluster::start`].
     pub fn unrelated() -> Result<Cluster, String> {
-        Cluster::made(Vec::new(), |server| server.run("initdb", &INITDB))
+        Cluster::create(Vec::new(), |server| server.run("initdb", &INITDB))
     }
 
-    /// A standby: a copy of this server that follows it, and takes no writes until it is promoted.
+    /// Creates and starts a streaming standby of this server. It is read-only until it is promoted.
     ///
     /// # Errors
-    /// As [`Cluster::start`].
+    /// See [`Cluster::start`].
     pub fn standby(&self) -> Result<Cluster, String> {
         let from = format!("--dbname={}", self.url());
-        let how = [from.as_str(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"];
-        Cluster::made(self.settings.clone(), |standby| standby.run("pg_basebackup", &how))
+        let arguments = [from.as_str(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync"];
+        Cluster::create(self.settings.clone(), |standby| standby.run("pg_basebackup", &arguments))
     }
 
-    /// A server whose files a shell script makes, in the folder that `PGDATA` names: a restore. It waits for no standby.
+    /// Starts a server from the files that a restore script writes to `PGDATA`. Its commits do not wait for a standby.
     ///
     /// # Errors
-    /// What the script says if it fails, and as [`Cluster::start`].
+    /// Returns the script's error output if the script fails. See also [`Cluster::start`].
     pub fn restored(script: &str, variables: &[(&str, &Path)]) -> Result<Cluster, String> {
-        Cluster::made(vec!["synchronous_standby_names=".to_owned()], |restored| {
+        Cluster::create(vec!["synchronous_standby_names=".to_owned()], |restored| {
             let mut shell = restored.shell(&format!("set -e\n{script}"));
             output(shell.env("PGDATA", restored.data()).envs(variables.iter().copied()))?;
             let Some((user, group)) = unprivileged() else { return Ok(()) };
@@ -157,62 +160,64 @@ impl Cluster {
         })
     }
 
-    /// Makes a standby a server of its own.
+    /// Promotes this standby to a primary.
     ///
     /// # Errors
-    /// If it does not become one.
+    /// Returns an error if `pg_ctl promote` fails.
     pub fn promote(&self) -> Result<(), String> {
         self.run("pg_ctl", &["promote", "--wait"])
     }
 
-    /// Restarts it as a standby that follows nobody: as an old server comes back after a fail-over.
+    /// Restarts the server as a standby without a primary, like an old primary that returns after a failover.
     ///
     /// # Errors
-    /// If it does not come back.
+    /// Returns an error if the server does not restart.
     pub fn demote(&mut self) -> Result<(), String> {
         let signal = self.data().join("standby.signal");
         self.while_stopped(|| drop(fs::write(signal, "")))
     }
 
-    /// A server whose files `make` makes.
-    fn made(settings: Vec<String>, make: impl FnOnce(&Cluster) -> Result<(), String>) -> Result<Cluster, String> {
+    /// Calls `make` to create the data directory, then starts the server.
+    fn create(settings: Vec<String>, make: impl FnOnce(&Cluster) -> Result<(), String>) -> Result<Cluster, String> {
         let mut cluster =
             Cluster { programs: programs()?, folder: folder()?, port: Port::reserve()?, settings, server: None };
         make(&cluster)?;
-        cluster.begin()?;
+        cluster.launch()?;
         Ok(cluster)
     }
 
-    /// Makes the files of an empty server: from the template if there is one.
+    /// Creates an empty data directory, from the cached template if there is one.
     fn initialize(&self) -> Result<(), String> {
-        let how = INITDB;
-        let Some(template) = Template::of(&self.programs.join("initdb"), &how) else { return self.run("initdb", &how) };
+        let arguments = INITDB;
+        let Some(template) = Template::new(&self.programs.join("initdb"), &arguments) else {
+            return self.run("initdb", &arguments);
+        };
         if !template.unpack(as_user(Path::new("tar")), self.folder.path()) {
-            self.run("initdb", &how)?;
+            self.run("initdb", &arguments)?;
             // If this fails, the next server runs `initdb` too.
             template.save(self.folder.path());
         }
         Ok(())
     }
 
-    /// Runs one of its programs on its files.
-    fn run(&self, program: &str, how: &[&str]) -> Result<(), String> {
+    /// Runs a PostgreSQL program on this server's data directory.
+    fn run(&self, program: &str, arguments: &[&str]) -> Result<(), String> {
         let mut command = as_user(&self.programs.join(program));
-        command.args(how).arg("--pgdata").arg(self.data()).current_dir(self.folder.path());
+        command.args(arguments).arg("--pgdata").arg(self.data()).current_dir(self.folder.path());
         output(&mut command).map(drop)
     }
 
-    /// The address of the database `postgres`.
+    /// Returns the URL of the `postgres` database.
     pub fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres", self.port.number())
     }
 
-    /// The port it listens on, on this machine only.
+    /// Returns the server's port. It listens only on 127.0.0.1.
     pub fn port(&self) -> u16 {
         self.port.number()
     }
 
-    /// A shell that is to run this text, and finds the programs of this version first.
+    /// Returns a command that runs `text` in a shell, with this PostgreSQL version's programs first in `PATH`.
     pub fn shell(&self, text: &str) -> Command {
         let path = std::env::var("PATH").unwrap_or_default();
         let mut shell = Command::new("/bin/sh");
@@ -220,57 +225,58 @@ impl Cluster {
         shell
     }
 
-    /// What its primary calls it.
+    /// Returns the name that identifies this server in its primary's `synchronous_standby_names`.
     fn name(&self) -> String {
         format!("server{}", self.port.number())
     }
 
-    /// Ends all its processes with SIGKILL, for good.
+    /// Kills all of the server's processes with SIGKILL, and does not restart it.
     pub fn kill(&mut self) {
-        self.end("kill");
+        self.stop("kill");
     }
 
-    /// Ends all its processes with SIGKILL, as a machine that fails would, and starts it again: it recovers from its log.
+    /// Kills all of the server's processes with SIGKILL and restarts it, so that it recovers from its WAL.
     ///
     /// # Errors
-    /// If it does not come back.
+    /// Returns an error if the server does not restart.
     pub fn crash(&mut self) -> Result<(), String> {
-        self.end("kill");
-        self.begin()
+        self.stop("kill");
+        self.launch()
     }
 
-    /// Stops it in order, with the connections that there are, and starts it again.
+    /// Shuts the server down cleanly, closing its connections, and restarts it.
     ///
     /// # Errors
-    /// If it does not come back.
+    /// Returns an error if the server does not restart.
     pub fn restart(&mut self) -> Result<(), String> {
-        self.end("stop");
-        self.begin()
+        self.stop("stop");
+        self.launch()
     }
 
-    /// Does what `between` does while it is stopped.
+    /// Stops the server, calls `between`, and restarts the server.
     ///
     /// # Errors
-    /// If it does not come back.
+    /// Returns an error if the server does not restart.
     pub fn while_stopped(&mut self, between: impl FnOnce()) -> Result<(), String> {
-        self.end("stop");
+        self.stop("stop");
         between();
-        self.begin()
+        self.launch()
     }
 
-    /// Restarts it with a certificate that it signed itself, for 127.0.0.1: whoever wants to can speak TLS from now on. Where the certificate is.
+    /// Restarts the server with optional TLS and a self-signed certificate for 127.0.0.1. Returns the certificate's
+    /// path.
     ///
     /// # Errors
-    /// If there is no `openssl`, or the server does not come back.
+    /// Returns an error if `openssl` is missing or fails, or the server does not restart.
     pub fn encrypt(&mut self) -> Result<PathBuf, String> {
         let [certificate, key] = ["server.crt", "server.key"].map(|name| self.folder.path().join(name));
-        let what = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30 -subj /CN=127.0.0.1 \
-                    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE";
+        let request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 30 -subj /CN=127.0.0.1 \
+                       -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE";
         let mut openssl = as_user(Path::new("openssl"));
-        openssl.args(what.split_whitespace()).arg("-keyout").arg(&key).arg("-out").arg(&certificate);
-        let made = openssl.current_dir(self.folder.path()).output().map_err(|error| format!("openssl: {error}"))?;
-        if !made.status.success() {
-            return Err(format!("openssl: {}", String::from_utf8_lossy(&made.stderr)));
+        openssl.args(request.split_whitespace()).arg("-keyout").arg(&key).arg("-out").arg(&certificate);
+        let result = openssl.current_dir(self.folder.path()).output().map_err(|error| format!("openssl: {error}"))?;
+        if !result.status.success() {
+            return Err(format!("openssl: {}", String::from_utf8_lossy(&result.stderr)));
         }
         let files = [("ssl_cert_file", &certificate), ("ssl_key_file", &key)];
         self.settings.extend(files.map(|(name, file)| format!("{name}={}", file.display())));
@@ -279,10 +285,10 @@ impl Cluster {
         Ok(certificate)
     }
 
-    /// Puts these lines before the rules of `pg_hba.conf`, which trust everybody, and restarts the server.
+    /// Prepends `rules` to `pg_hba.conf`, whose default rules trust every client, and restarts the server.
     ///
     /// # Errors
-    /// If the file cannot be changed, or the server does not come back.
+    /// Returns an error if the file cannot be changed or the server does not restart.
     pub fn authenticate(&mut self, rules: &str) -> Result<(), String> {
         let file = self.data().join("pg_hba.conf");
         let changed = fs::read_to_string(&file).and_then(|others| fs::write(&file, format!("{rules}\n{others}")));
@@ -294,7 +300,7 @@ impl Cluster {
         self.folder.path().join("data")
     }
 
-    fn begin(&mut self) -> Result<(), String> {
+    fn launch(&mut self) -> Result<(), String> {
         let folder = self.folder.path();
         let mut arguments: Vec<OsString> = vec!["-D".into(), self.data().into(), "-k".into(), folder.into()];
         arguments.extend(["-p".into(), self.port.number().to_string().into()]);
@@ -304,13 +310,13 @@ impl Cluster {
             arguments.extend(["-c".into(), setting.into()]);
         }
         let mut server = Server::start(&self.programs.join("postgres"), &arguments, folder)?;
-        let answers = server.wait_until(|| self.answers(), folder);
+        let ready = server.wait_until(|| self.is_ready(), folder);
         self.server = Some(server);
-        answers
+        ready
     }
 
-    /// Whether it takes connections, not only listens.
-    fn answers(&self) -> bool {
+    /// Returns whether the server accepts connections. An open port alone does not show that.
+    fn is_ready(&self) -> bool {
         TcpStream::connect((Ipv4Addr::LOCALHOST, self.port.number())).is_ok()
             && Command::new(self.programs.join("pg_isready"))
                 .args(["--quiet", "--host=127.0.0.1", "--port"])
@@ -319,49 +325,51 @@ impl Cluster {
                 .is_ok_and(|status| status.success())
     }
 
-    fn end(&mut self, word: &str) {
+    fn stop(&mut self, command: &str) {
         if let Some(server) = self.server.take() {
-            server.end(word);
+            server.stop(command);
         }
     }
 }
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // After SIGKILL its shared memory would stay until the machine restarts, and the kernel allows only 4,096 such segments by default.
-        self.end("quit");
+        // SIGKILL would leak the shared memory segment until reboot, and the kernel allows only 4,096 segments by
+        // default.
+        self.stop("quit");
     }
 }
 
-/// A server that Debian puts where only root's path leads, by the name of its program and package.
+/// Finds a server program in `PATH` or `/usr/sbin`, which Debian adds only to root's `PATH`. `name` is also its
+/// package.
 fn server_program(name: &str) -> Result<PathBuf, String> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let places = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
-    places
-        .map(|place| place.join(name))
+    let candidates = std::env::split_paths(&path).chain([Path::new("/usr/sbin").to_owned()]);
+    candidates
+        .map(|candidate| candidate.join(name))
         .find(|program| program.exists())
         .ok_or_else(|| format!("{name} is not installed: install it (Debian: `apt-get install {name}`)"))
 }
 
-/// The library that gives a process a wrong clock.
+/// Returns the path of libfaketime, which skews the clock of a process.
 ///
 /// # Errors
-/// If it is not installed.
+/// Returns an error if the library is not installed.
 pub fn libfaketime() -> Result<PathBuf, String> {
     let folders = fs::read_dir("/usr/lib").into_iter().flatten().flatten();
-    let mut places = folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1"));
-    places
+    let mut candidates = folders.map(|folder| folder.path().join("faketime/libfaketimeMT.so.1"));
+    candidates
         .find(|library| library.exists())
         .ok_or_else(|| "libfaketime is not installed: `apt-get install faketime`".to_owned())
 }
 
-/// What a program prints, if it succeeds.
+/// Runs a command. Returns its standard output, or its standard error if it fails.
 fn output(command: &mut Command) -> Result<String, String> {
-    let done = command.output().map_err(|error| format!("{}: {error}", command.get_program().display()))?;
-    if done.status.success() {
-        return Ok(String::from_utf8_lossy(&done.stdout).trim().to_owned());
+    let result = command.output().map_err(|error| format!("{}: {error}", command.get_program().display()))?;
+    if result.status.success() {
+        return Ok(String::from_utf8_lossy(&result.stdout).trim().to_owned());
     }
-    Err(format!("{}: {}", command.get_program().display(), String::from_utf8_lossy(&done.stderr)))
+    Err(format!("{}: {}", command.get_program().display(), String::from_utf8_lossy(&result.stderr)))
 }
 
 fn psql(programs: &Path, url: &str, statement: &str) -> Result<String, String> {
@@ -369,26 +377,26 @@ fn psql(programs: &Path, url: &str, statement: &str) -> Result<String, String> {
     output(psql.args(["--no-psqlrc", "--quiet", "--no-align", "--tuples-only", "--command", statement, url]))
 }
 
-/// Where the server's programs are: what `SAGA_POSTGRES` says, what `pg_config` says, or Debian's newest.
+/// Finds the folder of the PostgreSQL programs. Tries `SAGA_POSTGRES`, then `pg_config`, then Debian's newest version.
 fn programs() -> Result<PathBuf, String> {
-    let mut places: Vec<PathBuf> = std::env::var_os("SAGA_POSTGRES").map(PathBuf::from).into_iter().collect();
-    if let Ok(said) = Command::new("pg_config").arg("--bindir").output() {
-        places.push(PathBuf::from(String::from_utf8_lossy(&said.stdout).trim()));
+    let mut candidates: Vec<PathBuf> = std::env::var_os("SAGA_POSTGRES").map(PathBuf::from).into_iter().collect();
+    if let Ok(bindir) = Command::new("pg_config").arg("--bindir").output() {
+        candidates.push(PathBuf::from(String::from_utf8_lossy(&bindir.stdout).trim()));
     }
     let mut debian: Vec<PathBuf> = fs::read_dir("/usr/lib/postgresql")
         .map(|entries| entries.flatten().map(|entry| entry.path().join("bin")).collect())
         .unwrap_or_default();
     debian.sort();
-    places.extend(debian.into_iter().rev());
-    let has_server = |place: &PathBuf| place.join("initdb").exists() && place.join("postgres").exists();
-    places.into_iter().find(has_server).ok_or_else(|| {
-        "no PostgreSQL server is installed: install it (Debian: `apt-get install postgresql`), or name the folder of its programs in \
-         SAGA_POSTGRES"
+    candidates.extend(debian.into_iter().rev());
+    let has_server = |candidate: &PathBuf| candidate.join("initdb").exists() && candidate.join("postgres").exists();
+    candidates.into_iter().find(has_server).ok_or_else(|| {
+        "no PostgreSQL server is installed: install it (Debian: `apt-get install postgresql`), or set SAGA_POSTGRES to \
+         the folder of its programs"
             .to_owned()
     })
 }
 
-/// A folder that belongs to whoever the server runs as.
+/// Creates a temporary folder that the server's user owns.
 fn folder() -> Result<tempfile::TempDir, String> {
     let folder = tempfile::Builder::new().prefix("saga-pg").tempdir().map_err(|error| error.to_string())?;
     if let Some(user) = unprivileged() {
@@ -397,7 +405,7 @@ fn folder() -> Result<tempfile::TempDir, String> {
     Ok(folder)
 }
 
-/// The user and group that the server runs as, if this process is root's: a server refuses to run as root.
+/// Returns the user and group IDs for the server if this process runs as root, because PostgreSQL refuses to.
 fn unprivileged() -> Option<(u32, u32)> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let is_root = status.lines().any(|line| line.starts_with("Uid:") && line.split_whitespace().nth(1) == Some("0"));
@@ -423,9 +431,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_that_is_dropped_leaves_no_shared_memory() {
+    fn dropped_server_leaves_no_shared_memory() {
         let cluster = Cluster::start().unwrap();
-        // Its seventh line has the key and the ID of the segment.
+        // The seventh line holds the key and the ID of the shared memory segment.
         let lock = fs::read_to_string(cluster.data().join("postmaster.pid")).unwrap();
         let segment = lock.lines().nth(6).unwrap().split_whitespace();
         let exists = || {

@@ -1,4 +1,5 @@
-//! A TCP proxy between a store and its server. It can stall, fall silent, or cut a connection at a word. It knows no protocol.
+//! A TCP proxy that injects network faults. It can stall traffic, drop it silently, or cut a connection when a message
+//! contains a given string. It does not parse any protocol.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
@@ -6,18 +7,18 @@ use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// When a wire is cut, and what of the message that has the word still goes through.
+/// How [`Proxy::cut_at`] cuts a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cut {
-    /// The server gets the message and does what it says; its answer is lost.
+    /// The server receives and executes the message, but its response is lost.
     Answer,
-    /// The server does not get the message.
+    /// The connection closes before the server receives the message.
     Message,
-    /// The server does not get the message, and neither side hears anything of the other again: not even that it is gone.
+    /// The message and all later traffic are dropped, and neither side sees the connection close.
     Silence,
 }
 
-/// The proxy. It lives as long as the process.
+/// A handle to a proxy, which runs until the process exits.
 #[derive(Debug, Clone)]
 pub struct Proxy {
     port: u16,
@@ -25,13 +26,13 @@ pub struct Proxy {
     cut: Arc<Mutex<Option<(&'static str, Cut)>>>,
     cuts: Arc<AtomicU32>,
     stalled_until: Arc<Mutex<Option<Instant>>>,
-    is_shut: Arc<AtomicBool>,
-    wires: Arc<Mutex<Vec<Arc<Wire>>>>,
+    refuses_connections: Arc<AtomicBool>,
+    connections: Arc<Mutex<Vec<Arc<Connection>>>>,
 }
 
-/// What has become of one connection.
+/// The fault state of one connection.
 #[derive(Debug, Default)]
-struct Wire {
+struct Connection {
     is_cut: AtomicBool,
     is_silent: AtomicBool,
 }
@@ -41,10 +42,10 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Proxy {
-    /// A proxy to this port of this machine.
+    /// Starts a proxy to the given local port.
     ///
     /// # Errors
-    /// If it gets no port of its own.
+    /// Returns an error if the proxy cannot bind a port.
     pub fn to(server: u16) -> std::io::Result<Proxy> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let port = listener.local_addr()?.port();
@@ -54,71 +55,71 @@ impl Proxy {
             cut: Arc::default(),
             cuts: Arc::default(),
             stalled_until: Arc::default(),
-            is_shut: Arc::default(),
-            wires: Arc::default(),
+            refuses_connections: Arc::default(),
+            connections: Arc::default(),
         };
         let serving = proxy.clone();
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                if serving.is_shut.load(Ordering::SeqCst) {
+                if serving.refuses_connections.load(Ordering::SeqCst) {
                     continue;
                 }
                 let server = (Ipv4Addr::LOCALHOST, serving.server.load(Ordering::SeqCst));
                 let Ok(server) = TcpStream::connect(server) else { continue };
-                // Otherwise a short message would wait for the acknowledgement of the one before it.
+                // Nagle's algorithm would delay a short message until the previous one is acknowledged.
                 drop((client.set_nodelay(true), server.set_nodelay(true)));
                 let proxy = serving.clone();
-                std::thread::spawn(move || proxy.carry(client, server));
+                std::thread::spawn(move || proxy.forward(client, server));
             }
         });
         Ok(proxy)
     }
 
-    /// New connections lead to this server; those that there are stay as they are. So does a name after a fail-over.
+    /// Routes new connections to `server` and leaves open ones alone, like a DNS change after a failover.
     pub fn lead_to(&self, server: u16) {
         self.server.store(server, Ordering::SeqCst);
     }
 
-    /// The next message with this word cuts its wire.
-    pub fn cut_at(&self, word: &'static str, cut: Cut) {
-        *lock(&self.cut) = Some((word, cut));
+    /// Cuts the next connection on which a client sends `pattern`.
+    pub fn cut_at(&self, pattern: &'static str, cut: Cut) {
+        *lock(&self.cut) = Some((pattern, cut));
     }
 
-    /// Every connection that there is carries nothing from now on, and none of them ends. New ones work.
+    /// Drops all further traffic on the open connections without closing them. New connections work.
     pub fn fall_silent(&self) {
-        for wire in lock(&self.wires).drain(..) {
-            wire.is_silent.store(true, Ordering::SeqCst);
+        for connection in lock(&self.connections).drain(..) {
+            connection.is_silent.store(true, Ordering::SeqCst);
         }
     }
 
-    /// Carries nothing for so long, in both directions, and then all of it.
-    pub fn stall(&self, length: Duration) {
-        *lock(&self.stalled_until) = Some(Instant::now() + length);
+    /// Holds back traffic in both directions for `duration`, and then delivers it.
+    pub fn stall(&self, duration: Duration) {
+        *lock(&self.stalled_until) = Some(Instant::now() + duration);
     }
 
-    /// Sets whether new connections are closed at once. Open ones stay.
+    /// Sets whether new connections are closed immediately. Open connections are not affected.
     pub fn refuse_connections(&self, refuse: bool) {
-        self.is_shut.store(refuse, Ordering::SeqCst);
+        self.refuses_connections.store(refuse, Ordering::SeqCst);
     }
 
-    /// How many connections it has cut.
+    /// Returns the number of connections cut so far.
     pub fn cuts(&self) -> u32 {
         self.cuts.load(Ordering::SeqCst)
     }
 
-    /// The port on which it listens.
+    /// Returns the port that the proxy listens on.
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// The address of the database `postgres` behind it.
+    /// Returns the URL of the `postgres` database through the proxy.
     pub fn url(&self) -> String {
         format!("postgres://postgres@127.0.0.1:{}/postgres?sslmode=disable", self.port)
     }
 
-    /// Returns when the wire carries again. A silent one never does, and is not closed either.
-    fn hold(&self, wire: &Wire) {
-        while wire.is_silent.load(Ordering::SeqCst) {
+    /// Blocks while the proxy is stalled. On a silent connection it blocks forever, which keeps the sockets open.
+    fn block_if_stalled(&self, connection: &Connection) {
+        while connection.is_silent.load(Ordering::SeqCst) {
             std::thread::park();
         }
         while lock(&self.stalled_until).is_some_and(|end| Instant::now() < end) {
@@ -126,53 +127,53 @@ impl Proxy {
         }
     }
 
-    fn carry(&self, mut client: TcpStream, mut server: TcpStream) {
+    fn forward(&self, mut client: TcpStream, mut server: TcpStream) {
         let (Ok(mut from), Ok(mut to)) = (server.try_clone(), client.try_clone()) else { return };
-        let wire = Arc::new(Wire::default());
-        lock(&self.wires).push(wire.clone());
-        let (proxy, answers) = (self.clone(), wire.clone());
+        let connection = Arc::new(Connection::default());
+        lock(&self.connections).push(connection.clone());
+        let (proxy, shared) = (self.clone(), connection.clone());
         std::thread::spawn(move || {
             let mut buffer = [0; 65_536];
             while let Ok(read) = from.read(&mut buffer) {
-                proxy.hold(&answers);
-                if read == 0 || answers.is_cut.load(Ordering::SeqCst) || to.write_all(&buffer[..read]).is_err() {
+                proxy.block_if_stalled(&shared);
+                if read == 0 || shared.is_cut.load(Ordering::SeqCst) || to.write_all(&buffer[..read]).is_err() {
                     break;
                 }
             }
-            proxy.hold(&answers);
+            proxy.block_if_stalled(&shared);
             drop(to.shutdown(Shutdown::Both));
         });
         let mut buffer = [0; 65_536];
         while let Ok(read) = client.read(&mut buffer) {
-            self.hold(&wire);
+            self.block_if_stalled(&connection);
             if read == 0 {
                 break;
             }
             let message = &buffer[..read];
             let hit = {
                 let mut cut = lock(&self.cut);
-                let has = |word: &str| message.windows(word.len()).any(|part| part == word.as_bytes());
+                let contains = |pattern: &str| message.windows(pattern.len()).any(|part| part == pattern.as_bytes());
                 match *cut {
-                    Some((word, _)) if has(word) => cut.take(),
+                    Some((pattern, _)) if contains(pattern) => cut.take(),
                     _ => None,
                 }
             };
             if let Some((_, cut)) = hit {
-                wire.is_cut.store(true, Ordering::SeqCst);
-                wire.is_silent.store(cut == Cut::Silence, Ordering::SeqCst);
+                connection.is_cut.store(true, Ordering::SeqCst);
+                connection.is_silent.store(cut == Cut::Silence, Ordering::SeqCst);
                 self.cuts.fetch_add(1, Ordering::SeqCst);
-                self.hold(&wire);
+                self.block_if_stalled(&connection);
             }
             if hit.is_none_or(|(_, cut)| cut == Cut::Answer) && server.write_all(message).is_err() {
                 break;
             }
             if hit.is_some() {
-                // The server has time to do it.
+                // Give the server time to execute the message.
                 std::thread::sleep(Duration::from_millis(200));
                 break;
             }
         }
-        self.hold(&wire);
+        self.block_if_stalled(&connection);
         drop(server.shutdown(Shutdown::Both));
         drop(client.shutdown(Shutdown::Both));
     }

@@ -1,22 +1,23 @@
-//! Three servers with synchronous replication, and a fail-over by hand. Nobody elects a primary here: see `patroni` for that.
+//! Three servers with synchronous replication and manual failover. See `patroni` for automatic failover.
 
 use crate::Cluster;
 use std::time::{Duration, Instant};
 
-/// A primary, the standby that confirms its commits, and a third server that follows that standby.
+/// A primary, its synchronous standby, and a third server that replicates from that standby.
 ///
-/// The primary names the one standby that will be promoted. With `ANY 1`, the other one could still confirm commits of the old primary.
+/// The primary waits for the one standby that will be promoted. With `ANY 1`, the other standby could still acknowledge
+/// commits of the old primary.
 #[derive(Debug)]
 pub struct Replicated {
-    /// In that order.
+    /// The primary, the synchronous standby and the third server.
     pub servers: [Cluster; 3],
 }
 
 impl Replicated {
-    /// Starts them.
+    /// Starts the three servers.
     ///
     /// # Errors
-    /// As [`Cluster::start`].
+    /// See [`Cluster::start`].
     pub fn start() -> Result<Replicated, String> {
         let first = Cluster::with(&["wal_log_hints=on", "wal_retrieve_retry_interval=100ms"])?;
         let second = first.standby()?;
@@ -26,7 +27,7 @@ impl Replicated {
         Ok(Replicated { servers: [first, second, third] })
     }
 
-    /// The address of all three. The primary does not come first.
+    /// Returns a multi-host URL of all three servers. The primary is listed last.
     pub fn url(&self) -> String {
         url_of(self.servers.iter().rev().map(Cluster::port))
     }
@@ -34,32 +35,32 @@ impl Replicated {
     /// Kills the primary with SIGKILL, and promotes its standby.
     ///
     /// # Errors
-    /// If that does not become a primary.
+    /// Returns an error if the promotion fails.
     pub fn fail_over(&mut self) -> Result<(), String> {
         self.servers[0].kill();
         self.promote()
     }
 
-    /// Promotes the standby. The old primary runs on, and confirms no commit any more.
+    /// Promotes the standby. The old primary keeps running, but can no longer acknowledge commits.
     ///
     /// # Errors
-    /// If that does not become a primary.
+    /// Returns an error if the promotion fails.
     pub fn promote(&self) -> Result<(), String> {
         self.servers[1].promote()
     }
 }
 
-/// The address of the database `postgres` behind these ports.
+/// Returns a multi-host URL of the `postgres` database on these ports.
 pub fn url_of(ports: impl IntoIterator<Item = u16>) -> String {
     let hosts: Vec<String> = ports.into_iter().map(|port| format!("127.0.0.1:{port}")).collect();
     format!("postgres://postgres@{}/postgres?sslmode=disable", hosts.join(","))
 }
 
 impl Cluster {
-    /// From now on, the commits of this server wait for that standby.
+    /// Makes `standby` the synchronous standby of this server.
     ///
     /// # Errors
-    /// If the server does not take the setting.
+    /// Returns an error if the setting does not take effect.
     pub fn wait_for(&self, standby: &Cluster) -> Result<(), String> {
         self.set("synchronous_standby_names", &standby.name())
     }
@@ -67,24 +68,24 @@ impl Cluster {
     /// Changes a setting of the running server.
     ///
     /// # Errors
-    /// If the server does not take it.
+    /// Returns an error if the setting is rejected or does not take effect within a minute.
     pub fn set(&self, setting: &str, value: &str) -> Result<(), String> {
         self.sql(&format!("ALTER SYSTEM SET {setting} = '{value}'"))?;
         self.sql("SELECT pg_reload_conf()")?;
-        let until = Instant::now() + Duration::from_secs(60);
+        let deadline = Instant::now() + Duration::from_secs(60);
         while self.sql(&format!("SHOW {setting}"))? != value {
-            if Instant::now() > until {
-                return Err(format!("{setting} does not become {value}"));
+            if Instant::now() > deadline {
+                return Err(format!("{setting} did not change to {value}"));
             }
             std::thread::sleep(Duration::from_millis(20));
         }
         Ok(())
     }
 
-    /// What `psql` prints for a statement.
+    /// Runs a statement with `psql` and returns its output.
     ///
     /// # Errors
-    /// What it prints if the statement fails.
+    /// Returns the error output of `psql` if the statement fails.
     pub fn sql(&self, statement: &str) -> Result<String, String> {
         crate::psql(&self.programs, &self.url(), statement)
     }

@@ -1,32 +1,33 @@
-//! Keeps what `initdb` made in an archive beside the running program, so that the next server only unpacks it.
+//! A cache of `initdb`'s output. It is an archive next to the current executable, which later servers only unpack.
 
 use std::fs::File;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The archive for one installation of PostgreSQL and one list of arguments. It may not exist yet.
+/// The path of the archive for one PostgreSQL installation and argument list. The file may not exist yet.
 pub(crate) struct Template(PathBuf);
 
 impl Template {
-    pub(crate) fn of(initdb: &Path, arguments: &[&str]) -> Option<Template> {
+    pub(crate) fn new(initdb: &Path, arguments: &[&str]) -> Option<Template> {
         let mut hasher = DefaultHasher::new();
         (initdb, initdb.metadata().ok()?.modified().ok()?, arguments).hash(&mut hasher);
         Some(Template(std::env::current_exe().ok()?.with_file_name(format!("initdb-{:016x}.tar", hasher.finish()))))
     }
 
-    /// Makes `data` in this folder, with a `tar` that runs as the server's user. Leaves nothing if it fails.
+    /// Unpacks `data` into `folder` and returns whether that succeeded. `tar` must run as the server's user. A failure
+    /// leaves no files.
     pub(crate) fn unpack(&self, mut tar: Command, folder: &Path) -> bool {
         let unpacked =
             File::open(&self.0).and_then(|archive| tar.args(["-xf", "-"]).current_dir(folder).stdin(archive).status());
-        let is_whole = unpacked.is_ok_and(|status| status.success());
-        if !is_whole {
+        let succeeded = unpacked.is_ok_and(|status| status.success());
+        if !succeeded {
             drop(std::fs::remove_dir_all(folder.join("data")));
         }
-        is_whole
+        succeeded
     }
 
-    /// Archives `data` of this folder. Other processes see the archive whole or not at all.
+    /// Archives the `data` directory in `folder`. The archive appears atomically to other processes.
     pub(crate) fn save(&self, folder: &Path) -> Option<()> {
         let archive = tempfile::NamedTempFile::new_in(self.0.parent()?).ok()?;
         let packed =

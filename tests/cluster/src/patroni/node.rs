@@ -1,4 +1,4 @@
-//! One machine of a Patroni cluster: its three programs, its links to the others, and its clock.
+//! One node of a Patroni cluster: its three programs, its network links and its clock.
 
 use crate::{Port, Proxy, as_user, output, unprivileged};
 use std::fs::{self, File};
@@ -11,14 +11,14 @@ use std::time::Duration;
 
 const ENVIRONMENT: &str = include_str!("../../../../book/cluster/machine.env");
 
-/// A program of a machine.
+/// A program that runs on a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Program {
-    /// Its member of etcd.
+    /// The etcd member.
     Etcd,
-    /// Its Patroni, which starts PostgreSQL.
+    /// Patroni, which starts PostgreSQL.
     Patroni,
-    /// All processes of its PostgreSQL server.
+    /// All processes of the PostgreSQL server.
     Postgres,
 }
 
@@ -40,35 +40,35 @@ impl Ports {
         })
     }
 
-    /// For clients, and for the other members.
-    pub(super) fn of_etcd(&self) -> (u16, u16) {
+    /// Returns etcd's client port and peer port.
+    pub(super) fn etcd(&self) -> (u16, u16) {
         (self.client.number(), self.peer.number())
     }
 }
 
-/// A machine.
+/// A node of the cluster, which stands in for one machine.
 #[derive(Debug)]
 pub struct Node {
     pub(super) name: String,
     folder: PathBuf,
     ports: Ports,
     variables: Vec<(String, String)>,
-    /// The standbys reach its server through this.
+    /// The proxy through which standbys replicate from this node.
     pub replication: Proxy,
-    /// The others reach its Patroni through the first, and its Patroni reaches etcd through the rest.
+    /// The first proxy leads to this node's Patroni API. The others connect its Patroni to the etcd members.
     control: Vec<Proxy>,
     running: Vec<(Program, Child)>,
 }
 
 impl Node {
     pub(super) fn new(
-        place: usize,
+        index: usize,
         ports: Ports,
         etcd: &[(u16, u16)],
         cluster: &Path,
         programs: &Path,
     ) -> Result<Node, String> {
-        let name = format!("db{}", place + 1);
+        let name = format!("db{}", index + 1);
         let folder = cluster.join(&name);
         prepare(&folder, programs).map_err(|error| format!("{}: {error}", folder.display()))?;
         let proxy = |port| Proxy::to(port).map_err(|error| error.to_string());
@@ -80,7 +80,7 @@ impl Node {
         let members: Vec<String> =
             (1..).zip(etcd).map(|(number, (_, peer))| format!("db{number}={}", url(*peer))).collect();
         let hosts: Vec<String> = control[1..].iter().map(|proxy| at(proxy.port())).collect();
-        let own = [
+        let overrides = [
             ("ETCD_NAME", name.clone()),
             ("ETCD_LISTEN_PEER_URLS", url(ports.peer.number())),
             ("ETCD_INITIAL_ADVERTISE_PEER_URLS", url(ports.peer.number())),
@@ -96,7 +96,7 @@ impl Node {
             ("PATRONI_ETCD3_HOSTS", hosts.join(",")),
             ("PATRONI_POSTGRESQL_DATA_DIR", path("data")),
             ("PATRONI_POSTGRESQL_BIN_DIR", path("bin")),
-            // Otherwise Patroni would ask etcd for its members, and go round the proxies.
+            // Otherwise Patroni would discover the etcd members and bypass the proxies.
             ("PATRONI_ETCD3_USE_PROXIES", "true".to_owned()),
             ("HOME", path("")),
             ("LC_ALL", "C.UTF-8".to_owned()),
@@ -104,13 +104,13 @@ impl Node {
         ];
         let book = ENVIRONMENT.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('='));
         let book = book.map(|(name, value)| (name, value.to_owned()));
-        // A test must never go to an address of the book.
+        // A test must never connect to the book's example addresses.
         let book = book.filter(|(_, value)| !value.contains("10.0.0."));
-        let variables = book.chain(own).map(|(name, value)| (name.to_owned(), value)).collect();
+        let variables = book.chain(overrides).map(|(name, value)| (name.to_owned(), value)).collect();
         Ok(Node { name, folder, ports, variables, replication, control, running: Vec::new() })
     }
 
-    /// The port of its server.
+    /// Returns the port of the node's PostgreSQL server.
     pub fn port(&self) -> u16 {
         self.ports.postgres.number()
     }
@@ -139,36 +139,37 @@ impl Node {
         Ok(())
     }
 
-    /// As the book's units do. Patroni 3.0 ends with an error when it meets an etcd that has just been created.
-    pub(super) fn restart_what_failed(&mut self) -> Result<(), String> {
+    /// Restarts programs that have exited, as the book's systemd units do. Patroni 3.0 exits with an error when etcd
+    /// has only just been created.
+    pub(super) fn restart_exited(&mut self) -> Result<(), String> {
         let failed = self.running.extract_if(.., |(_, child)| matches!(child.try_wait(), Ok(Some(_))));
         failed.collect::<Vec<(Program, Child)>>().into_iter().try_for_each(|(program, _)| self.start(program))
     }
 
-    /// SIGKILL.
+    /// Kills the given programs with SIGKILL.
     pub fn kill(&mut self, programs: &[Program]) {
         for (_, mut child) in self.running.extract_if(.., |(program, _)| programs.contains(program)) {
-            // It may have ended by itself.
+            // The process may have exited already.
             drop((child.kill(), child.wait()));
         }
         let lock = fs::read_to_string(self.folder.join("data/postmaster.pid")).unwrap_or_default();
         let Some(server) = lock.lines().next().filter(|_| programs.contains(&Program::Postgres)) else { return };
         if fs::read_link(format!("/proc/{server}/cwd")).is_ok_and(|folder| folder.starts_with(&self.folder)) {
-            // Stopped first, so that it starts no further process. One of its children may end meanwhile.
+            // SIGSTOP comes first, so that the server forks no more children. A child may still exit meanwhile.
             let all = r#"kill -STOP "$1"; kill -KILL $(cat "/proc/$1/task/$1/children") "$1""#;
             drop(output(Command::new("/bin/sh").args(["-c", all, "sh", server])));
         }
     }
 
-    /// Cuts it off from etcd and from the other machines: nothing arrives, and no connection ends.
+    /// Partitions the node from etcd and the other nodes. Traffic stops, but connections stay open.
     pub fn cut_off(&self) {
         self.control.iter().chain([&self.replication]).for_each(|link| link.stall(Duration::from_secs(86_400)));
     }
 
-    /// Makes the clock of its server wrong by so many minutes, within a second.
+    /// Skews the clock of the node's PostgreSQL server by `minutes`. The change takes effect within a second.
     ///
     /// # Errors
-    /// If libfaketime is not installed.
+    /// Returns an error if libfaketime is not installed.
     pub fn set_clock(&self, minutes: i32) -> Result<(), String> {
         crate::libfaketime()?;
         let (next, file) = (self.folder.join("next clock"), self.folder.join("clock"));
@@ -177,16 +178,16 @@ impl Node {
             .map_err(|error| error.to_string())
     }
 
-    /// Whether its Patroni says that it has this role.
-    pub(super) fn is(&self, role: &str) -> bool {
-        let ask = || {
+    /// Returns whether the node's Patroni reports this role.
+    pub(super) fn has_role(&self, role: &str) -> bool {
+        let request = || {
             let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.rest_port()))?;
             stream.set_read_timeout(Some(Duration::from_secs(3)))?;
             stream.write_all(format!("GET /{role} HTTP/1.0\r\n\r\n").as_bytes())?;
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).map(|_| answer)
+            let mut response = String::new();
+            stream.read_to_string(&mut response).map(|_| response)
         };
-        ask().is_ok_and(|answer| answer.split(' ').nth(1) == Some("200"))
+        request().is_ok_and(|response| response.split(' ').nth(1) == Some("200"))
     }
 
     pub(super) fn log(&self) -> String {
@@ -196,8 +197,8 @@ impl Node {
     }
 }
 
-/// Makes the folder, with the programs of PostgreSQL in `bin`. The server there reads its clock from a file: Patroni does not recognise one that starts with
-/// a wrong clock.
+/// Creates the node's folder, with links to the PostgreSQL programs in `bin`. The server reads its clock offset from a
+/// file, because Patroni does not recognise a server that starts with a skewed clock.
 fn prepare(folder: &Path, programs: &Path) -> std::io::Result<()> {
     fs::create_dir_all(folder.join("bin"))?;
     chown(folder, unprivileged().map(|(user, _)| user), unprivileged().map(|(_, group)| group))?;
