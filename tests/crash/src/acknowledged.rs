@@ -1,4 +1,4 @@
-//! Writes down each entry that a store acknowledges, in a file outside of it, and looks for all of them afterwards.
+//! A log of the journal entries that a store has acknowledged, kept in a separate file to detect lost commits.
 
 use saga_core::RunId;
 use saga_core::store::{NewEntry, RelatedWrite, Store, StoreError, Write, Written};
@@ -11,15 +11,15 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-/// The time on this machine, the same in all its processes.
+/// Returns the wall-clock time since the Unix epoch, which is comparable between local processes.
 pub fn now() -> Duration {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
-/// An entry that the store said it has.
+/// A journal entry that the store acknowledged.
 #[derive(Debug, Clone, Copy)]
 pub struct Acknowledged {
-    /// When it said so.
+    /// The time of the acknowledgement, from [`now`].
     pub at: Duration,
     run: RunId,
     sequence: u64,
@@ -30,22 +30,22 @@ fn digest(body: &[u8]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(body)
 }
 
-/// Stands before a store.
+/// An interceptor that logs acknowledged entries to a file.
 #[derive(Debug)]
 pub struct Recorder(File);
 
 impl Recorder {
-    /// The same store, whose acknowledgements go to this file.
+    /// Wraps `store` so that its acknowledgements are appended to `file`.
     ///
     /// # Errors
-    /// If the file cannot be opened.
-    pub fn before(store: Arc<dyn Store>, file: &Path) -> io::Result<Arc<dyn Store>> {
+    /// Returns an error if the file cannot be opened.
+    pub fn wrap(store: Arc<dyn Store>, file: &Path) -> io::Result<Arc<dyn Store>> {
         let file = File::options().create(true).append(true).open(file)?;
         Ok(Arc::new(InterceptedStore::new(store, Arc::new(Recorder(file)))))
     }
 }
 
-/// The entries of a write, each as run, sequence and digest.
+/// Formats each entry of a write as `RUN SEQUENCE DIGEST`.
 fn entries(write: &Write) -> Vec<String> {
     let lines = |run: RunId, length: u64, entries: &[NewEntry]| -> Vec<String> {
         (length + 1..)
@@ -70,37 +70,37 @@ impl Interceptor for Recorder {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             let entries: Vec<Vec<String>> = writes.iter().map(entries).collect();
-            let answers = store.commit(writes).await?;
-            let accepted = entries.iter().zip(&answers);
+            let results = store.commit(writes).await?;
+            let accepted = entries.iter().zip(&results);
             let accepted =
-                accepted.filter(|(_, answer)| matches!(answer, Ok(Written::Created { .. } | Written::Appended { .. })));
+                accepted.filter(|(_, result)| matches!(result, Ok(Written::Created { .. } | Written::Appended { .. })));
             let at = now().as_millis();
             let text: String = accepted.flat_map(|(lines, _)| lines).map(|line| format!("{at} {line}\n")).collect();
             (&self.0).write_all(text.as_bytes()).map_err(|error| StoreError::Unavailable(error.to_string()))?;
-            Ok(answers)
+            Ok(results)
         })
     }
 }
 
-/// Reads such a file, but for a last line that is still being written.
+/// Reads a [`Recorder`]'s file, ignoring a last line that is still being written.
 ///
 /// # Errors
-/// If it cannot be read.
+/// Returns an error if the file cannot be read or parsed.
 pub fn read(file: &Path) -> io::Result<Vec<Acknowledged>> {
     let line = |line: &str| {
-        let mut words = line.split_whitespace();
-        let (at, run) = (Duration::from_millis(words.next()?.parse().ok()?), words.next()?.parse().ok()?);
-        Some(Acknowledged { at, run, sequence: words.next()?.parse().ok()?, digest: words.next()?.parse().ok()? })
+        let mut fields = line.split_whitespace();
+        let (at, run) = (Duration::from_millis(fields.next()?.parse().ok()?), fields.next()?.parse().ok()?);
+        Some(Acknowledged { at, run, sequence: fields.next()?.parse().ok()?, digest: fields.next()?.parse().ok()? })
     };
     let text = std::fs::read_to_string(file)?;
-    let whole = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
-    whole.map(|text| line(text).ok_or_else(|| io::Error::other(format!("cannot read {text:?}")))).collect()
+    let complete = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+    complete.map(|text| line(text).ok_or_else(|| io::Error::other(format!("cannot read {text:?}")))).collect()
 }
 
-/// How many of these entries the store does not have at their place.
+/// Counts the entries that are missing from the store or differ from the stored entry at their position.
 ///
 /// # Errors
-/// Those of the store.
+/// Returns an error if the store fails.
 pub async fn lost(store: &dyn Store, entries: &[Acknowledged]) -> Result<usize, StoreError> {
     let mut journals: HashMap<RunId, Vec<(u64, u64)>> = entries.iter().map(|entry| (entry.run, Vec::new())).collect();
     for (run, journal) in &mut journals {

@@ -1,7 +1,6 @@
-//! The other side: a durable ledger that counts what reached it.
+//! A durable ledger that stands in for a remote service, and counts the requests and effects that reach it.
 //!
-//! Decides only what a remote decides: whether it drops duplicates, whether it has an effect, and that a worker whose fence
-//! is superseded comes too late. Knows no saga.
+//! Like a real service, it can deduplicate by key, and it rejects requests with a stale fence.
 
 use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior, params};
 use std::path::Path;
@@ -23,74 +22,74 @@ const SCHEMA: &str = "
     CREATE TABLE IF NOT EXISTS epochs (run TEXT PRIMARY KEY, epoch INTEGER NOT NULL) STRICT, WITHOUT ROWID;
 ";
 
-/// Whether the other side recognises what it has seen.
+/// How the remote service handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Remote {
-    /// The same key twice is one effect.
+    /// Requests with the same key have one effect.
     DropsDuplicates,
-    /// Every request is an effect.
-    TakesEverything,
-    /// Nothing is changed; the request is only counted.
-    OnlyReads,
+    /// Every request has a new effect.
+    AppliesDuplicates,
+    /// The request is counted, but has no effect.
+    ReadOnly,
 }
 
-/// Who asks, and about what.
+/// A request to the ledger.
 #[derive(Debug, Clone)]
 pub struct Request {
-    /// The run.
+    /// The ID of the calling run.
     pub run: String,
-    /// The step.
+    /// The name of the calling step.
     pub step: &'static str,
-    /// The key under which the effect is known.
+    /// The key that identifies the effect.
     pub key: String,
-    /// The fence of whoever asks.
+    /// The epoch of the caller's fence.
     pub epoch: u64,
 }
 
-/// What an undo names its effect by.
+/// How an undo identifies its effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Named {
-    /// The request's key; if there is no such effect, one that comes later is barred.
+pub enum UndoTarget {
+    /// By the request's key. If the effect does not exist yet, the key is barred so that it cannot apply later.
     ByKey,
-    /// The number that the step returned.
+    /// By the number that the step returned.
     ByNumber(u64),
 }
 
-/// What the ledger answers.
+/// The ledger's response to a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Answer {
-    /// The effect, by its number.
+pub enum Response {
+    /// The effect exists and has this number.
     Effect(u64),
-    /// There is none.
+    /// The effect does not exist.
     None,
-    /// It was undone before it came.
+    /// The undo arrived first, so the effect was rejected.
     Barred,
-    /// Whoever asks lost the run to a later worker.
+    /// The caller's fence is stale: a later worker has taken over the run.
     Superseded,
 }
 
-/// The effects of a step of a run.
+/// The counts for one step of one run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Count {
-    /// How often it took effect.
-    pub made: u64,
-    /// How many of those are not undone.
-    pub standing: u64,
-    /// How often it was sent.
+    /// The number of effects that were applied.
+    pub applied: u64,
+    /// The number of applied effects that were not undone.
+    pub remaining: u64,
+    /// The number of times that the step was sent.
     pub sent: u64,
-    /// How often its undo was sent.
+    /// The number of times that its undo was sent.
     pub undos: u64,
 }
 
-/// The ledger.
+/// A connection to the ledger's SQLite file.
 #[derive(Debug)]
 pub struct Ledger(Connection);
 
 impl Ledger {
-    /// Opens it, and makes it if it is not there.
+    /// Opens the ledger, creating it if necessary.
     ///
     /// # Errors
-    /// Those of SQLite.
+    /// Returns an error if SQLite fails.
     pub fn open(path: &Path) -> rusqlite::Result<Ledger> {
         let connection = Connection::open(path)?;
         connection.busy_timeout(Duration::from_secs(20))?;
@@ -98,7 +97,8 @@ impl Ledger {
         Ok(Ledger(connection))
     }
 
-    fn arrive(&mut self, request: &Request, phase: &str) -> rusqlite::Result<(Transaction<'_>, bool)> {
+    /// Starts a transaction and returns it with whether the request's fence is current. If it is, records the request.
+    fn receive(&mut self, request: &Request, phase: &str) -> rusqlite::Result<(Transaction<'_>, bool)> {
         let transaction = self.0.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let epoch = i64::try_from(request.epoch).unwrap_or(i64::MAX);
         let known: Option<i64> = transaction
@@ -115,46 +115,46 @@ impl Ledger {
         Ok((transaction, current))
     }
 
-    /// A request to do it.
+    /// Applies the effect of a step.
     ///
     /// # Errors
-    /// Those of SQLite; then nothing was done.
-    pub fn apply(&mut self, request: &Request, remote: Remote) -> rusqlite::Result<Answer> {
-        let (transaction, current) = self.arrive(request, "forward")?;
+    /// Returns an error if SQLite fails. In that case nothing was applied.
+    pub fn apply(&mut self, request: &Request, remote: Remote) -> rusqlite::Result<Response> {
+        let (transaction, current) = self.receive(request, "forward")?;
         if !current {
-            return Ok(Answer::Superseded);
+            return Ok(Response::Superseded);
         }
         let barred =
             transaction.query_row("SELECT 1 FROM barred WHERE key = ?1", [&request.key], |_| Ok(())).optional()?;
         let known = find(&transaction, request)?;
-        let answer = match (remote, known, barred) {
-            (Remote::OnlyReads, ..) => Answer::Effect(0),
-            (_, _, Some(())) => Answer::Barred,
-            (Remote::DropsDuplicates, Some(number), None) => Answer::Effect(number),
+        let response = match (remote, known, barred) {
+            (Remote::ReadOnly, ..) => Response::Effect(0),
+            (_, _, Some(())) => Response::Barred,
+            (Remote::DropsDuplicates, Some(number), None) => Response::Effect(number),
             _ => {
                 transaction.execute(
                     "INSERT INTO effects (run, step, key, undone) VALUES (?1, ?2, ?3, 0)",
                     params![request.run, request.step, request.key],
                 )?;
-                Answer::Effect(transaction.last_insert_rowid().unsigned_abs())
+                Response::Effect(transaction.last_insert_rowid().unsigned_abs())
             }
         };
         transaction.commit()?;
-        Ok(answer)
+        Ok(response)
     }
 
-    /// A request to undo it. Idempotent.
+    /// Undoes the effect of a step. Idempotent.
     ///
     /// # Errors
-    /// Those of SQLite; then nothing was undone.
-    pub fn undo(&mut self, request: &Request, named: Named) -> rusqlite::Result<Answer> {
-        let (transaction, current) = self.arrive(request, "undo")?;
+    /// Returns an error if SQLite fails. In that case nothing was undone.
+    pub fn undo(&mut self, request: &Request, target: UndoTarget) -> rusqlite::Result<Response> {
+        let (transaction, current) = self.receive(request, "undo")?;
         if !current {
-            return Ok(Answer::Superseded);
+            return Ok(Response::Superseded);
         }
-        let found = match named {
-            Named::ByNumber(number) => Some(number),
-            Named::ByKey => find(&transaction, request)?,
+        let found = match target {
+            UndoTarget::ByNumber(number) => Some(number),
+            UndoTarget::ByKey => find(&transaction, request)?,
         };
         match found {
             Some(number) => {
@@ -166,32 +166,32 @@ impl Ledger {
             }
         }
         transaction.commit()?;
-        Ok(found.map_or(Answer::None, Answer::Effect))
+        Ok(found.map_or(Response::None, Response::Effect))
     }
 
-    /// A question whether it is there.
+    /// Looks up the effect of a step.
     ///
     /// # Errors
-    /// Those of SQLite.
-    pub fn look(&mut self, request: &Request) -> rusqlite::Result<Answer> {
-        // A question also supersedes: what a lost worker sends after it must not land.
-        let (transaction, current) = self.arrive(request, "check")?;
+    /// Returns an error if SQLite fails.
+    pub fn look_up(&mut self, request: &Request) -> rusqlite::Result<Response> {
+        // A lookup also advances the fence, so that a request which a stale worker sends after it cannot apply.
+        let (transaction, current) = self.receive(request, "check")?;
         let found = find(&transaction, request)?;
         transaction.commit()?;
-        Ok(if current { found.map_or(Answer::None, Answer::Effect) } else { Answer::Superseded })
+        Ok(if current { found.map_or(Response::None, Response::Effect) } else { Response::Superseded })
     }
 
-    /// What the ledger has of a step of a run.
+    /// Returns the counts for one step of one run.
     ///
     /// # Errors
-    /// Those of SQLite.
+    /// Returns an error if SQLite fails.
     pub fn count(&self, run: &str, step: &str) -> rusqlite::Result<Count> {
         let number = |sql: &str| -> rusqlite::Result<u64> {
             self.0.query_row(sql, [run, step], |row| row.get::<_, i64>(0)).map(i64::unsigned_abs)
         };
         Ok(Count {
-            made: number("SELECT count(*) FROM effects WHERE run = ?1 AND step = ?2")?,
-            standing: number("SELECT count(*) FROM effects WHERE run = ?1 AND step = ?2 AND undone = 0")?,
+            applied: number("SELECT count(*) FROM effects WHERE run = ?1 AND step = ?2")?,
+            remaining: number("SELECT count(*) FROM effects WHERE run = ?1 AND step = ?2 AND undone = 0")?,
             sent: number("SELECT count(*) FROM arrivals WHERE run = ?1 AND step = ?2 AND phase = 'forward'")?,
             undos: number("SELECT count(*) FROM arrivals WHERE run = ?1 AND step = ?2 AND phase = 'undo'")?,
         })

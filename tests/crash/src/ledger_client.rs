@@ -1,22 +1,22 @@
-//! The environment of the steps: the ledger, the deaths on the way to it, and how slow the way is.
+//! The steps' environment: a ledger client with kill points and configurable delays.
 
-use crate::deaths::{Deaths, Place};
-use crate::ledger::{Answer, Ledger, Named, Remote, Request};
+use crate::kill_points::{Boundary, KillPoints};
+use crate::ledger::{Ledger, Remote, Request, Response, UndoTarget};
 use saga_core::{Failure, Found, StepCx};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How the ledger fails.
+/// A failed request to the ledger.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum LedgerError {
     /// The ledger could not be reached.
     #[failure(unknown)]
     #[error("the ledger: {0}")]
     Ledger(String),
-    /// It was undone before it came.
+    /// The undo arrived before the effect.
     #[failure(refused)]
-    #[error("barred: it was undone before it came")]
+    #[error("barred: the undo arrived before the effect")]
     Barred,
     /// This worker lost the run.
     #[failure(transient)]
@@ -24,33 +24,38 @@ pub enum LedgerError {
     Superseded,
 }
 
-/// The ledger as a step sees it. Cheap to clone.
+/// The client through which steps call the ledger. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct LedgerClient {
     ledger: Arc<Mutex<Ledger>>,
-    deaths: Deaths,
-    /// The time that a step takes before its effect (`name`), after it (`after:name`), or its undo before it (`undo:name`);
-    /// `*` is every step.
+    kill_points: KillPoints,
+    /// Delays before a step's effect (`name`), after its effect (`after:name`), or before its undo (`undo:name`). The
+    /// name `*` matches every step.
     slow: Arc<Vec<(String, Duration)>>,
     /// Steps whose undo does not reach the ledger.
     undo_down: Arc<Vec<String>>,
 }
 
 impl LedgerClient {
-    /// A client with this ledger.
-    pub fn new(ledger: Ledger, deaths: Deaths, slow: Vec<(String, Duration)>, undo_down: Vec<String>) -> LedgerClient {
+    /// Creates a client for `ledger`.
+    pub fn new(
+        ledger: Ledger,
+        kill_points: KillPoints,
+        slow: Vec<(String, Duration)>,
+        undo_down: Vec<String>,
+    ) -> LedgerClient {
         LedgerClient {
             ledger: Arc::new(Mutex::new(ledger)),
-            deaths,
+            kill_points,
             slow: Arc::new(slow),
             undo_down: Arc::new(undo_down),
         }
     }
 
-    /// Does it, under this key.
+    /// Applies the step's effect under `key`, and returns the effect's number.
     ///
     /// # Errors
-    /// When it is barred or superseded, or the ledger fails.
+    /// Returns an error if the key is barred, the fence is stale, or the ledger fails.
     pub async fn send(
         &self,
         cx: &StepCx<LedgerClient>,
@@ -59,79 +64,83 @@ impl LedgerClient {
         remote: Remote,
     ) -> Result<u64, LedgerError> {
         let request = request(cx, step, key);
-        self.take_time("", step).await;
-        let answer = self
-            .ask((Place::BeforeEffect, Place::AfterEffect), request, move |ledger, request| {
+        self.delay("", step).await;
+        let response = self
+            .call((Boundary::BeforeEffect, Boundary::AfterEffect), request, move |ledger, request| {
                 ledger.apply(request, remote)
             })
             .await?;
-        self.take_time("after:", step).await;
-        match answer {
-            Answer::Effect(number) => Ok(number),
-            Answer::Barred => Err(LedgerError::Barred),
-            Answer::None | Answer::Superseded => Err(LedgerError::Superseded),
+        self.delay("after:", step).await;
+        match response {
+            Response::Effect(number) => Ok(number),
+            Response::Barred => Err(LedgerError::Barred),
+            Response::None | Response::Superseded => Err(LedgerError::Superseded),
         }
     }
 
-    /// Undoes it.
+    /// Undoes the step's effect.
     ///
     /// # Errors
-    /// When it is superseded, or the ledger fails.
+    /// Returns an error if the fence is stale or the ledger fails.
     pub async fn undo(
         &self,
         cx: &StepCx<LedgerClient>,
         step: &'static str,
         key: &str,
-        named: Named,
+        target: UndoTarget,
     ) -> Result<(), LedgerError> {
         let request = request(cx, step, key);
-        self.take_time("undo:", step).await;
+        self.delay("undo:", step).await;
         if self.undo_down.iter().any(|down| down == step) {
             return Err(LedgerError::Ledger("it cannot be reached".to_owned()));
         }
         match self
-            .ask((Place::BeforeUndo, Place::AfterUndo), request, move |ledger, request| ledger.undo(request, named))
+            .call((Boundary::BeforeUndo, Boundary::AfterUndo), request, move |ledger, request| {
+                ledger.undo(request, target)
+            })
             .await?
         {
-            Answer::Superseded => Err(LedgerError::Superseded),
+            Response::Superseded => Err(LedgerError::Superseded),
             _ => Ok(()),
         }
     }
 
-    /// Looks whether it is there.
+    /// Looks up the step's effect.
     ///
     /// # Errors
-    /// When it is superseded, or the ledger fails.
-    pub async fn look(&self, cx: &StepCx<LedgerClient>, step: &'static str) -> Result<Found<u64>, LedgerError> {
+    /// Returns an error if the fence is stale or the ledger fails.
+    pub async fn look_up(&self, cx: &StepCx<LedgerClient>, step: &'static str) -> Result<Found<u64>, LedgerError> {
         let request = request(cx, step, cx.effect_key());
-        match self.ask((Place::BeforeCheck, Place::AfterCheck), request, |ledger, request| ledger.look(request)).await?
+        match self
+            .call((Boundary::BeforeCheck, Boundary::AfterCheck), request, |ledger, request| ledger.look_up(request))
+            .await?
         {
-            Answer::Effect(number) => Ok(Found::Applied(number)),
-            Answer::Superseded => Err(LedgerError::Superseded),
+            Response::Effect(number) => Ok(Found::Applied(number)),
+            Response::Superseded => Err(LedgerError::Superseded),
             _ => Ok(Found::NotApplied),
         }
     }
 
-    async fn ask(
+    async fn call(
         &self,
-        (before, after): (Place, Place),
+        (before, after): (Boundary, Boundary),
         request: Request,
-        act: impl FnOnce(&mut Ledger, &Request) -> rusqlite::Result<Answer> + Send + 'static,
-    ) -> Result<Answer, LedgerError> {
-        let (ledger, deaths) = (self.ledger.clone(), self.deaths.clone());
-        let asked = tokio::task::spawn_blocking(move || {
-            deaths.at(before, request.step);
-            let answer = act(&mut ledger.lock().unwrap_or_else(PoisonError::into_inner), &request);
-            deaths.at(after, request.step);
-            answer
+        operation: impl FnOnce(&mut Ledger, &Request) -> rusqlite::Result<Response> + Send + 'static,
+    ) -> Result<Response, LedgerError> {
+        let (ledger, kill_points) = (self.ledger.clone(), self.kill_points.clone());
+        let task = tokio::task::spawn_blocking(move || {
+            kill_points.reach(before, request.step);
+            let response = operation(&mut ledger.lock().unwrap_or_else(PoisonError::into_inner), &request);
+            kill_points.reach(after, request.step);
+            response
         });
-        let answer = asked.await.map_err(|error| LedgerError::Ledger(error.to_string()))?;
-        answer.map_err(|error| LedgerError::Ledger(error.to_string()))
+        let response = task.await.map_err(|error| LedgerError::Ledger(error.to_string()))?;
+        response.map_err(|error| LedgerError::Ledger(error.to_string()))
     }
 
-    async fn take_time(&self, when: &str, step: &str) {
-        let meant = |name: &str| name.strip_prefix(when).is_some_and(|name| name == step || name == "*");
-        if let Some((_, time)) = self.slow.iter().find(|(name, _)| meant(name)) {
+    async fn delay(&self, prefix: &str, step: &str) {
+        let applies = |name: &str| name.strip_prefix(prefix).is_some_and(|name| name == step || name == "*");
+        if let Some((_, time)) = self.slow.iter().find(|(name, _)| applies(name)) {
             tokio::time::sleep(*time).await;
         }
     }

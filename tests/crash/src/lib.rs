@@ -1,13 +1,13 @@
-//! What is left after a kill: sagas of every class, a ledger of their effects, and deaths that can be ordered anywhere.
+//! Fixtures for the crash tests: a saga for every class of step, a ledger of their effects, and kill points.
 //!
-//! Decides how a worker dies and what the ledger counts; the tests decide what must be left.
+//! The expected outcomes of each kill are in the tests.
 
 pub mod acknowledged;
-pub mod deaths;
-pub mod killing;
+pub mod commit_killer;
+pub mod guarantees;
+pub mod kill_points;
 pub mod ledger;
 pub mod ledger_client;
 pub mod load;
-pub mod promises;
 pub mod sagas;
 pub mod steps;

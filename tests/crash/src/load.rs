@@ -1,8 +1,8 @@
-//! Three worker processes on a replicated store, and runs of every class that keep coming. Decides what is counted at the end; knows no fault.
+//! A continuous load on a replicated store: three worker processes, and a stream of runs of every class.
 
 use crate::acknowledged::{self, Acknowledged, Recorder};
+use crate::guarantees::{self, StartedRun};
 use crate::ledger::Ledger;
-use crate::promises::{self, Started};
 use crate::sagas::child_of;
 use saga_core::{Client, RunId};
 use saga_postgres::PgStore;
@@ -16,26 +16,26 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use tokio::task::JoinHandle;
 
-/// Whatever went wrong with the test itself.
+/// A result whose error is a failure of the test harness itself.
 pub type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// The time between two starts.
-const PAUSE: Duration = Duration::from_millis(40);
+/// The time between the starts of two runs, and between polls.
+const INTERVAL: Duration = Duration::from_millis(40);
 
-/// Slow on both sides of an effect, so that a fault finds attempts with it and without.
+/// Delays before and after each effect, so that a fault interrupts attempts both with and without an effect.
 const SLOW: &str = "--concurrency 32 --slow *=80 --slow after:*=80 --slow undo:*=80";
 
-/// How long the last runs may take to end.
-const PATIENCE: Duration = Duration::from_secs(150);
+/// How long workers may take to start, and the last runs to end.
+const TIMEOUT: Duration = Duration::from_secs(150);
 
-/// The load, while it goes on.
+/// A running load.
 #[derive(Debug)]
 pub struct Load {
     _workers: Vec<Worker>,
     client: Client,
-    /// How many runs are started in all.
+    /// The total number of runs to start.
     limit: Arc<AtomicU64>,
-    starter: JoinHandle<Vec<Started>>,
+    starter: JoinHandle<Vec<StartedRun>>,
     folder: TempDir,
 }
 
@@ -48,30 +48,30 @@ impl Drop for Worker {
     }
 }
 
-/// What became of the load.
+/// The results of a load.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Verdict {
-    /// How many runs were started.
+    /// The number of runs started.
     pub runs: usize,
-    /// How many entries the store acknowledged.
+    /// The number of journal entries that the store acknowledged.
     pub acknowledged: usize,
-    /// How many of those it does not have.
+    /// The number of acknowledged entries that the store has lost.
     pub lost: usize,
-    /// The runs that did not end as their class promises.
-    pub broken: Vec<String>,
-    /// Attempts that were lost with a lease, or sent again.
+    /// A description of each run that violated the guarantees of its class.
+    pub violations: Vec<String>,
+    /// The number of runs in which an attempt was lost with its lease, or retried.
     pub attempts_lost: usize,
-    /// Runs that a worker took over from another one.
+    /// The number of runs that one worker took over from another.
     pub taken_over: u64,
-    /// Runs that ask a person.
+    /// The number of runs that wait for a review.
     pub reviews: usize,
 }
 
 impl Load {
-    /// Starts it on the store with this address. `worker` is the program `crash-worker`.
+    /// Starts the load on the store at `url`. `worker` is the path of the `crash-worker` executable.
     ///
     /// # Errors
-    /// If a worker does not start.
+    /// Returns an error if a worker does not start.
     pub async fn start(worker: &Path, store: &PgStore, url: &str, replicated: bool, lease: Duration) -> Outcome<Load> {
         let folder = tempfile::tempdir()?;
         let file = |name: &str| folder.path().join(name);
@@ -85,54 +85,56 @@ impl Load {
             command.spawn().map(Worker)
         };
         let workers: Vec<Worker> = (0..3).map(start).collect::<Result<_, _>>()?;
-        let client = Client::new(Recorder::before(Arc::new(store.clone()), &file("client"))?);
-        let until = Instant::now() + PATIENCE;
+        let client = Client::new(Recorder::wrap(Arc::new(store.clone()), &file("client"))?);
+        let deadline = Instant::now() + TIMEOUT;
         while client.store().workers().await?.len() < workers.len() {
-            if Instant::now() > until {
-                return Err("the workers do not start".into());
+            if Instant::now() > deadline {
+                return Err("the workers did not start".into());
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(INTERVAL).await;
         }
         let limit = Arc::new(AtomicU64::new(u64::MAX));
         let starter = tokio::spawn(keep_starting(client.clone(), Arc::clone(&limit)));
         Ok(Load { _workers: workers, client, limit, starter, folder })
     }
 
-    /// What the store has acknowledged to the workers so far.
+    /// Returns the entries that the store has acknowledged to the workers so far.
     ///
     /// # Errors
-    /// If their file cannot be read.
+    /// Returns an error if their log file cannot be read.
     pub fn acknowledged(&self) -> Outcome<Vec<Acknowledged>> {
         Ok(acknowledged::read(&self.folder.path().join("workers"))?)
     }
 
-    /// Starts runs until there are so many, waits for their ends, and judges them.
+    /// Starts runs until there are at least `runs`, waits for them to settle, and checks each against the ledger.
     ///
     /// # Errors
-    /// If the store or the ledger does not answer.
+    /// Returns an error if the store or the ledger fails.
     pub async fn finish(mut self, runs: u64) -> Outcome<Verdict> {
         self.limit.store(runs, Ordering::Relaxed);
-        let started = tokio::time::timeout(PATIENCE, &mut self.starter).await??;
+        let started = tokio::time::timeout(TIMEOUT, &mut self.starter).await??;
         let ledger = Ledger::open(&self.folder.path().join("ledger.db"))?;
-        let (store, until) = (self.client.store(), Instant::now() + PATIENCE);
+        let (store, deadline) = (self.client.store(), Instant::now() + TIMEOUT);
         let mut verdict = Verdict { runs: started.len(), ..Verdict::default() };
         for run in &started {
-            let end = self.end(run.run, until).await?;
-            let mut broken = run.judge(&end, &ledger)?;
+            let outcome = self.outcome(run.run, deadline).await?;
+            let mut violations = run.check(&outcome, &ledger)?;
             let child = child_of(&self.client, run.run).await?;
             if let Some(child) = child {
-                broken = broken.or(run.judge_child(child, &self.end(child, until).await?, &ledger)?);
+                violations = violations.or(run.check_child(child, &self.outcome(child, deadline).await?, &ledger)?);
             }
-            verdict.reviews += usize::from(end.starts_with("review"));
+            verdict.reviews += usize::from(outcome.starts_with("review"));
             let mut kinds = Vec::new();
             for run in child.into_iter().chain([run.run]) {
                 kinds.extend(store.journal(run, 0, 1_000).await?.into_iter().map(|entry| entry.kind));
             }
-            let sent_again = ledger.count(&run.run.to_string(), "glance")?.sent > 1
+            let was_retried = ledger.count(&run.run.to_string(), "read")?.sent > 1
                 || ledger.count(&run.run.to_string(), "reserve")?.sent > 1;
             verdict.attempts_lost +=
-                usize::from(sent_again || kinds.iter().any(|kind| kind == "attempt_lost" || kind == "attempt_failed"));
-            verdict.broken.extend(broken.map(|why| format!("{} {}: {why}; {}", run.class, run.run, kinds.join(" "))));
+                usize::from(was_retried || kinds.iter().any(|kind| kind == "attempt_lost" || kind == "attempt_failed"));
+            verdict.violations.extend(
+                violations.map(|violation| format!("{} {}: {violation}; {}", run.class, run.run, kinds.join(" "))),
+            );
         }
         let entries = [self.acknowledged()?, acknowledged::read(&self.folder.path().join("client"))?].concat();
         (verdict.acknowledged, verdict.lost) = (entries.len(), acknowledged::lost(&**store, &entries).await?);
@@ -140,25 +142,25 @@ impl Load {
         Ok(verdict)
     }
 
-    async fn end(&self, run: RunId, until: Instant) -> Outcome<String> {
+    async fn outcome(&self, run: RunId, deadline: Instant) -> Outcome<String> {
         loop {
-            match promises::end(&self.client, run).await? {
-                Some(end) => return Ok(end),
-                None if Instant::now() > until => return Ok("stuck".to_owned()),
-                None => tokio::time::sleep(PAUSE).await,
+            match guarantees::outcome(&self.client, run).await? {
+                Some(outcome) => return Ok(outcome),
+                None if Instant::now() > deadline => return Ok("stuck".to_owned()),
+                None => tokio::time::sleep(INTERVAL).await,
             }
         }
     }
 }
 
-/// A start that fails is repeated under its key, as a user's program would.
-async fn keep_starting(client: Client, limit: Arc<AtomicU64>) -> Vec<Started> {
+/// Starts runs until `limit` is reached. A failed start is retried with the same key, as an application would do.
+async fn keep_starting(client: Client, limit: Arc<AtomicU64>) -> Vec<StartedRun> {
     let mut started = Vec::new();
     while (started.len() as u64) < limit.load(Ordering::Relaxed) {
         let number = started.len() as u64;
         let run = loop {
-            tokio::time::sleep(PAUSE).await;
-            if let Ok(run) = Started::by_lot(&client, number, number).await {
+            tokio::time::sleep(INTERVAL).await;
+            if let Ok(run) = StartedRun::start(&client, number, number).await {
                 break run;
             }
         };

@@ -1,18 +1,19 @@
-//! One saga for every class of step: the step under test, then a look, so that its record is not yet the run's end.
-#![allow(missing_docs, reason = "a saga's name and its body say all there is")]
+//! One saga for every class of step. Another call follows the step under test, so that recording its outcome does not
+//! also end the run.
+#![allow(missing_docs, reason = "the names and bodies of these sagas describe them")]
 
 use crate::ledger_client::{LedgerClient, LedgerError};
-use crate::steps::{archive, charge, deliver, glance, mark, post, print, publish, reserve, ticket};
+use crate::steps::{archive, charge, deliver, mark, post, print, publish, read, reserve, ticket};
 use saga_core::time::{millis, seconds};
 use saga_core::{
     CancelAnswer, Client, ClientError, EngineBuilder, RunId, Saga, Signal, StepError, child, join, saga, signal, sleep,
 };
 use serde::{Deserialize, Serialize};
 
-/// What a run is to do.
+/// The input of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
-    /// Of what; unique in a ledger.
+    /// The item to act on. It is unique within a ledger, and is also the run's key.
     pub item: String,
     /// Whether the body refuses after its steps, so that they are undone.
     pub refuse: bool,
@@ -22,7 +23,7 @@ pub struct Plan {
 pub enum Refusal {
     #[error("refused, as planned")]
     Planned,
-    #[error("nobody said go")]
+    #[error("the signal did not arrive")]
     Expired,
     #[error(transparent)]
     Step(#[from] StepError<LedgerError>),
@@ -33,49 +34,49 @@ pub enum Refusal {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Signal)]
 pub struct Go;
 
-/// Sagas that call one step, look, and refuse if their plan says so.
-macro_rules! step_then_look {
+/// Defines sagas that call one step, then a read-only step, and then refuse if the plan says so.
+macro_rules! step_then_read {
     ($($saga:ident: $step:ident),*) => {$(
-        #[saga(version = 1, owner = "desk", deadline = "1h")]
+        #[saga(version = 1, owner = "support", deadline = "1h")]
         pub async fn $saga(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-            let made = $step(cx, &plan.item).await?;
-            glance(cx, &plan.item).await?;
+            let effect = $step(cx, &plan.item).await?;
+            read(cx, &plan.item).await?;
             if plan.refuse {
                 return Err(Refusal::Planned);
             }
-            Ok(made.into_inner())
+            Ok(effect.into_inner())
         }
     )*};
 }
 
-step_then_look! {
+step_then_read! {
     keyed: reserve, natural: mark, verified: charge, reviewed: post, numbered: ticket, kept: archive, reading: reserve
 }
 
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn pivot_keyed(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }
-    let made = publish(cx, slot).await?;
+    let effect = publish(cx, slot).await?;
     deliver(cx, &plan.item).await?;
-    Ok(made.into_inner())
+    Ok(effect.into_inner())
 }
 
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn pivot_verified(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }
-    let made = print(cx, slot).await?;
+    let effect = print(cx, slot).await?;
     deliver(cx, &plan.item).await?;
-    Ok(made.into_inner())
+    Ok(effect.into_inner())
 }
 
 /// The step under test comes after the pivot.
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn delivered(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     if plan.refuse {
@@ -85,67 +86,67 @@ pub async fn delivered(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     Ok(deliver(cx, &plan.item).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn waiting(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     match signal::<Go>(cx).within(seconds(2)).await {
         Some(Go) => {}
         None => return Err(Refusal::Expired),
     }
-    glance(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     Ok(slot.into_inner())
 }
 
-/// Rests for less than a second, so that its worker keeps the lease meanwhile.
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+/// Sleeps for less than a second, so that the worker keeps the lease during the sleep.
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn sleeping(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let slot = reserve(cx, &plan.item).await?;
     sleep(cx, millis(150)).await;
-    glance(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     Ok(slot.into_inner())
 }
 
 /// The step under test comes after a child of class `verified`, and is undone before it.
-#[saga(version = 1, owner = "desk", deadline = "1h")]
+#[saga(version = 1, owner = "support", deadline = "1h")]
 pub async fn family(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
-    let own = Plan { item: format!("{} of the child", plan.item), refuse: false };
-    let made = child(cx, verified(own)).await.map_err(|error| Refusal::Child(error.to_string()))?;
+    let child_plan = Plan { item: format!("{} of the child", plan.item), refuse: false };
+    let effect = child(cx, verified(child_plan)).await.map_err(|error| Refusal::Child(error.to_string()))?;
     mark(cx, &plan.item).await?;
-    glance(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }
-    Ok(made)
+    Ok(effect)
 }
 
-/// The step under test goes on beside another one.
-#[saga(version = 1, owner = "desk", deadline = "1h")]
-pub async fn beside(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
+/// The step under test runs in parallel with another step.
+#[saga(version = 1, owner = "support", deadline = "1h")]
+pub async fn parallel(cx: &mut Saga, plan: Plan) -> Result<u64, Refusal> {
     let (slot, _) = join!(cx, { Ok(reserve(cx, &plan.item).await?.into_inner()) }, {
         Ok(charge(cx, &plan.item).await?.into_inner())
     })
     .await?;
-    glance(cx, &plan.item).await?;
+    read(cx, &plan.item).await?;
     if plan.refuse {
         return Err(Refusal::Planned);
     }
     Ok(slot)
 }
 
-/// The run of the child that a run of class `family` began, if it has begun it.
+/// Returns the child of a run of class `family`, if it has been started.
 ///
 /// # Errors
-/// Those of the client.
+/// Returns an error if the client fails.
 pub async fn child_of(client: &Client, parent: RunId) -> Result<Option<RunId>, ClientError> {
     Ok(client.find::<verified>(&format!("{parent}:0:verified")).await?.map(|child| child.run()))
 }
 
 macro_rules! classes {
     ($($saga:ident: $step:literal),* $(,)?) => {
-        /// The classes: saga, and the step under test.
+        /// Each class as the name of its saga and the name of its step under test.
         pub const CLASSES: &[(&str, &str)] = &[$((stringify!($saga), $step)),*];
 
-        /// Registers all of them.
+        /// Registers the sagas of all classes.
         pub fn register(builder: EngineBuilder<LedgerClient>) -> EngineBuilder<LedgerClient> {
             builder$(.saga::<$saga>())*
         }
@@ -153,23 +154,23 @@ macro_rules! classes {
         /// Starts a run of a class.
         ///
         /// # Errors
-        /// Those of the client; also if there is no such class.
-        pub async fn begin(client: &Client, class: &str, plan: Plan) -> Result<RunId, ClientError> {
+        /// Returns an error if the class is unknown or the client fails.
+        pub async fn start_run(client: &Client, class: &str, plan: Plan) -> Result<RunId, ClientError> {
             let key = plan.item.clone();
             match class {
                 $(stringify!($saga) => Ok(client.start($saga(plan)).key(key).await?.run()),)*
-                other => Err(ClientError::Journal(format!("there is no class {other}"))),
+                other => Err(ClientError::Journal(format!("unknown class {other}"))),
             }
         }
 
         /// Cancels a run of a class.
         ///
         /// # Errors
-        /// Those of the client; also if there is no such class.
+        /// Returns an error if the class is unknown or the client fails.
         pub async fn cancel(client: &Client, class: &str, run: RunId) -> Result<CancelAnswer, ClientError> {
             match class {
-                $(stringify!($saga) => client.run::<$saga>(run).await?.cancel("tester", "while no worker lived").await,)*
-                other => Err(ClientError::Journal(format!("there is no class {other}"))),
+                $(stringify!($saga) => client.run::<$saga>(run).await?.cancel("tester", "no worker is running").await,)*
+                other => Err(ClientError::Journal(format!("unknown class {other}"))),
             }
         }
     };
@@ -182,12 +183,12 @@ classes! {
     reviewed: "post",
     numbered: "ticket",
     kept: "archive",
-    reading: "glance",
+    reading: "read",
     pivot_keyed: "publish",
     pivot_verified: "print",
     delivered: "deliver",
     waiting: "reserve",
     sleeping: "reserve",
     family: "mark",
-    beside: "charge",
+    parallel: "charge",
 }

@@ -1,7 +1,7 @@
-//! One step of every class. Each promises what the ledger then holds it to; none knows of deaths.
-#![allow(missing_docs, reason = "a step's name and its properties say all there is")]
+//! One step of every class. Each calls the ledger in the way that its contract declares.
+#![allow(missing_docs, reason = "the names and attributes of these steps describe them")]
 
-use crate::ledger::{Named, Remote};
+use crate::ledger::{Remote, UndoTarget};
 use crate::ledger_client::{LedgerClient, LedgerError};
 use saga_core::{Done, Found, StepCx, step};
 
@@ -9,17 +9,17 @@ use saga_core::{Done, Found, StepCx, step};
 pub async fn reserve(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "reserve", cx.key(), Remote::DropsDuplicates).await
 }
-pub async fn unreserve(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
-    cx.env().undo(cx, "reserve", cx.effect_key(), Named::ByKey).await
+pub async fn unreserve(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64>) -> Result<(), LedgerError> {
+    cx.env().undo(cx, "reserve", cx.effect_key(), UndoTarget::ByKey).await
 }
 
-/// Naturally idempotent: a mark on the item is the same mark, whatever call sets it.
+/// Naturally idempotent: marking an item twice has one effect, whichever call does it.
 #[step(compensable(undo = unmark), idempotent, timeout = "20s")]
 pub async fn mark(cx: &StepCx<LedgerClient>, item: &str) -> Result<u64, LedgerError> {
     cx.env().send(cx, "mark", item, Remote::DropsDuplicates).await
 }
-pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
-    cx.env().undo(cx, "mark", item, Named::ByKey).await
+pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _output: Option<&u64>) -> Result<(), LedgerError> {
+    cx.env().undo(cx, "mark", item, UndoTarget::ByKey).await
 }
 
 #[step(
@@ -29,24 +29,24 @@ pub async fn unmark(cx: &StepCx<LedgerClient>, item: &str, _made: Option<&u64>) 
     timeout = "20s"
 )]
 pub async fn charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "charge", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "charge", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn refund(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
-    cx.env().undo(cx, "charge", cx.effect_key(), Named::ByKey).await
+pub async fn refund(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64>) -> Result<(), LedgerError> {
+    cx.env().undo(cx, "charge", cx.effect_key(), UndoTarget::ByKey).await
 }
 pub async fn find_charge(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
-    cx.env().look(cx, "charge").await
+    cx.env().look_up(cx, "charge").await
 }
 
 #[step(compensable(undo = recall), not_idempotent, unknown = review, owner = "clerks", timeout = "20s")]
 pub async fn post(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "post", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "post", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>) -> Result<(), LedgerError> {
-    cx.env().undo(cx, "post", cx.effect_key(), Named::ByKey).await
+pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _output: Option<&u64>) -> Result<(), LedgerError> {
+    cx.env().undo(cx, "post", cx.effect_key(), UndoTarget::ByKey).await
 }
 
-/// Its undo needs the number that it returned: nothing else names the effect.
+/// The undo needs the number that the step returned, because nothing else identifies the effect.
 #[step(
     compensable(undo = cancel_ticket, needs = output),
     verifiable(check = find_ticket, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
@@ -54,31 +54,31 @@ pub async fn recall(cx: &StepCx<LedgerClient>, _item: &str, _made: Option<&u64>)
     timeout = "20s"
 )]
 pub async fn ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "ticket", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "ticket", cx.key(), Remote::AppliesDuplicates).await
 }
-pub async fn cancel_ticket(cx: &StepCx<LedgerClient>, _item: &str, made: &u64) -> Result<(), LedgerError> {
-    cx.env().undo(cx, "ticket", cx.effect_key(), Named::ByNumber(*made)).await
+pub async fn cancel_ticket(cx: &StepCx<LedgerClient>, _item: &str, number: &u64) -> Result<(), LedgerError> {
+    cx.env().undo(cx, "ticket", cx.effect_key(), UndoTarget::ByNumber(*number)).await
 }
 pub async fn find_ticket(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
-    cx.env().look(cx, "ticket").await
+    cx.env().look_up(cx, "ticket").await
 }
 
-/// Stays, whatever becomes of the run.
+/// Has no undo, so the effect remains however the run ends.
 #[step(
     verifiable(check = find_archived, settle = "50ms", retry(times = 50, base = "20ms", cap = "50ms")),
     not_idempotent,
     timeout = "20s"
 )]
 pub async fn archive(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "archive", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "archive", cx.key(), Remote::AppliesDuplicates).await
 }
 pub async fn find_archived(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
-    cx.env().look(cx, "archive").await
+    cx.env().look_up(cx, "archive").await
 }
 
 #[step(read_only, idempotent, timeout = "20s")]
-pub async fn glance(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "glance", cx.key(), Remote::OnlyReads).await
+pub async fn read(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
+    cx.env().send(cx, "read", cx.key(), Remote::ReadOnly).await
 }
 
 #[step(irreversible, idempotent(key), timeout = "20s")]
@@ -93,10 +93,10 @@ pub async fn publish(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<
     timeout = "20s"
 )]
 pub async fn print(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "print", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "print", cx.key(), Remote::AppliesDuplicates).await
 }
 pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Result<Found<u64>, LedgerError> {
-    cx.env().look(cx, "print").await
+    cx.env().look_up(cx, "print").await
 }
 
 #[step(
@@ -106,8 +106,8 @@ pub async fn find_printed(cx: &StepCx<LedgerClient>, _slot: Done<reserve>) -> Re
     timeout = "20s"
 )]
 pub async fn deliver(cx: &StepCx<LedgerClient>, _item: &str) -> Result<u64, LedgerError> {
-    cx.env().send(cx, "deliver", cx.key(), Remote::TakesEverything).await
+    cx.env().send(cx, "deliver", cx.key(), Remote::AppliesDuplicates).await
 }
 pub async fn find_delivered(cx: &StepCx<LedgerClient>, _item: &str) -> Result<Found<u64>, LedgerError> {
-    cx.env().look(cx, "deliver").await
+    cx.env().look_up(cx, "deliver").await
 }

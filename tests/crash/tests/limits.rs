@@ -1,6 +1,8 @@
-//! Limits and `alone` hold over worker processes on a real store, also when one of them is killed with its share.
+//! Limits and `alone` hold across worker processes on a real store, even when a worker is killed while it holds
+//! permits.
 //!
-//! The other side is a folder. A request locks one of its counters while it is served, and the system frees the locks of a killed process.
+//! A folder stands in for the remote service, a bank. A request locks one of its counter files while it is served, and
+//! the OS releases the locks of a killed process.
 
 use saga_cluster::Cluster;
 use saga_core::store::Store;
@@ -18,7 +20,7 @@ use std::sync::Arc;
 const COUNTERS: u32 = 3;
 const BANK: Limit = Limit::named("bank").at_once(COUNTERS);
 
-/// Writes a line into the bank's log, when one of its counters has served the request.
+/// Locks a counter and appends the account and run to the bank's log, or `too many` if no counter is free.
 #[step(read_only, idempotent, limit = BANK, timeout = "1m")]
 pub async fn visit(cx: &StepCx, bank: &str, account: u32) -> Result<(), PlainFailure> {
     let bank = Path::new(bank);
@@ -34,8 +36,8 @@ pub async fn visit(cx: &StepCx, bank: &str, account: u32) -> Result<(), PlainFai
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk", alone(account))]
-pub async fn errand(cx: &mut Saga, bank: String, account: u32) -> Result<(), PlainFailure> {
+#[saga(version = 1, owner = "support", alone(account))]
+pub async fn visit_twice(cx: &mut Saga, bank: String, account: u32) -> Result<(), PlainFailure> {
     visit(cx, &bank, account).await?;
     visit(cx, &bank, account).await?;
     Ok(())
@@ -53,34 +55,34 @@ async fn open(address: &str) -> Arc<dyn Store> {
 async fn worker() {
     let Ok(address) = std::env::var(WORKER_STORE) else { return };
     let _engine =
-        Engine::builder(open(&address).await, ()).saga::<errand>().settings(short_leases()).start().await.unwrap();
+        Engine::builder(open(&address).await, ()).saga::<visit_twice>().settings(short_leases()).start().await.unwrap();
     std::future::pending::<()>().await;
 }
 
 #[tokio::test]
-async fn on_a_sqlite_file() {
+async fn limits_hold_on_sqlite() {
     let folder = tempfile::tempdir().unwrap();
-    limits_hold(folder.path().join("sagas.db").to_str().unwrap()).await;
+    check_limits(folder.path().join("sagas.db").to_str().unwrap()).await;
 }
 
 #[tokio::test]
-async fn on_postgresql() {
+async fn limits_hold_on_postgres() {
     let server = Cluster::start().unwrap();
-    limits_hold(&server.url()).await;
+    check_limits(&server.url()).await;
 }
 
-async fn limits_hold(address: &str) {
+async fn check_limits(address: &str) {
     let (client, bank) = (Client::new(open(address).await), tempfile::tempdir().unwrap());
     let log = || fs::read_to_string(bank.path().join("log")).unwrap_or_default();
     let closed = bank.path().join("closed");
     fs::write(&closed, "").unwrap();
     let mut runs = Vec::new();
     for number in 0..40 {
-        runs.push(client.start(errand(bank.path().to_str().unwrap().to_owned(), number % 8)).await.unwrap());
+        runs.push(client.start(visit_twice(bank.path().to_str().unwrap().to_owned(), number % 8)).await.unwrap());
     }
     tokio::spawn(retry_crash_loops(client.clone()));
 
-    // The first worker has all of the limit when it is killed.
+    // The first worker holds all permits when it is killed.
     let first = WorkerProcess::start("limits::worker", address);
     wait_until!(log().lines().count() >= COUNTERS as usize);
     let _others = [WorkerProcess::start("limits::worker", address), WorkerProcess::start("limits::worker", address)];
@@ -96,6 +98,6 @@ async fn limits_hold(address: &str) {
     for account in 0..8 {
         let mut visitors: Vec<&str> = log.lines().filter(|line| line.starts_with(&format!("{account} "))).collect();
         visitors.dedup();
-        assert_eq!(visitors.len(), 5, "one run ends before the next begins: {visitors:#?}");
+        assert_eq!(visitors.len(), 5, "each run must end before the next one starts: {visitors:#?}");
     }
 }

@@ -1,4 +1,5 @@
-//! Three servers without Patroni, three workers under load, and one promotion. `cargo xtask cluster` plays the other faults.
+//! A manual failover of three servers under the load of three workers. `cargo xtask cluster` covers Patroni and the
+//! other faults.
 
 use saga_cluster::{Cluster, Proxy, Replicated, url_of};
 use saga_crash::load::{Load, Verdict};
@@ -16,17 +17,17 @@ async fn load(url: &str, replicated: bool, lease: Duration) -> Load {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_primary_that_is_killed_under_load_costs_no_entry_no_lease_and_no_attempt() {
+async fn failover_under_load_loses_no_entry_lease_or_attempt() {
     let mut cluster = Replicated::start().unwrap();
     let load = load(&cluster.url(), true, Duration::from_secs(60)).await;
     block_in_place(|| cluster.fail_over().unwrap());
-    let Verdict { lost, broken, attempts_lost, taken_over, reviews, .. } = load.finish(100).await.unwrap();
-    assert_eq!((lost, broken, attempts_lost, taken_over, reviews), (0, vec![], 0, 0, 0));
+    let Verdict { lost, violations, attempts_lost, taken_over, reviews, .. } = load.finish(100).await.unwrap();
+    assert_eq!((lost, violations, attempts_lost, taken_over, reviews), (0, vec![], 0, 0, 0));
 }
 
-/// Otherwise the test above would be blind.
+/// Shows that the test above is able to detect lost entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_synchronous_standby_the_check_finds_loss() {
+async fn asynchronous_failover_loses_entries() {
     let mut primary = Cluster::start().unwrap();
     let standby = primary.standby().unwrap();
     let load = load(&url_of([primary.port(), standby.port()]), false, Duration::from_secs(2)).await;

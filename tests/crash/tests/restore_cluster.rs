@@ -1,4 +1,4 @@
-//! The book's restore of a Patroni cluster, step by step.
+//! The book's procedure for restoring a Patroni cluster.
 
 use saga_cluster::{Node, Patroni};
 use saga_core::store::conformance::requests::new_run;
@@ -11,14 +11,14 @@ async fn create(store: &PgStore, key: &str) {
     store.commit(vec![Write::Create(new_run(key))]).await.unwrap().remove(0).unwrap();
 }
 
-async fn is_as_at_the_backup(store: &PgStore) {
+async fn assert_restored(store: &PgStore) {
     assert!(store.find("", "before").await.unwrap().is_some() && store.find("", "after").await.unwrap().is_none());
     create(store, "after").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Patroni and etcd: `cargo xtask cluster` runs it"]
-async fn a_base_backup_becomes_a_single_server_and_a_synchronous_cluster() {
+async fn base_backup_restores_as_single_server_and_as_cluster() {
     let mut cluster = block_in_place(|| Patroni::start(true).unwrap());
     let options = PgOptions::url(&Patroni::url(cluster.nodes.iter().map(Node::port))).replicated();
     let store = options.clone().open().await.unwrap();
@@ -28,10 +28,10 @@ async fn a_base_backup_becomes_a_single_server_and_a_synchronous_cluster() {
     drop(store);
 
     let alone = block_in_place(|| cluster.restore_alone().unwrap());
-    is_as_at_the_backup(&PgStore::open(&Patroni::url([alone.number()])).await.unwrap()).await;
+    assert_restored(&PgStore::open(&Patroni::url([alone.number()])).await.unwrap()).await;
 
     block_in_place(|| cluster.restore().unwrap());
     let store = options.open().await.unwrap();
-    is_as_at_the_backup(&store).await;
+    assert_restored(&store).await;
     wait_until!(store.warnings().await.unwrap().is_empty());
 }

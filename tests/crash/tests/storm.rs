@@ -1,36 +1,38 @@
-//! Workers compete for the runs of one store. At random they are killed and started again, stand still for longer than their lease and go
-//! on, or lose the wire to their server for as long; a store with a server loses that too, in the middle, and each worker's clock is wrong by up
-//! to ten minutes. Then it is quiet, and every run must have ended, or asked, as its class promises.
+//! A storm of random faults while workers compete for the runs of one store.
 //!
-//! The seed is printed; `SAGA_CRASH_SEED=n` repeats its kills, `SAGA_CRASH_SECONDS=n` makes the storm longer. The interleaving
-//! is the machine's.
+//! Workers are killed and restarted, paused for longer than their lease, or disconnected for as long. On PostgreSQL the
+//! server also crashes, and each worker's clock is skewed by up to ten minutes. After the storm, every run must have
+//! ended or opened a review, as its class guarantees.
+//!
+//! The test prints its seed. `SAGA_CRASH_SEED=n` repeats the same faults, though the interleaving still depends on the
+//! machine. `SAGA_CRASH_SECONDS=n` sets the duration.
 #![allow(clippy::print_stdout, reason = "test code")]
 
-use crate::support::{Files, Worker, journal, set_clock, settled};
+use crate::support::{Fixture, Worker, journal, set_clock, settled};
 use saga_cluster::Proxy;
 use saga_core::journal::{Decision, Reason};
 use saga_core::store::Page;
 use saga_core::{Client, RunId};
-use saga_crash::promises::Started;
+use saga_crash::guarantees::StartedRun;
 use saga_crash::sagas::child_of;
 use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 const RUNS_PER_SECOND: u64 = 14;
-/// Slow on both sides of an effect, so that a kill finds attempts with it and without.
+/// Delays before and after each effect, so that kills interrupt attempts both with and without an effect.
 const WORKER: &[&str] =
     &["--lease", "500", "--concurrency", "12", "--slow", "*=30", "--slow", "after:*=60", "--slow", "undo:*=30"];
 
-/// Xorshift: small, and the same on every machine.
-struct Luck(u64);
+/// A xorshift generator, which is small and gives the same sequence on every machine.
+struct Rng(u64);
 
-/// By how many minutes a worker's clock is wrong, where the server's decides. On one machine there is one clock.
-const CLOCKS: [i64; 3] = [-10, 0, 10];
+/// The clock skews of workers, in minutes. They apply only to PostgreSQL: SQLite workers share one machine's clock.
+const CLOCK_SKEWS: [i64; 3] = [-10, 0, 10];
 
-impl Luck {
-    fn one_of<'a, T>(&mut self, these: &'a [T]) -> &'a T {
-        &these[usize::try_from(self.below(these.len() as u64)).unwrap()]
+impl Rng {
+    fn one_of<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[usize::try_from(self.below(items.len() as u64)).unwrap()]
     }
 
     fn below(&mut self, bound: u64) -> u64 {
@@ -45,18 +47,18 @@ fn setting(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|value| value.parse().unwrap())
 }
 
-async fn start(client: &Client, luck: &mut Luck, number: u64) -> Started {
-    Started::by_lot(client, number, luck.below(u64::MAX)).await.unwrap()
+async fn start(client: &Client, rng: &mut Rng, number: u64) -> StartedRun {
+    StartedRun::start(client, number, rng.below(u64::MAX)).await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_workers_in_a_storm_of_kills_keep_every_promise() {
-    storm(Files::new(), 2, 0).await;
+async fn two_workers_on_sqlite_survive_the_storm() {
+    storm(Fixture::new(), 2, 0).await;
 }
 
-/// Otherwise the storm would say nothing about clocks.
+/// Without this, the storm would not test clock skew.
 #[test]
-fn a_process_can_be_given_a_wrong_clock() {
+fn set_clock_skews_the_clock_of_a_process() {
     let mut date = Command::new("date");
     set_clock(&mut date, 10);
     let seen = String::from_utf8(date.arg("+%s").output().unwrap().stdout).unwrap();
@@ -65,29 +67,29 @@ fn a_process_can_be_given_a_wrong_clock() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_workers_on_a_server_that_crashes_itself_keep_every_promise() {
-    storm(Files::on_postgres(), 3, 2).await;
+async fn three_workers_on_crashing_postgres_survive_the_storm() {
+    storm(Fixture::on_postgres(), 3, 2).await;
 }
 
-/// How a run ends, or what it asks, when nobody has it tried again any more.
-async fn calm(client: &Client, run: RunId, limit: Duration) -> String {
-    let until = Instant::now() + limit;
+/// Waits for a run's outcome, ignoring crash loop reviews because `retry_crash_loops` resolves them.
+async fn final_outcome(client: &Client, run: RunId, limit: Duration) -> String {
+    let deadline = Instant::now() + limit;
     loop {
-        let left = until.saturating_duration_since(Instant::now());
-        match settled(client, run, left).await {
-            Some(end) if end.contains("/crash_loop/") => tokio::time::sleep(Duration::from_millis(20)).await,
-            end => return end.unwrap_or_else(|| "stuck".to_owned()),
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        match settled(client, run, remaining).await {
+            Some(outcome) if outcome.contains("/crash_loop/") => tokio::time::sleep(Duration::from_millis(20)).await,
+            outcome => return outcome.unwrap_or_else(|| "stuck".to_owned()),
         }
     }
 }
 
-/// On a slow machine a worker is killed five times at the same place of a run, and a person is asked: one who knows about the storm
-/// has it tried again.
-async fn crash_loops_tried_again(client: Client) {
+/// Acts as an operator who retries every crash loop. On a slow machine, the storm can kill workers five times at the
+/// same point of a run.
+async fn retry_crash_loops(client: Client) {
     loop {
         for review in client.store().reviews(true, Page::first(200)).await.unwrap() {
             if review.reason == Reason::CrashLoop && review.requested.is_none() {
-                println!("{}: tried again after a crash loop", review.run);
+                println!("{}: retried after a crash loop", review.run);
                 let decision =
                     client.decide(review.run, review.review, Decision::Retry, "the operator", "a storm").await;
                 decision.unwrap();
@@ -97,72 +99,72 @@ async fn crash_loops_tried_again(client: Client) {
     }
 }
 
-/// A worker, until when it is left alone, and how it reaches a server.
-struct Staff {
+/// A worker, its proxy to the server, and the time of its next fault.
+struct Target {
     worker: Worker,
-    wire: Option<Proxy>,
-    until: Instant,
+    proxy: Option<Proxy>,
+    next_fault: Instant,
 }
 
-/// Longer than a lease: whoever comes back finds that somebody else went on.
-const ABSENT: Duration = Duration::from_millis(1_300);
+/// The length of a pause or a stall. It exceeds the lease, so another worker takes over in the meantime.
+const OUTAGE: Duration = Duration::from_millis(1_300);
 
-fn life(luck: &mut Luck) -> Duration {
-    Duration::from_millis(500 + luck.below(1_500))
+fn random_uptime(rng: &mut Rng) -> Duration {
+    Duration::from_millis(500 + rng.below(1_500))
 }
 
-/// So many workers, and so many times at which the server is killed.
-async fn storm(mut files: Files, most: usize, crashes: u32) {
+/// Runs the storm with `worker_count` workers, and crashes the server `crashes` times.
+async fn storm(mut fixture: Fixture, worker_count: usize, crashes: u32) {
     let seed = setting("SAGA_CRASH_SEED").unwrap_or_else(|| {
         let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap();
         u64::from(since.subsec_nanos()) | 1
     });
     println!("SAGA_CRASH_SEED={seed}");
-    let length = Duration::from_secs(setting("SAGA_CRASH_SECONDS").unwrap_or(15));
-    let runs = RUNS_PER_SECOND * length.as_secs();
-    let mut luck = Luck(seed.max(1));
-    let client = files.any_client().await;
+    let duration = Duration::from_secs(setting("SAGA_CRASH_SECONDS").unwrap_or(15));
+    let runs = RUNS_PER_SECOND * duration.as_secs();
+    let mut rng = Rng(seed.max(1));
+    let client = fixture.client().await;
     let mut crashed = 0;
     let mut started = Vec::new();
-    let mut workers: Vec<Staff> = Vec::new();
-    let mut counts = (0, 0, 0);
-    let began = Instant::now();
-    while began.elapsed() < length {
-        // Runs keep coming, so that the last kill finds as many as the first.
-        let due = (RUNS_PER_SECOND * u64::try_from(began.elapsed().as_millis()).unwrap() / 1_000).min(runs);
+    let mut workers: Vec<Target> = Vec::new();
+    let (mut kills, mut pauses, mut stalls) = (0, 0, 0);
+    let storm_start = Instant::now();
+    while storm_start.elapsed() < duration {
+        // Keep starting runs, so that late kills hit as many runs as early ones.
+        let due = (RUNS_PER_SECOND * u64::try_from(storm_start.elapsed().as_millis()).unwrap() / 1_000).min(runs);
         while (started.len() as u64) < due {
-            started.push(start(&client, &mut luck, started.len() as u64).await);
+            started.push(start(&client, &mut rng, started.len() as u64).await);
         }
-        while workers.len() < most {
-            let wire = files.server.as_ref().map(|server| Proxy::to(server.port()).unwrap());
-            let worker = match &wire {
-                Some(wire) => files.worker_far_away(wire, *luck.one_of(&CLOCKS), WORKER),
-                None => files.worker(WORKER),
+        while workers.len() < worker_count {
+            let proxy = fixture.server.as_ref().map(|server| Proxy::to(server.port()).unwrap());
+            let worker = match &proxy {
+                Some(proxy) => fixture.remote_worker(proxy, *rng.one_of(&CLOCK_SKEWS), WORKER),
+                None => fixture.worker(WORKER),
             };
-            workers.push(Staff { worker, wire, until: Instant::now() + life(&mut luck) });
+            workers.push(Target { worker, proxy, next_fault: Instant::now() + random_uptime(&mut rng) });
         }
-        for staff in workers.iter_mut().filter(|staff| staff.until <= Instant::now()) {
-            match (luck.below(4), &staff.wire) {
+        for target in workers.iter_mut().filter(|target| target.next_fault <= Instant::now()) {
+            match (rng.below(4), &target.proxy) {
                 (0, _) => {
-                    staff.worker.pause_for(ABSENT);
-                    staff.until = Instant::now() + ABSENT + life(&mut luck);
-                    counts.1 += 1;
+                    target.worker.pause_for(OUTAGE);
+                    target.next_fault = Instant::now() + OUTAGE + random_uptime(&mut rng);
+                    pauses += 1;
                 }
-                (1, Some(wire)) => {
-                    wire.stall(ABSENT);
-                    staff.until = Instant::now() + ABSENT + life(&mut luck);
-                    counts.2 += 1;
+                (1, Some(proxy)) => {
+                    proxy.stall(OUTAGE);
+                    target.next_fault = Instant::now() + OUTAGE + random_uptime(&mut rng);
+                    stalls += 1;
                 }
                 _ => {
-                    staff.worker.kill();
-                    counts.0 += 1;
+                    target.worker.kill();
+                    kills += 1;
                 }
             }
         }
-        // Those who were killed are the ones whose time is over and was not prolonged.
-        workers.retain(|staff| staff.until > Instant::now());
-        if let Some(server) = files.server.as_mut().filter(|_| crashed < crashes)
-            && began.elapsed() > length * (crashed + 1) / (crashes + 1)
+        // Remove the killed workers: only their `next_fault` is still in the past.
+        workers.retain(|target| target.next_fault > Instant::now());
+        if let Some(server) = fixture.server.as_mut().filter(|_| crashed < crashes)
+            && storm_start.elapsed() > duration * (crashed + 1) / (crashes + 1)
         {
             crashed += 1;
             tokio::task::block_in_place(|| server.crash().unwrap());
@@ -170,21 +172,21 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     while (started.len() as u64) < runs {
-        started.push(start(&client, &mut luck, started.len() as u64).await);
+        started.push(start(&client, &mut rng, started.len() as u64).await);
     }
     drop(workers);
-    let _quiet: Vec<Worker> = (0..most).map(|_| files.worker(WORKER)).collect();
-    let operator = tokio::spawn(crash_loops_tried_again(client.clone()));
-    let ledger = files.ledger();
-    let (mut wrong, mut ends) = (Vec::new(), BTreeMap::<String, u32>::new());
+    let _stable_workers: Vec<Worker> = (0..worker_count).map(|_| fixture.worker(WORKER)).collect();
+    let operator = tokio::spawn(retry_crash_loops(client.clone()));
+    let ledger = fixture.ledger();
+    let (mut failures, mut outcomes) = (Vec::new(), BTreeMap::<String, u32>::new());
     let mut children = 0;
-    let quiet = Instant::now();
+    let storm_end = Instant::now();
     for run in &started {
-        let left = Duration::from_secs(60).saturating_sub(quiet.elapsed()).max(Duration::from_millis(100));
-        let end = calm(&client, run.run, left).await;
-        if let Some(why) = run.judge(&end, &ledger).unwrap() {
-            wrong.push(format!(
-                "{} {} refuse={}: {why}\n{}",
+        let remaining = Duration::from_secs(60).saturating_sub(storm_end.elapsed()).max(Duration::from_millis(100));
+        let outcome = final_outcome(&client, run.run, remaining).await;
+        if let Some(violation) = run.check(&outcome, &ledger).unwrap() {
+            failures.push(format!(
+                "{} {} refuse={}: {violation}\n{}",
                 run.run,
                 run.class,
                 run.refuse,
@@ -193,24 +195,23 @@ async fn storm(mut files: Files, most: usize, crashes: u32) {
         }
         if let Some(child) = child_of(&client, run.run).await.unwrap() {
             children += 1;
-            let end = calm(&client, child, left).await;
-            if let Some(why) = run.judge_child(child, &end, &ledger).unwrap() {
-                let (own, its) = (journal(&client, run.run).await, journal(&client, child).await);
-                let journals = format!("{own}\n  its child:\n{its}");
-                wrong.push(format!("{child} child refuse={}: {why}\n{journals}", run.refuse));
+            let outcome = final_outcome(&client, child, remaining).await;
+            if let Some(violation) = run.check_child(child, &outcome, &ledger).unwrap() {
+                let (parent_journal, child_journal) = (journal(&client, run.run).await, journal(&client, child).await);
+                let journals = format!("{parent_journal}\n  its child:\n{child_journal}");
+                failures.push(format!("{child} child refuse={}: {violation}\n{journals}", run.refuse));
             }
         }
-        *ends.entry(end).or_default() += 1;
+        *outcomes.entry(outcome).or_default() += 1;
     }
     operator.abort();
     let mut lost = 0;
     for run in &started {
         lost += journal(&client, run.run).await.count("attempt_lost");
     }
-    let (kills, pauses, silences) = counts;
-    println!("{kills} kills, {pauses} pauses, {silences} silent wires, {lost} lost attempts, ends {ends:?}");
-    assert!(wrong.is_empty(), "SAGA_CRASH_SEED={seed}: {} of {runs} runs:\n{}", wrong.len(), wrong.join("\n"));
-    assert!(lost > 0, "the storm must have hit something: {kills} kills and no attempt was lost");
+    println!("{kills} kills, {pauses} pauses, {stalls} stalls, {lost} lost attempts, outcomes {outcomes:?}");
+    assert!(failures.is_empty(), "SAGA_CRASH_SEED={seed}: {} of {runs} runs:\n{}", failures.len(), failures.join("\n"));
+    assert!(lost > 0, "the storm interrupted nothing: {kills} kills, but no attempt was lost");
     let health = client.store().health().await.unwrap();
     assert_eq!(health.runs.iter().map(|(_, count)| count).sum::<u64>(), runs + children, "no run is lost: {health:?}");
     assert_eq!(health.quarantined, 0);

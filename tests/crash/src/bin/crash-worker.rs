@@ -1,14 +1,14 @@
-//! A worker, or somebody who starts a run, that can be told where to die. A worker ends by that death, or when it is asked to
-//! stop (SIGTERM); who starts a run ends when it is started.
+//! A worker process that kills itself at the points given with `--die`. Otherwise it runs until SIGTERM. With
+//! `--start`, it starts one run instead, and exits.
 
 use saga_core::store::Store;
 use saga_core::{Client, Engine, Settings};
 use saga_crash::acknowledged::Recorder;
-use saga_crash::deaths::Deaths;
-use saga_crash::killing::Killing;
+use saga_crash::commit_killer::CommitKiller;
+use saga_crash::kill_points::KillPoints;
 use saga_crash::ledger::Ledger;
 use saga_crash::ledger_client::LedgerClient;
-use saga_crash::sagas::{Plan, begin, register};
+use saga_crash::sagas::{Plan, register, start_run};
 use saga_faults::intercept::InterceptedStore;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
@@ -18,28 +18,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 struct Options {
-    /// A file, or the address of a PostgreSQL database.
+    /// The path of a SQLite file, or the URL of a PostgreSQL database.
     store: String,
     schema: String,
     ledger: PathBuf,
-    /// Where it writes down what a replicated store acknowledges.
+    /// The file in which to log the entries that a replicated store acknowledges.
     acknowledged: Option<PathBuf>,
     replicated: bool,
-    deaths: Deaths,
+    kill_points: KillPoints,
     lease: Duration,
     grace: Duration,
     concurrency: usize,
     slow: Vec<(String, Duration)>,
     /// Steps whose undo does not reach the ledger.
     undo_down: Vec<String>,
-    /// The class to start a run of, instead of working.
-    begin: Option<String>,
+    /// If set, the process starts a run of this class instead of running a worker.
+    start_class: Option<String>,
 }
 
 fn options() -> Result<Options, Box<dyn Error>> {
     use lexopt::prelude::{Long, ValueExt};
-    let (mut store, mut ledger, mut deaths, mut slow) = (None, None, Vec::new(), Vec::new());
-    let (mut undo_down, mut begin, mut schema) = (Vec::new(), None, "saga".to_owned());
+    let (mut store, mut ledger, mut kill_points, mut slow) = (None, None, Vec::new(), Vec::new());
+    let (mut undo_down, mut start_class, mut schema) = (Vec::new(), None, "saga".to_owned());
     let (mut lease, mut grace, mut concurrency) = (400, 0, 16);
     let (mut acknowledged, mut replicated) = (None, false);
     let mut parser = lexopt::Parser::from_env();
@@ -50,33 +50,33 @@ fn options() -> Result<Options, Box<dyn Error>> {
             Long("ledger") => ledger = Some(PathBuf::from(parser.value()?)),
             Long("acknowledged") => acknowledged = Some(PathBuf::from(parser.value()?)),
             Long("replicated") => replicated = true,
-            Long("die") => deaths.push(parser.value()?.parse()?),
+            Long("die") => kill_points.push(parser.value()?.parse()?),
             Long("lease") => lease = parser.value()?.parse()?,
             Long("undo-down") => undo_down.push(parser.value()?.string()?),
-            Long("begin") => begin = Some(parser.value()?.string()?),
+            Long("start") => start_class = Some(parser.value()?.string()?),
             Long("grace") => grace = parser.value()?.parse()?,
             Long("concurrency") => concurrency = parser.value()?.parse()?,
             Long("slow") => {
                 let text = parser.value()?.string()?;
-                let (what, millis) = text.split_once('=').ok_or("--slow takes WHAT=MILLISECONDS")?;
-                slow.push((what.to_owned(), Duration::from_millis(millis.parse()?)));
+                let (step, millis) = text.split_once('=').ok_or("--slow takes STEP=MILLISECONDS")?;
+                slow.push((step.to_owned(), Duration::from_millis(millis.parse()?)));
             }
             other => return Err(other.unexpected().into()),
         }
     }
     Ok(Options {
-        store: store.ok_or("--store FILE or ADDRESS is missing")?,
+        store: store.ok_or("--store is required: a file or a URL")?,
         schema,
-        ledger: ledger.ok_or("--ledger FILE is missing")?,
+        ledger: ledger.ok_or("--ledger FILE is required")?,
         acknowledged,
         replicated,
-        deaths: Deaths::new(deaths),
+        kill_points: KillPoints::new(kill_points),
         lease: Duration::from_millis(lease),
         grace: Duration::from_millis(grace),
         concurrency,
         slow,
         undo_down,
-        begin,
+        start_class,
     })
 }
 
@@ -91,25 +91,30 @@ async fn main() -> Result<(), Box<dyn Error>> {
         Arc::new(SqliteStore::open(&options.store)?)
     };
     if let Some(file) = &options.acknowledged {
-        inner = Recorder::before(inner, file)?;
+        inner = Recorder::wrap(inner, file)?;
     }
-    let store = Arc::new(InterceptedStore::new(inner, Arc::new(Killing(options.deaths.clone()))));
-    if let Some(class) = options.begin {
-        begin(&Client::new(store), &class, Plan { item: "item".to_owned(), refuse: false }).await?;
+    let store = Arc::new(InterceptedStore::new(inner, Arc::new(CommitKiller(options.kill_points.clone()))));
+    if let Some(class) = options.start_class {
+        start_run(&Client::new(store), &class, Plan { item: "item".to_owned(), refuse: false }).await?;
         return Ok(());
     }
-    let client = LedgerClient::new(Ledger::open(&options.ledger)?, options.deaths, options.slow, options.undo_down);
+    let client =
+        LedgerClient::new(Ledger::open(&options.ledger)?, options.kill_points, options.slow, options.undo_down);
     let mut settings = Settings::default();
     settings.name = "crash".to_owned();
     settings.lease = options.lease;
     settings.renew = options.lease / 4;
     settings.poll = Duration::from_millis(100);
     if options.acknowledged.is_some() {
-        // As in production: a worker that asks more often would hide a slow return.
+        // Use production intervals: faster polling would hide a slow recovery.
         (settings.renew, settings.poll) = (options.lease / 6, Settings::default().poll);
     }
     settings.concurrency = options.concurrency;
     let engine = register(Engine::builder(store, client)).settings(settings).start().await?;
     terminate.recv().await;
-    if engine.stop(options.grace).await { Ok(()) } else { Err("runs had to be left to their leases".into()) }
+    if engine.stop(options.grace).await {
+        Ok(())
+    } else {
+        Err("the worker stopped without releasing all leases".into())
+    }
 }

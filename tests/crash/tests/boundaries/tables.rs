@@ -1,32 +1,33 @@
-//! What every class of step promises about a kill at every boundary: data only.
+//! The expected outcome of a kill at each boundary, for each class of step.
 
-/// Each row a class, each column a boundary, each cell `END:MADE/STANDING` of the step under test; `-` where the class never
-/// comes there. The workers die at the column's places, one after the other; then one lives.
+/// Each row is a class and each column a boundary. A cell is `OUTCOME:APPLIED/REMAINING`, where the numbers count the
+/// effects of the step under test, or `-` if the class never reaches that boundary. One worker is killed at each of the
+/// column's kill points in turn, and a last worker finishes the run.
 pub(crate) struct Table {
-    pub(crate) then: Then,
+    pub(crate) scenario: Scenario,
     pub(crate) columns: &'static [(&'static str, &'static [&'static str])],
     pub(crate) rows: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) enum Then {
-    /// The body goes on.
-    Go,
+pub(crate) enum Scenario {
+    /// The body runs to completion.
+    Complete,
     /// The body refuses after its steps.
     Refuse,
-    /// Somebody cancels while no worker lives.
+    /// The run is cancelled while no worker is running.
     Cancel,
-    /// As [`Then::Cancel`], and it comes too late.
+    /// Like [`Scenario::Cancel`], but the run is already past its pivot.
     CancelTooLate,
-    /// A signal is there from the beginning.
+    /// The signal is sent before the first worker starts.
     SignalFirst,
-    /// A signal comes while no worker lives.
+    /// The signal is sent while no worker is running.
     SignalMeanwhile,
 }
 
-/// `%` is the step under test.
+/// In all tables, `%` stands for the step under test.
 pub(crate) const FORWARD: Table = Table {
-    then: Then::Go,
+    scenario: Scenario::Complete,
     columns: &[
         ("before intent", &["before-commit:step_intended:%"]),
         ("after intent", &["after-commit:step_intended:%"]),
@@ -50,21 +51,21 @@ pub(crate) const FORWARD: Table = Table {
     pivot_verified  completed:1/1  completed:1/1   completed:1/1   completed:1/1   completed:1/1   completed:1/1 completed:1/1  completed:1/1 completed:1/1
     delivered       completed:1/1  completed:1/1   completed:1/1   completed:1/1   completed:1/1   completed:1/1 completed:1/1  completed:1/1 completed:1/1
     family          completed:1/1  completed:1/1   completed:1/1   completed:1/1   completed:1/1   completed:1/1 completed:1/1  completed:1/1 completed:1/1
-    beside          completed:1/1  completed:1/1   completed:1/1   completed:1/1   completed:1/1   completed:1/1 completed:1/1  completed:1/1 completed:1/1
+    parallel        completed:1/1  completed:1/1   completed:1/1   completed:1/1   completed:1/1   completed:1/1 completed:1/1  completed:1/1 completed:1/1
     ",
 };
 
 pub(crate) const CHECK: Table = Table {
-    then: Then::Go,
+    scenario: Scenario::Complete,
     columns: &[
-        ("there, before the look", &["after-effect:%", "before-check:%"]),
-        ("there, after the look", &["after-effect:%", "after-check:%"]),
-        ("there, before its record", &["after-effect:%", "before-commit:step_done:%"]),
-        ("not there, before the look", &["before-effect:%", "before-check:%"]),
-        ("not there, after the look", &["before-effect:%", "after-check:%"]),
-        ("not there, before its record", &["before-effect:%", "before-commit:looked:%"]),
-        ("not there, after its record", &["before-effect:%", "after-commit:looked:%"]),
-        ("sent again, and lost again", &["before-effect:%", "after-effect:%", "after-check:%"]),
+        ("applied, before the lookup", &["after-effect:%", "before-check:%"]),
+        ("applied, after the lookup", &["after-effect:%", "after-check:%"]),
+        ("applied, before its record", &["after-effect:%", "before-commit:step_done:%"]),
+        ("not applied, before the lookup", &["before-effect:%", "before-check:%"]),
+        ("not applied, after the lookup", &["before-effect:%", "after-check:%"]),
+        ("not applied, before its record", &["before-effect:%", "before-commit:looked:%"]),
+        ("not applied, after its record", &["before-effect:%", "after-commit:looked:%"]),
+        ("retried, and lost again", &["before-effect:%", "after-effect:%", "after-check:%"]),
     ],
     rows: "
     verified        completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1
@@ -76,10 +77,10 @@ pub(crate) const CHECK: Table = Table {
 };
 
 pub(crate) const UNDO: Table = Table {
-    then: Then::Refuse,
+    scenario: Scenario::Refuse,
     columns: &[
         ("before the unwind", &["before-commit:unwind_started"]),
-        ("after it began", &["after-commit:unwind_started"]),
+        ("after it started", &["after-commit:unwind_started"]),
         ("before its effect", &["before-undo:%"]),
         ("after its effect", &["after-undo:%"]),
         ("before its record", &["before-commit:undone:%"]),
@@ -95,23 +96,22 @@ pub(crate) const UNDO: Table = Table {
     kept      refused:1/1 refused:1/1 -           -           -           -           -
     reading   refused:0/0 refused:0/0 -           -           -           -           -
     family    refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0
-    beside    refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0
+    parallel  refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0
     ",
 };
 
-/// Whatever a parent and its child say to each other is part of a commit; a worker that is killed around it is followed by one to whom it
-/// is said.
+/// Each message between a parent and its child is part of a commit, so the next worker receives it after a kill.
 pub(crate) const CHILD: Table = Table {
-    then: Then::Go,
+    scenario: Scenario::Complete,
     columns: &[
-        ("before it begins", &["before-commit:step_intended:verified"]),
-        ("after it began", &["after-commit:step_intended:verified"]),
+        ("before it starts", &["before-commit:step_intended:verified"]),
+        ("after it starts", &["after-commit:step_intended:verified"]),
         ("before it is held", &["before-commit:held"]),
         ("after it is held", &["after-commit:held"]),
-        ("before its word is taken up", &["before-commit:child_reported:verified"]),
-        ("after its word is taken up", &["after-commit:child_reported:verified"]),
-        ("before it hears of the end", &["before-commit:released"]),
-        ("after it heard of the end", &["after-commit:released"]),
+        ("before its report is consumed", &["before-commit:child_reported:verified"]),
+        ("after its report is consumed", &["after-commit:child_reported:verified"]),
+        ("before it is released", &["before-commit:released"]),
+        ("after it is released", &["after-commit:released"]),
     ],
     rows: "
     family  completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1 completed:1/1
@@ -119,7 +119,7 @@ pub(crate) const CHILD: Table = Table {
 };
 
 pub(crate) const CHILD_UNDO: Table = Table {
-    then: Then::Refuse,
+    scenario: Scenario::Refuse,
     columns: &[
         ("before the recall", &["before-commit:child_recalled:verified"]),
         ("after the recall", &["after-commit:child_recalled:verified"]),
@@ -127,7 +127,7 @@ pub(crate) const CHILD_UNDO: Table = Table {
         ("after its undo", &["after-undo:charge"]),
         ("before its end", &["before-commit:ended"]),
         ("after its end", &["after-commit:ended"]),
-        ("before its end is taken up", &["after-commit:ended", "before-commit:child_reported:verified"]),
+        ("before its end is consumed", &["after-commit:ended", "before-commit:child_reported:verified"]),
     ],
     rows: "
     family  refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0 refused:1/0
@@ -135,7 +135,7 @@ pub(crate) const CHILD_UNDO: Table = Table {
 };
 
 pub(crate) const CANCEL: Table = Table {
-    then: Then::Cancel,
+    scenario: Scenario::Cancel,
     columns: &[
         ("before intent", &["before-commit:step_intended:%"]),
         ("before effect", &["before-effect:%"]),
@@ -156,7 +156,7 @@ pub(crate) const CANCEL: Table = Table {
 };
 
 pub(crate) const CANCEL_TOO_LATE: Table = Table {
-    then: Then::CancelTooLate,
+    scenario: Scenario::CancelTooLate,
     columns: &[
         ("before effect", &["before-effect:%"]),
         ("after effect", &["after-effect:%"]),
@@ -170,7 +170,7 @@ pub(crate) const CANCEL_TOO_LATE: Table = Table {
 };
 
 pub(crate) const WAIT: Table = Table {
-    then: Then::Go,
+    scenario: Scenario::Complete,
     columns: &[
         ("before the wait", &["before-commit:wait_started"]),
         ("in the wait", &["after-commit:wait_started"]),
@@ -184,28 +184,28 @@ pub(crate) const WAIT: Table = Table {
 };
 
 pub(crate) const SIGNAL_FIRST: Table = Table {
-    then: Then::SignalFirst,
+    scenario: Scenario::SignalFirst,
     columns: &[
-        ("before it is taken up", &["before-commit:signal_received"]),
-        ("after it is taken up", &["after-commit:signal_received"]),
+        ("before it is consumed", &["before-commit:signal_received"]),
+        ("after it is consumed", &["after-commit:signal_received"]),
     ],
     rows: "waiting completed:1/1 completed:1/1",
 };
 
 pub(crate) const SIGNAL_MEANWHILE: Table = Table {
-    then: Then::SignalMeanwhile,
+    scenario: Scenario::SignalMeanwhile,
     columns: &[("before the wait", &["before-commit:wait_started"]), ("in the wait", &["after-commit:wait_started"])],
     rows: "waiting completed:1/1 completed:1/1",
 };
 
-/// A worker that is lost again and again at one place is not lost by chance. Outside any step the run itself is set aside,
-/// and then it is not its saga's owner who is asked but whoever operates the workers.
+/// Repeated kills at the same point are a crash loop. Inside a step or an undo, they open a review of that call.
+/// Outside any step, the run itself is quarantined. In each case the review goes to the saga's owner.
 pub(crate) const LOOP: Table = Table {
-    then: Then::Refuse,
+    scenario: Scenario::Refuse,
     columns: &[
         ("in the effect", &["before-effect:%"; 5]),
         ("in the undo", &["before-undo:%"; 5]),
         ("outside any step", &["before-commit:step_intended:%"; 5]),
     ],
-    rows: "keyed crash_loop-desk:0/0 crash_loop-desk:1/1 crash_loop-desk:0/0",
+    rows: "keyed crash_loop-support:0/0 crash_loop-support:1/1 crash_loop-support:0/0",
 };

@@ -1,11 +1,11 @@
-//! Files, workers and words for the crash tests. Decides nothing about what must be left.
+//! Shared fixtures for the crash tests: stores, worker processes and journals.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 use saga_cluster::{Cluster, Proxy};
 use saga_core::store::{ReviewRow, StoredEntry};
 use saga_core::{Client, RunId};
+use saga_crash::guarantees;
 use saga_crash::ledger::Ledger;
-use saga_crash::promises;
 use saga_postgres::PgOptions;
 use saga_sqlite::SqliteStore;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
@@ -17,33 +17,33 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
-/// A store and a ledger of their own, in a folder that goes away.
-pub(crate) struct Files {
+/// A store and a ledger for one test, in a temporary folder.
+pub(crate) struct Fixture {
     folder: TempDir,
-    /// The store's server, if it has one of its own.
+    /// The PostgreSQL server, if the fixture owns one.
     pub(crate) server: Option<Cluster>,
-    /// The address of the store, if it is not a file.
+    /// The URL of the store, or `None` for SQLite.
     address: Option<String>,
     schema: String,
 }
 
-impl Files {
-    pub(crate) fn new() -> Files {
-        Files { folder: tempfile::tempdir().unwrap(), server: None, address: None, schema: "saga".to_owned() }
+impl Fixture {
+    pub(crate) fn new() -> Fixture {
+        Fixture { folder: tempfile::tempdir().unwrap(), server: None, address: None, schema: "saga".to_owned() }
     }
 
-    /// With the store in a PostgreSQL server of its own.
-    pub(crate) fn on_postgres() -> Files {
+    /// Creates a fixture with its own PostgreSQL server.
+    pub(crate) fn on_postgres() -> Fixture {
         let server = Cluster::start().unwrap();
-        Files { address: Some(server.url()), server: Some(server), ..Files::new() }
+        Fixture { address: Some(server.url()), server: Some(server), ..Fixture::new() }
     }
 
-    /// With the store in this schema of the server at this address.
-    pub(crate) fn in_schema_at(url: &str, schema: &str) -> Files {
-        Files { address: Some(url.to_owned()), schema: schema.to_owned(), ..Files::new() }
+    /// Creates a fixture whose store is in `schema` on an existing server.
+    pub(crate) fn in_schema_at(url: &str, schema: &str) -> Fixture {
+        Fixture { address: Some(url.to_owned()), schema: schema.to_owned(), ..Fixture::new() }
     }
 
-    /// Deletes the runs and the workers of a store on a server. That is much faster than creating another store.
+    /// Deletes the runs and workers of a PostgreSQL store, which is much faster than creating a new store.
     pub(crate) async fn clear_server(&self) {
         let Some(address) = &self.address else { return };
         let clear = format!("DELETE FROM {0}.saga_runs; DELETE FROM {0}.saga_workers", self.schema);
@@ -56,15 +56,15 @@ impl Files {
         self.folder.path().join("sagas.db")
     }
 
-    /// A client of whatever the store is.
-    pub(crate) async fn any_client(&self) -> Client {
+    /// Returns a client for the fixture's store.
+    pub(crate) async fn client(&self) -> Client {
         match &self.address {
             Some(address) => Client::new(Arc::new(PgOptions::url(address).schema(&self.schema).open().await.unwrap())),
-            None => self.client(),
+            None => self.sqlite_client(),
         }
     }
 
-    pub(crate) fn client(&self) -> Client {
+    pub(crate) fn sqlite_client(&self) -> Client {
         Client::new(Arc::new(SqliteStore::open(self.store()).unwrap()))
     }
 
@@ -72,21 +72,21 @@ impl Files {
         Ledger::open(&self.folder.path().join("ledger.db")).unwrap()
     }
 
-    /// A worker on these files.
+    /// Starts a worker process on this store and ledger.
     pub(crate) fn worker(&self, arguments: &[&str]) -> Worker {
         self.start(Command::new(env!("CARGO_BIN_EXE_crash-worker")), None, arguments)
     }
 
-    /// A worker that reaches the store's server over this wire, on a machine whose clock is wrong by so many minutes.
-    pub(crate) fn worker_far_away(&self, wire: &Proxy, minutes: i64, arguments: &[&str]) -> Worker {
+    /// Starts a worker process that connects through `proxy`, with its clock skewed by `minutes`.
+    pub(crate) fn remote_worker(&self, proxy: &Proxy, minutes: i64, arguments: &[&str]) -> Worker {
         let mut command = Command::new(env!("CARGO_BIN_EXE_crash-worker"));
         set_clock(&mut command, minutes);
-        self.start(command, Some(wire), arguments)
+        self.start(command, Some(proxy), arguments)
     }
 
-    fn start(&self, mut command: Command, wire: Option<&Proxy>, arguments: &[&str]) -> Worker {
-        match (&self.address, wire) {
-            (_, Some(wire)) => command.args(["--store", &wire.url(), "--schema", &self.schema]),
+    fn start(&self, mut command: Command, proxy: Option<&Proxy>, arguments: &[&str]) -> Worker {
+        match (&self.address, proxy) {
+            (_, Some(proxy)) => command.args(["--store", &proxy.url(), "--schema", &self.schema]),
             (Some(address), None) => command.args(["--store", address, "--schema", &self.schema]),
             (None, None) => command.arg("--store").arg(self.store()),
         };
@@ -95,7 +95,7 @@ impl Files {
     }
 }
 
-/// Lets a process see a clock that is wrong by so many minutes; spans of time stay what they are.
+/// Skews the wall clock of a process by `minutes`. Its monotonic clock is not affected.
 pub(crate) fn set_clock(command: &mut Command, minutes: i64) {
     command
         .env("LD_PRELOAD", saga_cluster::libfaketime().unwrap())
@@ -103,61 +103,60 @@ pub(crate) fn set_clock(command: &mut Command, minutes: i64) {
         .env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
 }
 
-/// Whether every wait of a run began once and, if it elapsed, lasted as long as was asked for; by the store's own stamps.
-/// The journal's words otherwise.
-pub(crate) async fn waits_kept(client: &Client, run: RunId, asked: Duration) -> Result<(), String> {
+/// Checks, by the store's timestamps, that each wait of a run started once and did not elapse before `requested`.
+pub(crate) async fn check_waits(client: &Client, run: RunId, requested: Duration) -> Result<(), String> {
     let entries = client.store().journal(run, 0, 1_000).await.unwrap();
-    let began: Vec<_> = entries.iter().filter(|entry| entry.kind == "wait_started").collect();
-    for wait in &began {
-        let times = began.iter().filter(|other| other.call == wait.call).count();
+    let started: Vec<_> = entries.iter().filter(|entry| entry.kind == "wait_started").collect();
+    for wait in &started {
+        let times = started.iter().filter(|other| other.call == wait.call).count();
         if times != 1 {
-            return Err(format!("a wait began {times} times"));
+            return Err(format!("a wait started {times} times"));
         }
         let elapsed = entries.iter().find(|entry| entry.kind == "wait_elapsed" && entry.call == wait.call);
         let lasted = elapsed.map(|elapsed| elapsed.at.since(wait.at));
-        if lasted.is_some_and(|lasted| lasted < asked) {
-            return Err(format!("a wait of {asked:?} lasted {lasted:?}"));
+        if lasted.is_some_and(|lasted| lasted < requested) {
+            return Err(format!("a wait of {requested:?} lasted {lasted:?}"));
         }
     }
     Ok(())
 }
 
-/// A worker process; killed when it is dropped.
+/// A worker process, which is killed on drop.
 pub(crate) struct Worker(Child);
 
 impl Worker {
-    /// How it ended, if it does within this time.
+    /// Waits for the process to exit. Returns `None` on timeout.
     pub(crate) async fn ended_within(&mut self, limit: Duration) -> Option<ExitStatus> {
-        let until = Instant::now() + limit;
+        let deadline = Instant::now() + limit;
         loop {
             if let Some(status) = self.0.try_wait().unwrap() {
                 return Some(status);
             }
-            if Instant::now() > until {
+            if Instant::now() > deadline {
                 return None;
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
-    /// SIGKILL.
+    /// Sends SIGKILL and waits for the process to exit.
     pub(crate) fn kill(&mut self) {
         self.0.kill().unwrap();
         self.0.wait().unwrap();
     }
 
-    /// SIGTERM.
+    /// Sends SIGTERM.
     pub(crate) fn terminate(&self) {
         self.signal("-TERM");
     }
 
-    /// SIGSTOP, and SIGCONT after a while: it stands still, with all that it holds, and goes on as if nothing had been. Not even who waits for
-    /// what it holds can keep it from going on.
-    pub(crate) fn pause_for(&self, length: Duration) {
+    /// Pauses the process with SIGSTOP, with all its locks held, and resumes it after `duration`. A separate thread
+    /// sends SIGCONT, so the process resumes even if the test blocks on one of those locks.
+    pub(crate) fn pause_for(&self, duration: Duration) {
         self.signal("-STOP");
         let process = self.0.id().to_string();
         std::thread::spawn(move || {
-            std::thread::sleep(length);
+            std::thread::sleep(duration);
             // It may have been killed meanwhile.
             let _ = Command::new("kill").args(["-CONT", &process]).stderr(Stdio::null()).status();
         });
@@ -175,12 +174,12 @@ impl Drop for Worker {
     }
 }
 
-/// Whether a process was ended by SIGKILL.
+/// Returns whether a process was killed by SIGKILL.
 pub(crate) fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(9)
 }
 
-/// The journal of a run, in whatever store. It prints an entry a line.
+/// A run's journal, displayed with one entry per line.
 pub(crate) struct Journal(Vec<StoredEntry>);
 
 pub(crate) async fn journal(client: &Client, run: RunId) -> Journal {
@@ -188,7 +187,7 @@ pub(crate) async fn journal(client: &Client, run: RunId) -> Journal {
 }
 
 impl Journal {
-    /// How many entries of a kind it has.
+    /// Counts the entries of one kind.
     pub(crate) fn count(&self, kind: &str) -> usize {
         self.0.iter().filter(|entry| entry.kind == kind).count()
     }
@@ -203,26 +202,26 @@ impl fmt::Display for Journal {
     }
 }
 
-/// See [`promises::end`]. Here a run that is missing fails the test.
-pub(crate) async fn end(client: &Client, run: RunId) -> Option<String> {
-    let end = promises::end(client, run).await.unwrap();
-    assert_ne!(end.as_deref(), Some("missing"), "the store has no run {run}");
-    end
+/// Like [`guarantees::outcome`], but fails the test if the run is missing.
+pub(crate) async fn outcome(client: &Client, run: RunId) -> Option<String> {
+    let outcome = guarantees::outcome(client, run).await.unwrap();
+    assert_ne!(outcome.as_deref(), Some("missing"), "the store has no run {run}");
+    outcome
 }
 
-/// The open review of a run.
+/// Returns the open review of a run.
 pub(crate) async fn review(client: &Client, run: RunId) -> Option<ReviewRow> {
-    promises::review(client, run).await.unwrap()
+    guarantees::review(client, run).await.unwrap()
 }
 
-/// Waits until a run ends or asks a person.
+/// Waits until a run ends or opens a review. Returns `None` on timeout.
 pub(crate) async fn settled(client: &Client, run: RunId, limit: Duration) -> Option<String> {
-    let began = Instant::now();
-    while began.elapsed() < limit {
-        if let Some(end) = end(client, run).await {
-            return Some(end);
+    let started = Instant::now();
+    while started.elapsed() < limit {
+        if let Some(outcome) = outcome(client, run).await {
+            return Some(outcome);
         }
-        tokio::time::sleep(saga_faults::poll_interval(began.elapsed())).await;
+        tokio::time::sleep(saga_faults::poll_interval(started.elapsed())).await;
     }
     None
 }

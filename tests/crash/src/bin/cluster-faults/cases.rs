@@ -1,6 +1,6 @@
-//! The faults, and what each may cost.
+//! The cluster faults, and the recovery that is expected after each.
 
-use crate::scene::Scene;
+use crate::setup::Setup;
 use saga_cluster::{Cut, Program, Proxy};
 use saga_core::store::conformance::requests;
 use saga_core::store::{Store, Write};
@@ -16,25 +16,26 @@ const DATABASE: &[Program] = &[Program::Patroni, Program::Postgres];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// The primary's machine is gone for good, and closes no connection.
+    /// The primary's machine is lost permanently, without closing its connections.
     Machine,
-    /// It is killed, and back after a minute.
+    /// The primary's machine is killed, and returns after a minute.
     Return,
+    /// Only the primary's PostgreSQL server is killed.
     Postgres,
-    /// The old primary runs on.
+    /// Only the primary's Patroni is killed, so the old primary keeps running.
     Patroni,
-    /// From etcd and the standbys, but not from the workers.
+    /// The primary is partitioned from etcd and the standbys, but not from the workers.
     CutOff,
     Standby,
     BothStandbys,
     Switchover,
-    /// A commit is sent, its answer is cut, and the primary is killed.
+    /// A commit is sent, its response is lost, and the primary is killed.
     Commit,
-    /// As `Machine`, and the new primary's clock is wrong by so many minutes.
+    /// Like `Machine`, and the new primary's clock is skewed by this many minutes.
     Clock(i32),
-    /// Two of its three members are killed.
+    /// Two of the three etcd members are killed.
     Etcd,
-    /// As `Machine`, a moment after the standbys have stopped hearing of commits.
+    /// Like `Machine`, shortly after replication has stalled.
     Lag,
 }
 
@@ -42,12 +43,12 @@ pub(crate) enum Fault {
 pub(crate) struct Case {
     pub(crate) name: &'static str,
     pub(crate) fault: Fault,
-    /// Whether it is played ten times. The others are played once.
+    /// Whether the case runs ten times instead of once.
     pub(crate) is_repeated: bool,
-    /// Seconds until the first commit, by Patroni's settings.
+    /// The target time to the first commit, in seconds. It follows from Patroni's settings.
     pub(crate) goal: Option<u64>,
-    /// Whether no lease may be lost, no attempt repeated and nobody asked.
-    pub(crate) is_calm: bool,
+    /// Whether the recovery must lose no lease, repeat no attempt and open no review.
+    pub(crate) is_seamless: bool,
     pub(crate) lease: Duration,
     pub(crate) runs: u64,
     pub(crate) is_synchronous: bool,
@@ -60,7 +61,7 @@ const fn once(name: &'static str, fault: Fault) -> Case {
         fault,
         is_repeated: false,
         goal: None,
-        is_calm: false,
+        is_seamless: false,
         lease: seconds(60),
         runs: 0,
         is_synchronous: true,
@@ -69,85 +70,85 @@ const fn once(name: &'static str, fault: Fault) -> Case {
 }
 
 pub(crate) const CASES: &[Case] = &[
-    Case { is_repeated: true, goal: Some(30), is_calm: true, ..once("machine", Fault::Machine) },
+    Case { is_repeated: true, goal: Some(30), is_seamless: true, ..once("machine", Fault::Machine) },
     Case { is_repeated: true, ..once("machine-returns", Fault::Return) },
-    Case { is_repeated: true, is_calm: true, ..once("postgres", Fault::Postgres) },
+    Case { is_repeated: true, is_seamless: true, ..once("postgres", Fault::Postgres) },
     Case { is_repeated: true, goal: Some(45), ..once("patroni", Fault::Patroni) },
     Case { is_repeated: true, goal: Some(45), ..once("cut-off", Fault::CutOff) },
     once("standby", Fault::Standby),
     once("both-standbys", Fault::BothStandbys),
-    Case { goal: Some(10), is_calm: true, ..once("switchover", Fault::Switchover) },
+    Case { goal: Some(10), is_seamless: true, ..once("switchover", Fault::Switchover) },
     once("commit", Fault::Commit),
     once("clock-ahead", Fault::Clock(5)),
     once("clock-behind", Fault::Clock(-5)),
     once("etcd", Fault::Etcd),
     Case { lease: seconds(15), runs: 500, ..once("short-lease", Fault::Machine) },
-    Case { has_haproxy: true, is_calm: true, ..once("haproxy", Fault::Machine) },
+    Case { has_haproxy: true, is_seamless: true, ..once("haproxy", Fault::Machine) },
     Case { is_synchronous: false, lease: seconds(15), ..once("asynchronous", Fault::Lag) },
 ];
 
 impl Fault {
     /// Whether another server has to become the primary.
-    pub(crate) fn moves_the_primary(self) -> bool {
+    pub(crate) fn changes_primary(self) -> bool {
         !matches!(self, Fault::Standby | Fault::BothStandbys | Fault::Etcd)
     }
 
-    /// Lets it happen. Returns when, once the cluster is free to recover.
-    pub(crate) async fn happen(self, scene: &mut Scene) -> Outcome<Duration> {
-        let (primary, mut began) = (scene.primary, now());
+    /// Injects the fault and returns the time at which it began. On return, the cluster is able to recover.
+    pub(crate) async fn inject(self, setup: &mut Setup) -> Outcome<Duration> {
+        let (primary, mut started_at) = (setup.primary, now());
         let others = [(primary + 1) % 3, (primary + 2) % 3];
         match self {
-            Fault::Machine => scene.lose_machine(),
-            Fault::Return => scene.kill(primary, MACHINE),
-            Fault::Postgres => scene.kill(primary, &[Program::Postgres]),
-            Fault::Patroni => scene.kill(primary, &[Program::Patroni]),
-            Fault::CutOff => scene.cluster.nodes[primary].cut_off(),
-            Fault::Standby => scene.kill(scene.standby()?, MACHINE),
+            Fault::Machine => setup.lose_machine(),
+            Fault::Return => setup.kill(primary, MACHINE),
+            Fault::Postgres => setup.kill(primary, &[Program::Postgres]),
+            Fault::Patroni => setup.kill(primary, &[Program::Patroni]),
+            Fault::CutOff => setup.cluster.nodes[primary].cut_off(),
+            Fault::Standby => setup.kill(setup.standby()?, MACHINE),
             Fault::BothStandbys => {
-                others.iter().for_each(|place| scene.kill(*place, DATABASE));
-                scene.stands_still(seconds(1), seconds(20)).await?;
-                scene.cluster.revive(&others[..1])?;
+                others.iter().for_each(|index| setup.kill(*index, DATABASE));
+                setup.expect_no_commits(seconds(1), seconds(20)).await?;
+                setup.cluster.revive(&others[..1])?;
             }
-            Fault::Switchover => block_in_place(|| scene.cluster.switch_over())?,
-            Fault::Commit => began = commit_in_doubt(scene).await?,
+            Fault::Switchover => block_in_place(|| setup.cluster.switch_over())?,
+            Fault::Commit => started_at = commit_in_doubt(setup).await?,
             Fault::Clock(minutes) => {
-                scene.cluster.nodes[scene.standby()?].set_clock(minutes)?;
-                scene.lose_machine();
+                setup.cluster.nodes[setup.standby()?].set_clock(minutes)?;
+                setup.lose_machine();
             }
             Fault::Etcd => {
-                others.iter().for_each(|place| scene.kill(*place, &[Program::Etcd]));
-                // The primary may take writes for as long as its lock lasts.
-                scene.stands_still(seconds(20), seconds(10)).await?;
-                scene.cluster.revive(&others)?;
+                others.iter().for_each(|index| setup.kill(*index, &[Program::Etcd]));
+                // The primary may accept writes until its leader lock expires.
+                setup.expect_no_commits(seconds(20), seconds(10)).await?;
+                setup.cluster.revive(&others)?;
             }
             Fault::Lag => {
-                scene.cluster.nodes[primary].replication.stall(seconds(86_400));
+                setup.cluster.nodes[primary].replication.stall(seconds(86_400));
                 sleep(seconds(1)).await;
-                began = now();
-                scene.lose_machine();
+                started_at = now();
+                setup.lose_machine();
             }
         }
-        Ok(began)
+        Ok(started_at)
     }
 
-    /// What follows when the workers commit again.
-    pub(crate) async fn afterwards(self, scene: &mut Scene, began: Duration) -> Outcome<()> {
+    /// Runs the steps and checks that follow once the workers are committing again.
+    pub(crate) async fn after_recovery(self, setup: &mut Setup, started_at: Duration) -> Outcome<()> {
         match self {
             Fault::Return => {
-                sleep((began + seconds(60)).saturating_sub(now())).await;
-                scene.cluster.revive(&[scene.primary])?;
-                if block_in_place(|| scene.cluster.ready())? == scene.primary {
+                sleep((started_at + seconds(60)).saturating_sub(now())).await;
+                setup.cluster.revive(&[setup.primary])?;
+                if block_in_place(|| setup.cluster.ready())? == setup.primary {
                     return Err("the old primary did not come back as a standby".into());
                 }
             }
             Fault::Clock(minutes) => {
-                let ahead = scene.store.now().await?.0 / 1_000_000 - i64::try_from(now().as_secs())?;
+                let ahead = setup.store.now().await?.0 / 1_000_000 - i64::try_from(now().as_secs())?;
                 if ahead.abs_diff(i64::from(minutes) * 60) > 30 {
                     return Err(format!("the new primary's clock is ahead by {ahead} seconds").into());
                 }
-                // Runs that were due wait until the clock has caught up. NTP does that here.
+                // Runs that were due wait until the clock catches up. Resetting the clock stands in for NTP.
                 if minutes < 0 {
-                    scene.cluster.nodes.iter().try_for_each(|node| node.set_clock(0))?;
+                    setup.cluster.nodes.iter().try_for_each(|node| node.set_clock(0))?;
                 }
             }
             _ => {}
@@ -156,36 +157,37 @@ impl Fault {
     }
 }
 
-/// A signal without a key: only the store's look-up keeps it from arriving twice.
-async fn commit_in_doubt(scene: &mut Scene) -> Outcome<Duration> {
-    let wires: Vec<Proxy> = scene.cluster.proxies()?;
-    let store = saga_postgres::PgStore::open(&saga_cluster::Patroni::url(wires.iter().map(Proxy::port))).await?;
+/// Loses the response to the commit of a signal, then kills the primary. The signal has no key, so only the store's
+/// lookup of the commit prevents a duplicate.
+async fn commit_in_doubt(setup: &mut Setup) -> Outcome<Duration> {
+    let proxies: Vec<Proxy> = setup.cluster.proxies()?;
+    let store = saga_postgres::PgStore::open(&saga_cluster::Patroni::url(proxies.iter().map(Proxy::port))).await?;
     let new = requests::new_run("in doubt");
-    let (run, wire) = (new.run, &wires[scene.primary]);
+    let (run, proxy) = (new.run, &proxies[setup.primary]);
     store.commit(vec![Write::Create(new)]).await?;
-    wire.refuse_connections(true);
-    wire.cut_at("COMMIT\0", Cut::Answer);
+    proxy.refuse_connections(true);
+    proxy.cut_at("COMMIT\0", Cut::Answer);
     let posted = tokio::spawn(async move { store.commit(vec![Write::Post(requests::signal(run))]).await });
-    while wire.cuts() == 0 && !posted.is_finished() {
+    while proxy.cuts() == 0 && !posted.is_finished() {
         sleep(Duration::from_millis(1)).await;
     }
-    let began = now();
-    scene.kill(scene.primary, MACHINE);
-    let answer = posted.await??;
-    let arrived = scene.store.inbox(run, 0, 9).await?.len();
-    if wire.cuts() != 1 || arrived != 1 || !matches!(answer[..], [Ok(_)]) {
-        return Err(format!("after {} cuts the signal arrived {arrived} times: {answer:?}", wire.cuts()).into());
+    let started_at = now();
+    setup.kill(setup.primary, MACHINE);
+    let results = posted.await??;
+    let arrived = setup.store.inbox(run, 0, 9).await?.len();
+    if proxy.cuts() != 1 || arrived != 1 || !matches!(results[..], [Ok(_)]) {
+        return Err(format!("after {} cuts the signal arrived {arrived} times: {results:?}", proxy.cuts()).into());
     }
-    Ok(began)
+    Ok(started_at)
 }
 
-impl Scene {
-    fn kill(&mut self, place: usize, programs: &[Program]) {
-        block_in_place(|| self.cluster.nodes[place].kill(programs));
+impl Setup {
+    fn kill(&mut self, index: usize, programs: &[Program]) {
+        block_in_place(|| self.cluster.nodes[index].kill(programs));
     }
 
     fn lose_machine(&mut self) {
-        self.wires[self.primary].stall(seconds(86_400));
+        self.proxies[self.primary].stall(seconds(86_400));
         self.cluster.nodes[self.primary].cut_off();
         self.kill(self.primary, MACHINE);
     }
@@ -194,14 +196,16 @@ impl Scene {
         Ok(self.cluster.synchronous_standby().ok_or("there is no synchronous standby")?)
     }
 
-    /// After a while, nothing may be acknowledged for so long.
-    async fn stands_still(&self, after: Duration, length: Duration) -> Outcome<()> {
+    /// Waits for `after`, then checks that nothing is acknowledged for `duration`.
+    async fn expect_no_commits(&self, after: Duration, duration: Duration) -> Outcome<()> {
         sleep(after).await;
         let before = self.load.acknowledged()?.len();
-        sleep(length).await;
+        sleep(duration).await;
         match self.load.acknowledged()?.len() - before {
             0 => Ok(()),
-            count => Err(format!("{count} entries were acknowledged while the cluster could not keep them").into()),
+            count => {
+                Err(format!("{count} entries were acknowledged while the cluster could not replicate them").into())
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Two clients beside the workers that note when they succeed: a bare one on each server, and one that uses the store's pool and outbox.
+//! Probes that record when the cluster works: a bare client on each server, and a client that uses the store's pool and
+//! outbox.
 
 use saga_cluster::Patroni;
 use saga_core::RunId;
@@ -11,14 +12,14 @@ use saga_postgres::{PgStore, PgTransaction};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-const PAUSE: Duration = Duration::from_millis(100);
+const INTERVAL: Duration = Duration::from_millis(100);
 
-/// The times at which something succeeded.
+/// The times at which a probe succeeded.
 #[derive(Clone, Default)]
 pub(crate) struct Times(Arc<Mutex<Vec<Duration>>>);
 
 impl Times {
-    fn note(&self) {
+    fn record(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(now());
     }
 
@@ -28,7 +29,7 @@ impl Times {
 }
 
 pub(crate) struct Probes {
-    /// The commits of each server.
+    /// The commits of the bare client on each server.
     pub(crate) bare: Vec<Times>,
     pub(crate) outbox: Times,
 }
@@ -45,38 +46,39 @@ impl Probes {
             tokio::spawn(async move {
                 loop {
                     drop(insert(&url, &times).await);
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(INTERVAL).await;
                 }
             });
         }
         let (store, times) = (store.clone(), probes.outbox.clone());
         tokio::spawn(async move {
             loop {
-                if use_all(&store).await.unwrap_or(false) {
-                    times.note();
+                if probe_store(&store).await.unwrap_or(false) {
+                    times.record();
                 }
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(INTERVAL).await;
             }
         });
         Ok(probes)
     }
 }
 
-/// Until the connection is lost. A standby refuses each insert until it is promoted.
+/// Inserts rows until the connection is lost. On a standby, it waits for the promotion.
 async fn insert(url: &str, times: &Times) -> Result<(), sqlx::Error> {
     let mut connection = PgConnection::connect(url).await?;
     loop {
         let is_standby: bool = sqlx::query_scalar("SELECT pg_is_in_recovery()").fetch_one(&mut connection).await?;
         if !is_standby {
             connection.execute("INSERT INTO probe DEFAULT VALUES").await?;
-            times.note();
+            times.record();
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(INTERVAL).await;
     }
 }
 
-/// Taking the message is a write, which only the current primary can acknowledge.
-async fn use_all(store: &PgStore) -> Outcome<bool> {
+/// Reads journals, notices and the outbox. Taking the outbox message is a write, which only the current primary can
+/// acknowledge.
+async fn probe_store(store: &PgStore) -> Outcome<bool> {
     store.journals(vec![RunId::fresh()], 1).await?;
     store.notices(Duration::from_secs(1), 1).await?;
     Ok(!store.take("", 1, Duration::ZERO).await?.is_empty())

@@ -1,27 +1,27 @@
-//! The table of all trials, in Markdown.
+//! The Markdown table of the results.
 
 use crate::cases::Case;
 use crate::trial::Trial;
 
-pub(crate) const HEAD: &str = "| case | trials | runs | entries acknowledged | lost | attempts lost | first commit, s | goal, s | ratio to a bare client | outbox after the bare client, s |\n\
+pub(crate) const HEADER: &str = "| case | trials | runs | entries acknowledged | lost | attempts lost | first commit, s | goal, s | ratio to a bare client | outbox after the bare client, s |\n\
                                | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |";
 
-/// The median, and the range where there are several.
-fn spread(trials: &[Trial], digits: usize, figure: impl Fn(&Trial) -> f64) -> String {
-    let mut values: Vec<f64> = trials.iter().map(figure).collect();
+/// Formats the median of a metric, with its range if there are several trials.
+fn summarize(trials: &[Trial], digits: usize, metric: impl Fn(&Trial) -> f64) -> String {
+    let mut values: Vec<f64> = trials.iter().map(metric).collect();
     values.sort_by(f64::total_cmp);
     match values[..] {
         [] => String::new(),
         [one] => format!("{one:.digits$}"),
-        [least, .., most] => {
+        [min, .., max] => {
             let median = values[(values.len() - 1) / 2].midpoint(values[values.len() / 2]);
-            format!("{median:.digits$} ({least:.digits$} to {most:.digits$})")
+            format!("{median:.digits$} ({min:.digits$} to {max:.digits$})")
         }
     }
 }
 
 pub(crate) fn row(case: &Case, trials: &[Trial]) -> String {
-    let sum = |figure: fn(&Trial) -> usize| trials.iter().map(figure).sum::<usize>().to_string();
+    let sum = |metric: fn(&Trial) -> usize| trials.iter().map(metric).sum::<usize>().to_string();
     let cells = [
         case.name.to_owned(),
         trials.len().to_string(),
@@ -29,10 +29,10 @@ pub(crate) fn row(case: &Case, trials: &[Trial]) -> String {
         sum(|trial| trial.verdict.acknowledged),
         sum(|trial| trial.verdict.lost),
         sum(|trial| trial.verdict.attempts_lost),
-        spread(trials, 1, |trial| trial.ours),
+        summarize(trials, 1, |trial| trial.worker),
         case.goal.map(|goal| goal.to_string()).unwrap_or_default(),
-        spread(trials, 2, |trial| trial.ours / trial.bare),
-        spread(trials, 1, |trial| trial.outbox - trial.bare),
+        summarize(trials, 2, |trial| trial.worker / trial.bare),
+        summarize(trials, 1, |trial| trial.outbox - trial.bare),
     ];
     format!("| {} |", cells.join(" | "))
 }
