@@ -1,4 +1,4 @@
-//! Kills worker processes, for the tests of transactional steps on each database. Knows no store and no saga.
+//! Worker processes that a test can kill.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
 
 use saga_core::journal::{Decision, Reason};
@@ -8,15 +8,15 @@ use std::ffi::OsStr;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// The variable that tells a worker process the address of its store.
+/// The environment variable that passes the store's URL or path to a worker process.
 pub const WORKER_STORE: &str = "SAGA_WORKER_STORE";
 
-/// This test program once more, which runs one of its ignored tests. It is killed when this is dropped.
+/// A subprocess of the current test binary that runs one of its ignored tests. It is killed on drop.
 #[derive(Debug)]
 pub struct WorkerProcess(Child);
 
 impl WorkerProcess {
-    /// Runs the test with this full name on the store with this address.
+    /// Starts the test with the full name `test`, and passes `store` to it in [`WORKER_STORE`].
     pub fn start(test: &str, store: impl AsRef<OsStr>) -> WorkerProcess {
         let mut worker = Command::new(std::env::current_exe().unwrap());
         worker.args(["--exact", test, "--ignored", "--nocapture"]).env(WORKER_STORE, store);
@@ -31,25 +31,25 @@ impl Drop for WorkerProcess {
     }
 }
 
-/// Settings with a lease that ends soon after a kill.
+/// Returns settings whose leases expire soon after a kill.
 pub fn short_leases() -> Settings {
     let mut settings = Settings::default();
     [settings.poll, settings.lease, settings.renew] = [20, 800, 200].map(Duration::from_millis);
     settings
 }
 
-/// The outcome of a run, which has to end within a minute.
+/// Waits for the outcome of a run. Panics if the run does not end within a minute.
 pub async fn ended<S: SagaType>(run: &Handle<S>) -> RunOutcome<S::Output, S::Error> {
     match tokio::time::timeout(Duration::from_secs(60), run.outcome()).await {
         Ok(outcome) => outcome.unwrap(),
-        Err(_) => panic!("it does not end: {}", run.status().await.unwrap()),
+        Err(_) => panic!("the run did not end: {}", run.status().await.unwrap()),
     }
 }
 
-/// Retries every run that the kills have sent to a review as a crash loop. Panics at any other review, and never returns.
+/// Retries every crash loop review that the kills cause. Panics on any other review, and never returns.
 pub async fn retry_crash_loops(client: Client) {
     loop {
-        // The database may be on its way up again.
+        // The database may be restarting.
         for review in client.store().reviews(true, Page::first(200)).await.unwrap_or_default() {
             assert_eq!(review.reason, Reason::CrashLoop, "{review:?}");
             let decision = client.decide(review.run, review.review, Decision::Retry, "anna", "kills").await;

@@ -1,5 +1,5 @@
-//! What the tests of all crates share: a fake remote with a ledger, an interceptor for stores, worker processes, and waiting with a
-//! time limit. Knows no saga and no test.
+//! Test fixtures that all crates share: a fake remote service, a store interceptor, worker processes, and polling with
+//! a timeout.
 
 pub mod intercept;
 pub mod kills;

@@ -1,7 +1,6 @@
-//! The other side, in memory: a ledger of effects by key, and for each step how it is to behave.
+//! An in-memory fake of a remote service, with a ledger of effects by key and scripted behaviour for each step.
 //!
-//! Decides what a remote decides: whether an effect is there, whether a key is seen twice, what is answered, what a lookup
-//! shows. Knows no saga. An undo is called after its step: `unreserve` undoes what `reserve` did under the same call.
+//! By convention an undo is named after its step: `unreserve` undoes the effect of `reserve` in the same call.
 
 use saga_core::{Failure, Found};
 use serde::{Deserialize, Serialize};
@@ -10,9 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// A remote. Clones are the same one.
+/// A fake remote service. Clones share their state.
 #[derive(Clone, Default)]
-pub struct FakeRemote(Arc<Mutex<Inside>>);
+pub struct FakeRemote(Arc<Mutex<State>>);
 
 impl std::fmt::Debug for FakeRemote {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -21,7 +20,7 @@ impl std::fmt::Debug for FakeRemote {
 }
 
 #[derive(Default)]
-struct Inside {
+struct State {
     ledger: Vec<Effect>,
     sent: Vec<Sent>,
     script: BTreeMap<&'static str, Vec<Act>>,
@@ -42,214 +41,211 @@ struct Effect {
     undone: bool,
 }
 
-/// One request that reached the remote.
+/// A request that reached the remote service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sent {
-    /// The step, or the undo.
+    /// The name of the step or undo.
     pub step: &'static str,
-    /// Under which key.
+    /// The idempotency key.
     pub key: String,
-    /// When it came.
+    /// The time at which the request arrived.
     pub began: Instant,
-    /// When it was answered, if it was.
+    /// The time of the response, or `None` if there has been none.
     pub ended: Option<Instant>,
 }
 
-/// What becomes of one request.
+/// How the remote service handles a request.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Act {
-    /// Applied and answered.
+    /// Applies the request and responds.
     Apply,
-    /// Not applied; it may be tried again.
+    /// Fails with a transient error, without applying the request.
     Busy,
-    /// Not applied, for good.
+    /// Refuses the request.
     Refuse,
-    /// Refused: the thing was changed since.
+    /// Refuses the request because of a conflicting change.
     Conflict,
-    /// Refused: the caller is not known.
+    /// Refuses the request because the caller is not authorized.
     Unauthorized,
-    /// Applied; the answer is lost.
+    /// Applies the request, but the response is lost.
     LoseReply,
-    /// Not applied; that is not known.
+    /// Loses the request, so the caller does not know that it had no effect.
     LoseRequest,
-    /// Applied; never answered.
+    /// Applies the request and never responds.
     Hang,
-    /// Applied; the step panics.
+    /// Applies the request, then panics in the calling step.
     Panic,
-    /// Applied and answered after this long.
+    /// Applies the request and responds after this delay.
     Slow(Duration),
-    /// Applied and answered when the test calls [`FakeRemote::release`]: for what has to happen while a step is under way.
+    /// Applies the request and responds once the test calls [`FakeRemote::release`]. This keeps a step in flight.
     Hold,
-    /// Under way so long that the answer is lost; applied only then.
+    /// Fails at once with an unknown outcome, and applies the request after this delay.
     Late(Duration),
 }
 
-/// What a lookup says.
+/// How the remote service responds to a lookup.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Look {
-    /// What the ledger shows.
+    /// Reports the state of the ledger.
     Truth,
-    /// That it is not there.
+    /// Reports that the effect does not exist.
     NotApplied,
-    /// That it is still under way.
+    /// Reports that the request is still pending.
     Pending,
-    /// That it cannot be told.
+    /// Reports that the outcome cannot be determined.
     CannotTell,
-    /// Nothing: the lookup fails.
+    /// Fails with a transient error.
     Busy,
 }
 
-/// How a request fails.
+/// A failed request to the remote service.
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize, Failure)]
 pub enum RemoteError {
-    /// Not applied.
+    /// The request was not applied, and may be retried.
     #[failure(transient)]
     #[error("busy")]
     Busy,
-    /// Not applied, for good.
+    /// The request was refused.
     #[failure(refused, code = "no")]
     #[error("refused")]
     Refused,
-    /// Changed since.
+    /// The request conflicts with a later change.
     #[failure(refused, code = "conflict")]
     #[error("changed since")]
     Conflict,
-    /// Who asks is not known.
+    /// The caller is not authorized.
     #[failure(refused, code = "auth")]
     #[error("not authorized")]
     Unauthorized,
-    /// Maybe applied.
+    /// There was no response, so the request may have been applied.
     #[failure(unknown)]
     #[error("no reply")]
     Lost,
-    /// Not applied, in the remote's own words.
+    /// The request was refused with this message.
     #[failure(refused)]
     #[error("{0}")]
     Said(String),
 }
 
-/// The output of every effect that no test gives another one.
-const MADE: u64 = 7;
+/// The output of every successful request.
+const OUTPUT: u64 = 7;
 
 impl FakeRemote {
-    fn inside(&self) -> MutexGuard<'_, Inside> {
+    fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How the next requests of a step are treated; then as [`FakeRemote::always`] says.
+    /// Scripts the next requests of a step. After those, [`FakeRemote::always`] applies.
     pub fn script(&self, step: &'static str, acts: &[Act]) {
-        self.inside().script.insert(step, acts.iter().rev().copied().collect());
+        self.state().script.insert(step, acts.iter().rev().copied().collect());
     }
 
-    /// How requests of a step are treated that no script is left for; applied if nothing is said.
+    /// Sets how to handle a step's unscripted requests. The default is [`Act::Apply`].
     pub fn always(&self, step: &'static str, act: Act) {
-        self.inside().always.insert(step, act);
+        self.state().always.insert(step, act);
     }
 
     /// Ends [`Act::Hold`] for this step, also for later requests.
     pub fn release(&self, step: &'static str) {
-        self.inside().released.send_if_modified(|released| released.insert(step));
+        self.state().released.send_if_modified(|released| released.insert(step));
     }
 
-    /// What the next lookups of a step say; the last one is repeated.
+    /// Scripts the next lookups of a step. The last response repeats.
     pub fn looks(&self, step: &'static str, looks: &[Look]) {
-        self.inside().looks.insert(step, looks.iter().rev().copied().collect());
+        self.state().looks.insert(step, looks.iter().rev().copied().collect());
     }
 
-    /// Every send of this step is an effect of its own: its key is not looked at.
+    /// Turns off deduplication for a step, so that every request has a new effect.
     pub fn counts_every_send(&self, step: &'static str) {
-        self.inside().counts_every_send.insert(step);
+        self.state().counts_every_send.insert(step);
     }
 
-    /// Effects of this step are shown to lookups only after this long.
+    /// Hides each effect of a step from lookups until `lag` has passed.
     pub fn shows_after(&self, step: &'static str, lag: Duration) {
-        self.inside().shows_after.insert(step, lag);
+        self.state().shows_after.insert(step, lag);
     }
 
-    /// A request. `effect` above zero: to do it; else: to undo it, under its own key, `..:undo`.
+    /// Handles a request. A positive `effect` applies an effect under `key`. Any other value undoes the effect whose
+    /// key is `key` without its `:undo` suffix.
     ///
     /// # Errors
-    /// As it is told.
+    /// Returns the error that the step's [`Act`] specifies.
     ///
     /// # Panics
-    /// As it is told.
+    /// Panics on [`Act::Panic`].
     pub async fn act(&self, step: &'static str, key: &str, effect: i32) -> Result<u64, RemoteError> {
-        let (act, number) = self.arrives(step, key);
+        let (act, number) = self.receive(step, key);
         match act {
             Act::Apply | Act::LoseReply | Act::Hang | Act::Panic => self.apply(step, key, effect),
-            Act::Slow(span) => {
-                tokio::time::sleep(span).await;
+            Act::Slow(delay) => {
+                tokio::time::sleep(delay).await;
                 self.apply(step, key, effect);
             }
             Act::Hold => {
-                let mut released = self.inside().released.subscribe();
+                let mut released = self.state().released.subscribe();
                 drop(released.wait_for(|released| released.contains(step)).await);
                 self.apply(step, key, effect);
             }
-            Act::Late(span) => {
+            Act::Late(delay) => {
                 let (remote, key) = (self.clone(), key.to_owned());
                 tokio::spawn(async move {
-                    tokio::time::sleep(span).await;
+                    tokio::time::sleep(delay).await;
                     remote.apply(step, &key, effect);
                 });
             }
             Act::Busy | Act::Refuse | Act::Conflict | Act::Unauthorized | Act::LoseRequest => {}
         }
         if act != Act::Hang {
-            self.inside().sent[number].ended = Some(Instant::now());
+            self.state().sent[number].ended = Some(Instant::now());
         }
         match act {
-            Act::Apply | Act::Slow(_) | Act::Hold => Ok(MADE),
+            Act::Apply | Act::Slow(_) | Act::Hold => Ok(OUTPUT),
             Act::Busy => Err(RemoteError::Busy),
             Act::Refuse => Err(RemoteError::Refused),
             Act::Conflict => Err(RemoteError::Conflict),
             Act::Unauthorized => Err(RemoteError::Unauthorized),
             Act::LoseReply | Act::LoseRequest | Act::Late(_) => Err(RemoteError::Lost),
             Act::Hang => std::future::pending().await,
-            #[allow(clippy::panic, reason = "a step that panics is what is asked for")]
+            #[allow(clippy::panic, reason = "the test asked for a step that panics")]
             Act::Panic => panic!("the step's own fault"),
         }
     }
 
-    fn arrives(&self, step: &'static str, key: &str) -> (Act, usize) {
-        let mut inside = self.inside();
-        inside.sent.push(Sent { step, key: key.to_owned(), began: Instant::now(), ended: None });
-        let act = inside.script.get_mut(step).and_then(Vec::pop);
-        let act = act.or_else(|| inside.always.get(step).copied()).unwrap_or(Act::Apply);
-        (act, inside.sent.len() - 1)
+    fn receive(&self, step: &'static str, key: &str) -> (Act, usize) {
+        let mut state = self.state();
+        state.sent.push(Sent { step, key: key.to_owned(), began: Instant::now(), ended: None });
+        let act = state.script.get_mut(step).and_then(Vec::pop);
+        let act = act.or_else(|| state.always.get(step).copied()).unwrap_or(Act::Apply);
+        (act, state.sent.len() - 1)
     }
 
     fn apply(&self, step: &'static str, key: &str, effect: i32) {
-        let mut inside = self.inside();
+        let mut state = self.state();
         if effect <= 0 {
             let key = key.trim_end_matches(":undo");
-            inside.ledger.iter_mut().filter(|made| made.key == key).for_each(|made| made.undone = true);
-            inside.barred.insert(key.to_owned());
+            state.ledger.iter_mut().filter(|entry| entry.key == key).for_each(|entry| entry.undone = true);
+            state.barred.insert(key.to_owned());
             return;
         }
-        let known = inside.ledger.iter().any(|made| made.key == key) || inside.barred.contains(key);
-        if !known || inside.counts_every_send.contains(step) {
-            inside.ledger.push(Effect {
-                step: step.to_owned(),
-                key: key.to_owned(),
-                at: Instant::now(),
-                undone: false,
-            });
+        let known = state.ledger.iter().any(|entry| entry.key == key) || state.barred.contains(key);
+        if !known || state.counts_every_send.contains(step) {
+            state.ledger.push(Effect { step: step.to_owned(), key: key.to_owned(), at: Instant::now(), undone: false });
         }
     }
 
-    /// A lookup of what was sent under this key.
+    /// Looks up the effect with this key.
     ///
     /// # Errors
-    /// As it is told.
+    /// Returns [`RemoteError::Busy`] on [`Look::Busy`].
     pub async fn look(&self, step: &'static str, key: &str) -> Result<Found<u64>, RemoteError> {
-        let mut inside = self.inside();
-        let lag = inside.shows_after.get(step).copied().unwrap_or_default();
-        let looks = inside.looks.entry(step).or_default();
+        let mut state = self.state();
+        let lag = state.shows_after.get(step).copied().unwrap_or_default();
+        let looks = state.looks.entry(step).or_default();
         let look = if looks.len() > 1 { looks.pop() } else { looks.last().copied() };
-        let shown = inside.ledger.iter().any(|made| made.key == key && !made.undone && made.at.elapsed() >= lag);
+        let is_visible =
+            state.ledger.iter().any(|entry| entry.key == key && !entry.undone && entry.at.elapsed() >= lag);
         match look.unwrap_or(Look::Truth) {
-            Look::Truth if shown => Ok(Found::Applied(MADE)),
+            Look::Truth if is_visible => Ok(Found::Applied(OUTPUT)),
             Look::Truth | Look::NotApplied => Ok(Found::NotApplied),
             Look::Pending => Ok(Found::Pending),
             Look::CannotTell => Ok(Found::CannotTell),
@@ -257,74 +253,74 @@ impl FakeRemote {
         }
     }
 
-    /// The steps and undos that were sent, in order.
+    /// Returns the names of the steps and undos that were sent, in order.
     pub fn sent(&self) -> Vec<String> {
-        self.inside().sent.iter().map(|sent| sent.step.to_owned()).collect()
+        self.state().sent.iter().map(|sent| sent.step.to_owned()).collect()
     }
 
-    /// The requests, in order.
+    /// Returns all requests, in order.
     pub fn requests(&self) -> Vec<Sent> {
-        self.inside().sent.clone()
+        self.state().sent.clone()
     }
 
-    /// The keys under which a step or an undo was sent, in order.
+    /// Returns the key of each request of a step or undo, in order.
     pub fn keys(&self, step: &str) -> Vec<String> {
-        self.inside().sent.iter().filter(|sent| sent.step == step).map(|sent| sent.key.clone()).collect()
+        self.state().sent.iter().filter(|sent| sent.step == step).map(|sent| sent.key.clone()).collect()
     }
 
-    /// How often a step or an undo was sent.
+    /// Counts the requests of a step or undo.
     pub fn count(&self, step: &str) -> usize {
         self.keys(step).len()
     }
 
-    /// How often a step took effect, whatever became of it.
+    /// Counts the effects of a step, including those that were undone.
     pub fn made(&self, step: &str) -> usize {
-        self.inside().ledger.iter().filter(|made| made.step == step).count()
+        self.state().ledger.iter().filter(|entry| entry.step == step).count()
     }
 
-    /// How many effects of a step are not undone.
+    /// Counts the effects of a step that were not undone.
     pub fn standing(&self, step: &str) -> usize {
-        self.inside().ledger.iter().filter(|made| made.step == step && !made.undone).count()
+        self.state().ledger.iter().filter(|entry| entry.step == step && !entry.undone).count()
     }
 
-    /// The steps that have effects which are not undone.
+    /// Returns the sorted names of the steps that have an effect which was not undone.
     pub fn effects(&self) -> Vec<String> {
-        let inside = self.inside();
-        let standing: BTreeSet<_> = inside.ledger.iter().filter(|made| !made.undone).map(|made| &made.step).collect();
-        standing.into_iter().cloned().collect()
+        let state = self.state();
+        let steps: BTreeSet<_> = state.ledger.iter().filter(|entry| !entry.undone).map(|entry| &entry.step).collect();
+        steps.into_iter().cloned().collect()
     }
 
-    /// How many effects of a run are not undone.
+    /// Counts the effects of a run that were not undone.
     pub fn left(&self, run: saga_core::RunId) -> usize {
-        let of = format!("{run}:");
-        self.inside().ledger.iter().filter(|made| !made.undone && made.key.starts_with(&of)).count()
+        let prefix = format!("{run}:");
+        self.state().ledger.iter().filter(|entry| !entry.undone && entry.key.starts_with(&prefix)).count()
     }
 
-    /// Sets a value if it is as expected.
+    /// Compares and swaps a named value.
     ///
     /// # Errors
-    /// `Conflict` if it is not.
+    /// Returns [`RemoteError::Conflict`] if the current value is not `from`.
     pub fn change(&self, name: &str, from: Option<&str>, to: &str) -> Result<(), RemoteError> {
-        let mut inside = self.inside();
-        if inside.values.get(name).map(String::as_str) != from {
+        let mut state = self.state();
+        if state.values.get(name).map(String::as_str) != from {
             return Err(RemoteError::Conflict);
         }
-        inside.values.insert(name.to_owned(), to.to_owned());
+        state.values.insert(name.to_owned(), to.to_owned());
         Ok(())
     }
 
-    /// A value.
+    /// Returns a value that was set with [`FakeRemote::change`].
     pub fn value(&self, name: &str) -> Option<String> {
-        self.inside().values.get(name).cloned()
+        self.state().values.get(name).cloned()
     }
 
-    /// What a step wants remembered.
-    pub fn note(&self, words: impl Into<String>) {
-        self.inside().notes.push(words.into());
+    /// Records a note for the test to read.
+    pub fn note(&self, text: impl Into<String>) {
+        self.state().notes.push(text.into());
     }
 
-    /// What steps wanted remembered, in order.
+    /// Returns the recorded notes, in order.
     pub fn notes(&self) -> Vec<String> {
-        self.inside().notes.clone()
+        self.state().notes.clone()
     }
 }

@@ -1,6 +1,6 @@
-//! An order that is booked, paid and sent: the saga with which the stores test their callers' transactions.
+//! An order saga that books, waits for payment and ships. The stores use it to test writes in a caller's transaction.
 
-#![allow(missing_docs, reason = "the saga's body says it")]
+#![allow(missing_docs, reason = "the saga's body describes these items")]
 
 use crate::{FakeRemote, RemoteError};
 use saga_core::store::Store;
@@ -26,7 +26,7 @@ pub async fn book(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("book", cx.key(), 1).await
 }
 
-pub async fn unbook(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
+pub async fn unbook(cx: &UndoCx<FakeRemote>, _output: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unbook", cx.undo_key(), -1).await.map(drop)
 }
 

@@ -1,30 +1,32 @@
-//! Waits for a condition, for a limited time. These are macros so that a failure shows the condition and the line of the test.
+//! Polling with a timeout. These are macros so that a failure shows the condition and the test's line.
 
 use std::time::Duration;
 
-/// The pause before the next check. It grows with the wait, because each check takes processor time from what the test waits for.
+/// Returns the delay before the next poll. It grows over time, because polling takes CPU time from the work being
+/// awaited.
 pub fn poll_interval(waited: Duration) -> Duration {
     (waited / 10).clamp(Duration::from_millis(10), Duration::from_millis(100))
 }
 
-/// Evaluates an `Option` until it is `Some`, and gives its value. Panics after 30 seconds, or after `seconds = N`, which a message may follow.
+/// Polls an `Option` expression until it is `Some`, and returns its value. Panics after 30 seconds, or after
+/// `seconds = N`, which may be followed by a message.
 #[macro_export]
 macro_rules! wait_for {
     ($found:expr) => { $crate::wait_for!($found, seconds = 30) };
     ($found:expr, seconds = $limit:expr) => { $crate::wait_for!($found, seconds = $limit, "{}", stringify!($found)) };
     ($found:expr, seconds = $limit:expr, $($message:tt)+) => {{
-        let began = ::tokio::time::Instant::now();
+        let started = ::tokio::time::Instant::now();
         loop {
             if let Some(found) = $found {
                 break found;
             }
-            assert!(began.elapsed().as_secs() < $limit, "timed out after {} s: {}", $limit, format!($($message)+));
-            ::tokio::time::sleep($crate::poll_interval(began.elapsed())).await;
+            assert!(started.elapsed().as_secs() < $limit, "timed out after {} s: {}", $limit, format!($($message)+));
+            ::tokio::time::sleep($crate::poll_interval(started.elapsed())).await;
         }
     }};
 }
 
-/// As [`wait_for!`], until a condition is true.
+/// Like [`wait_for!`], but polls until a condition is true.
 #[macro_export]
 macro_rules! wait_until {
     ($holds:expr) => { $crate::wait_until!($holds, seconds = 30) };

@@ -1,9 +1,10 @@
-//! Writes that no engine would make, to damage a journal.
+//! Raw writes for tests that corrupt a journal.
 
 use saga_core::decide::RunSummary;
 use saga_core::store::{Append, Due, LeaseAction, NewEntry, RunRow, Write};
 
-/// Appends any entry to a run that the test has claimed with this fence, and releases the run. Its summary stays.
+/// Builds a write that appends any entry to a run claimed with `fence`, and releases the run. It keeps the run's
+/// summary.
 pub fn append_entry(row: RunRow, fence: u64, entry: NewEntry) -> Write {
     let RunRow { run, length, state, step, why, error, past_pivot, .. } = row;
     Write::Append(Append {

@@ -1,6 +1,6 @@
-//! Kinds 1 and 2: compensation lost on cancel, and work that completes after the unwind began.
+//! Compensation after a cancellation, and work that completes after the unwind has started.
 
-use crate::harness::{TestStore, everywhere, inspect, row, until, until_sent, until_state, with_one_worker};
+use crate::harness::{TestStore, inspect, on_all_stores, row, until, until_sent, until_state, with_one_worker};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::decide::Command;
@@ -19,52 +19,53 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 1,
         source: "temporalio/sdk-java#305",
-        seen: "A run is cancelled half way; its undos are called, and none of them executes.",
-        right: "A cancel ends forward work only. Undos run where it cannot reach them, and the run is not over before they are.",
-        tests: &[here![a_cancel_ends_forward_work_and_cannot_reach_the_undos]],
-        waits: None,
+        symptom: "A run is cancelled halfway. Its undos are called, but none of them executes.",
+        behaviour: "Cancellation stops only forward work. Undos cannot be cancelled, and the run does not end until \
+                    they finish.",
+        tests: &[here![cancel_stops_forward_work_but_not_undos]],
+        needs: None,
     },
     Fault {
         number: 2,
         source: "cgreeno/temporalex#77 and #72",
-        seen: "A run that gathers payments is cancelled in its wait; those that came during it are never refunded.",
-        right: "What is undone is read from the journal at the moment of the cancel, each effect with its own reference.",
+        symptom: "A run that collects payments is cancelled while it waits. Payments that arrived during the wait are \
+                  never refunded.",
+        behaviour: "The effects to undo are read from the journal at the time of the cancellation, each with its own \
+                    reference.",
         tests: &[here![
-            what_was_gathered_before_a_cancel_is_given_back_each_with_its_own_reference,
-            what_was_gathered_side_by_side_is_given_back_likewise,
+            cancel_refunds_each_payment_with_its_own_reference,
+            cancel_refunds_payments_collected_in_parallel,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 3,
         source: "arrow-kt/arrow#3323; simplesourcing/simplesagas#20; apache/servicecomb-pack#281",
-        seen: "Of two steps in parallel the quick one fails; the slow one completes all the same and is never undone.",
-        right: "Every sibling in flight is settled first; then all that applied is undone.",
-        tests: &[here![
-            a_sibling_in_flight_is_settled_before_anything_is_undone,
-            a_sibling_whose_answer_comes_from_another_worker_is_undone_too,
-        ]],
-        waits: None,
+        symptom: "Of two parallel steps, the fast one fails. The slow one still completes, and is never undone.",
+        behaviour: "The engine first settles every sibling in flight, and then undoes all applied effects.",
+        tests: &[here![sibling_in_flight_is_settled_before_any_undo, sibling_completed_by_another_worker_is_undone,]],
+        needs: None,
     },
     Fault {
         number: 4,
         source: "discovery-ukraine/saga-lara-flow#53",
-        seen: "While a run unwinds, a queued step is still executed; it is never undone, and the run reports a full unwind.",
-        right: "Nothing goes forward once the unwind has begun, also not a retry that was due later.",
-        tests: &[here![a_retry_that_comes_due_while_the_run_unwinds_is_not_sent]],
-        waits: None,
+        symptom: "A queued step executes while the run unwinds. It is never undone, yet the run reports a complete \
+                  unwind.",
+        behaviour: "No forward work starts after the unwind has started, not even a retry that was already scheduled.",
+        tests: &[here![retry_due_during_unwind_is_not_sent]],
+        needs: None,
     },
     Fault {
         number: 69,
-        source: "A trial on this engine",
-        seen: "A cancel is accepted in the moment in which a step is refused, and the run ends as refused.",
-        right: "An accepted cancel ends as cancelled, with who asked and why.",
-        tests: &[here![a_cancel_that_was_accepted_is_how_the_run_ends]],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "A cancellation is accepted just as a step is refused, and the run ends as refused.",
+        behaviour: "After an accepted cancellation the run ends as cancelled, with the requester and the reason.",
+        tests: &[here![accepted_cancel_wins_over_a_concurrent_refusal]],
+        needs: None,
     },
 ];
 
-/// Takes long, and gives up when the run is cancelled.
+/// A slow step that stops when the run is cancelled.
 #[step(compensable(undo = unlinger), idempotent(key), timeout = "60s")]
 pub async fn linger(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     tokio::select! {
@@ -72,24 +73,24 @@ pub async fn linger(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
         () = tokio::time::sleep(Duration::from_secs(50)) => cx.env().act("linger", cx.key(), 1).await,
     }
 }
-pub async fn unlinger(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
+pub async fn unlinger(cx: &UndoCx<FakeRemote>, _output: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("unlinger", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn lingering(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
-    pay(cx, &what).await?;
+#[saga(version = 1, owner = "support")]
+pub async fn lingering(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
+    pay(cx, &item).await?;
     Ok(linger(cx).await?.into_inner())
 }
 
-/// temporalio/sdk-java#305. `unbook` and `unpay` themselves assert that their token is not cancelled.
+/// temporalio/sdk-java#305. `unbook` itself asserts that its context is not cancelled.
 #[test]
-pub(crate) fn a_cancel_ends_forward_work_and_cannot_reach_the_undos() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(lingering(what())).await.unwrap();
+pub(crate) fn cancel_stops_forward_work_but_not_undos() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(lingering(item())).await.unwrap();
         until("the slow step in flight", async || {
             (row(&client, run.run()).await.step.as_deref() == Some("linger")).then_some(())
         })
@@ -104,19 +105,19 @@ pub(crate) fn a_cancel_ends_forward_work_and_cannot_reach_the_undos() {
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Payment(u64);
 
-/// The reference under which the other side knows a payment is its number and a thousand.
+/// Returns the remote service's reference for the payment, which is its number plus 1000.
 #[step(compensable(undo = refund), idempotent(key), timeout = "20s")]
 pub async fn collect(cx: &StepCx<FakeRemote>, number: u64) -> Result<u64, RemoteError> {
     cx.env().act("collect", cx.key(), 1).await?;
     Ok(1_000 + number)
 }
-pub async fn refund(cx: &StepCx<FakeRemote>, _number: u64, made: Option<&u64>) -> Result<(), RemoteError> {
-    cx.env().note(format!("refund {}", made.unwrap()));
+pub async fn refund(cx: &StepCx<FakeRemote>, _number: u64, reference: Option<&u64>) -> Result<(), RemoteError> {
+    cx.env().note(format!("refund {}", reference.unwrap()));
     cx.env().act("uncollect", cx.key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn gathering(cx: &mut Saga, wanted: u32) -> Result<u32, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn collecting(cx: &mut Saga, wanted: u32) -> Result<u32, Failed> {
     for _ in 0..wanted {
         if let Some(Payment(number)) = signal::<Payment>(cx).within(seconds(600)).await {
             collect(cx, number).await?;
@@ -125,13 +126,13 @@ pub async fn gathering(cx: &mut Saga, wanted: u32) -> Result<u32, Failed> {
     Ok(wanted)
 }
 
-/// cgreeno/temporalex#77. The five are gathered one after the other.
+/// cgreeno/temporalex#77. The run collects five payments one at a time, and is cancelled after the third.
 #[test]
-pub(crate) fn what_was_gathered_before_a_cancel_is_given_back_each_with_its_own_reference() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(gathering(5)).await.unwrap();
+pub(crate) fn cancel_refunds_each_payment_with_its_own_reference() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(collecting(5)).await.unwrap();
         for number in 1..=3 {
             run.send(Payment(number)).await.unwrap();
         }
@@ -147,8 +148,8 @@ pub(crate) fn what_was_gathered_before_a_cancel_is_given_back_each_with_its_own_
     });
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn gathering_beside(cx: &mut Saga, numbers: Vec<u64>) -> Result<Vec<u64>, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn collecting_in_parallel(cx: &mut Saga, numbers: Vec<u64>) -> Result<Vec<u64>, Failed> {
     all!(cx, _number in numbers => {
         match signal::<Payment>(cx).any().within(seconds(600)).await {
             Some(Payment(number)) => Ok(collect(cx, number).await?.into_inner()),
@@ -158,20 +159,20 @@ pub async fn gathering_beside(cx: &mut Saga, numbers: Vec<u64>) -> Result<Vec<u6
     .await
 }
 
-/// cgreeno/temporalex#77. Of five branches three have gathered theirs, and two still wait.
+/// cgreeno/temporalex#77. Three of five branches have collected their payment, and two are still waiting.
 #[test]
-pub(crate) fn what_was_gathered_side_by_side_is_given_back_likewise() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(gathering_beside(vec![1, 2, 3, 4, 5])).await.unwrap();
+pub(crate) fn cancel_refunds_payments_collected_in_parallel() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(collecting_in_parallel(vec![1, 2, 3, 4, 5])).await.unwrap();
         for number in 1..=3 {
             run.send(Payment(number)).await.unwrap();
         }
-        until("three that are gathered, and two waits", async || {
+        until("three collected payments and two waits", async || {
             let run = inspect(&client, run.run()).await;
-            let gathered = run.steps().filter(|(_, step)| step.output().is_some()).count();
-            (gathered == 3 && run.open_waits().count() == 2).then_some(())
+            let collected = run.steps().filter(|(_, step)| step.output().is_some()).count();
+            (collected == 3 && run.open_waits().count() == 2).then_some(())
         })
         .await;
         assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
@@ -183,52 +184,53 @@ pub(crate) fn what_was_gathered_side_by_side_is_given_back_likewise() {
     });
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn pair(cx: &mut Saga, what: String) -> Result<u64, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn pair(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     let (booked, _) =
-        join!(cx, { Ok(book(cx, &what).await?.into_inner()) }, { Ok(pay(cx, &what).await?.into_inner()) }).await?;
+        join!(cx, { Ok(book(cx, &item).await?.into_inner()) }, { Ok(pay(cx, &item).await?.into_inner()) }).await?;
     Ok(booked)
 }
 
-/// arrow-kt/arrow#3323. Whichever of the two is the slow one.
+/// arrow-kt/arrow#3323. Each of the two steps is the slow one in turn.
 #[test]
-pub(crate) fn a_sibling_in_flight_is_settled_before_anything_is_undone() {
-    everywhere(|at, _| async move {
-        for [quick, slow, undo] in [["book", "pay", "unpay"], ["pay", "book", "unbook"]] {
+pub(crate) fn sibling_in_flight_is_settled_before_any_undo() {
+    on_all_stores(|store, _| async move {
+        for [fast, slow, undo] in [["book", "pay", "unpay"], ["pay", "book", "unbook"]] {
             let remote = FakeRemote::default();
-            remote.always(quick, Act::Refuse);
+            remote.always(fast, Act::Refuse);
             remote.always(slow, Act::Slow(Duration::from_millis(300)));
-            let workers = at.workers(&remote, sagas).await;
-            let run = at.client().start(pair(what())).await.unwrap();
+            let workers = store.workers(&remote, sagas).await;
+            let run = store.client().start(pair(item())).await.unwrap();
             let refused = StepError::Failed(RemoteError::Refused);
             assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(refused));
             let sent = remote.requests();
-            let of = |step| sent.iter().find(|sent| sent.step == step).unwrap();
+            let request = |step| sent.iter().find(|sent| sent.step == step).unwrap();
             assert_eq!(remote.count(undo), 1);
-            assert!(of(undo).began >= of(slow).ended.unwrap(), "undone before it was settled: {remote:?}");
+            assert!(request(undo).began >= request(slow).ended.unwrap(), "undone before it was settled: {remote:?}");
             assert!(remote.effects().is_empty());
             crate::harness::stop_all(workers).await;
         }
     });
 }
 
-/// simplesourcing/simplesagas#20. The quick one is refused, and that is recorded; then the worker is killed with the slow one in flight.
+/// simplesourcing/simplesagas#20. The fast step's refusal is recorded, then the worker is killed with the slow step in
+/// flight.
 #[test]
-pub(crate) fn a_sibling_whose_answer_comes_from_another_worker_is_undone_too() {
-    crate::harness::with_three_workers(|at, remote| async move {
-        let at = at.short_leases();
+pub(crate) fn sibling_completed_by_another_worker_is_undone() {
+    crate::harness::with_three_workers(|store, remote| async move {
+        let store = store.short_leases();
         remote.always("book", Act::Refuse);
         remote.script("pay", &[Act::Hang]);
-        let mut workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(pair(what())).await.unwrap();
-        until("the refusal on record", async || {
+        let mut workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(pair(item())).await.unwrap();
+        until("the refusal to be recorded", async || {
             let run = inspect(&client, run.run()).await;
             run.steps().any(|(_, step)| step.forward.last.is_some()).then_some(())
         })
         .await;
-        let has = row(&client, run.run()).await.worker.unwrap();
-        let index = workers.iter().position(|worker| *worker.engine().worker() == has).unwrap();
+        let holder = row(&client, run.run()).await.worker.unwrap();
+        let index = workers.iter().position(|worker| *worker.engine().worker() == holder).unwrap();
         workers.remove(index).kill();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         assert_eq!(remote.sent(), ["book", "pay", "pay", "unpay"]);
@@ -241,18 +243,18 @@ step_with_undo! {
     idempotent(key), retry(times = 5, base = "700ms"), timeout = "20s"
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn persistent(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
+#[saga(version = 1, owner = "support")]
+pub async fn persistent(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
     Ok(persist(cx).await?.into_inner())
 }
 
-async fn cancelled_before_a_retry(at: TestStore, remote: FakeRemote) {
+async fn cancelled_before_a_retry(store: TestStore, remote: FakeRemote) {
     remote.script("persist", &[Act::Busy]);
     remote.script("unbook", &[Act::Slow(Duration::from_millis(1_500))]);
-    let _workers = at.workers(&remote, sagas).await;
-    let client = at.client();
-    let run = client.start(persistent(what())).await.unwrap();
+    let _workers = store.workers(&remote, sagas).await;
+    let client = store.client();
+    let run = client.start(persistent(item())).await.unwrap();
     until_sent(&remote, "persist", 1).await;
     assert_eq!(run.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
     until_state(&client, run.run(), "unwinding").await;
@@ -261,18 +263,18 @@ async fn cancelled_before_a_retry(at: TestStore, remote: FakeRemote) {
     assert!(remote.effects().is_empty());
 }
 
-/// discovery-ukraine/saga-lara-flow#53. The undo takes longer than the delay of the retry.
+/// discovery-ukraine/saga-lara-flow#53. The undo takes longer than the retry's backoff.
 #[test]
-pub(crate) fn a_retry_that_comes_due_while_the_run_unwinds_is_not_sent() {
-    everywhere(cancelled_before_a_retry);
+pub(crate) fn retry_due_during_unwind_is_not_sent() {
+    on_all_stores(cancelled_before_a_retry);
 }
 
 fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
-    let builder = builder.saga::<lingering>().saga::<gathering>().saga::<persistent>();
-    builder.saga::<gathering_beside>().saga::<pair>()
+    let builder = builder.saga::<lingering>().saga::<collecting>().saga::<persistent>();
+    builder.saga::<collecting_in_parallel>().saga::<pair>()
 }
 
-/// Has a cancel accepted in the moment before an unwind is written.
+/// Commits a cancellation just before the start of an unwind is written.
 #[derive(Default)]
 struct CancelFirst(AtomicBool);
 
@@ -286,13 +288,13 @@ impl Interceptor for CancelFirst {
         });
         Box::pin(async move {
             if let Some(run) = unwinds.filter(|_| !self.0.swap(true, Ordering::SeqCst)) {
-                let cancel = Command::Cancel { by: "anna".to_owned(), reason: "too dear".to_owned() };
+                let cancel = Command::Cancel { by: "anna".to_owned(), reason: "too expensive".to_owned() };
                 let post = InboxPost {
                     run,
                     kind: InboxKind::Cancel,
                     body: serde_json::to_vec(&cancel).unwrap(),
                     by: "anna".to_owned(),
-                    note: "too dear".to_owned(),
+                    note: "too expensive".to_owned(),
                     once: None,
                 };
                 store.commit(vec![Write::Post(post)]).await?.remove(0).unwrap();
@@ -302,16 +304,17 @@ impl Interceptor for CancelFirst {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn a_cancel_that_was_accepted_is_how_the_run_ends() {
-    with_one_worker(|at, _| async move {
+pub(crate) fn accepted_cancel_wins_over_a_concurrent_refusal() {
+    with_one_worker(|store, _| async move {
         let (remote, first) = (FakeRemote::default(), Arc::new(CancelFirst::default()));
         remote.always("pay", Act::Refuse);
-        let _worker = at.clone().intercepted_by(&first).worker(&remote, |builder| builder.saga::<four>()).await;
-        let run = at.client().start(four(what())).await.unwrap();
-        let why = "cancelled by anna: too dear".to_owned();
-        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled(why));
+        let _worker =
+            store.clone().intercepted_by(&first).worker(&remote, |builder| builder.saga::<four_steps>()).await;
+        let run = store.client().start(four_steps(item())).await.unwrap();
+        let reason = "cancelled by anna: too expensive".to_owned();
+        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Cancelled(reason));
         assert_eq!((remote.standing("book"), remote.count("unbook")), (0, 1));
     });
 }

@@ -1,6 +1,6 @@
-//! Kinds 23 and 25: concurrent writes to the store, poison items, and head-of-line blocking.
+//! Concurrent writes to the store, poison items, and head-of-line blocking.
 
-use crate::harness::{asked, ended, everywhere, kinds, on_sqlite, row, start_all, until};
+use crate::harness::{entry_kinds, on_all_stores, on_sqlite, row, start_all, until, until_ended, until_review};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::RunId;
@@ -15,148 +15,156 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 45,
         source: "jentic/jentic-one PR #529; RunLLM/aqueduct PR #369; cschleiden/go-workflows#258",
-        seen: "`Database is locked` at once, although a timeout is set; an engine panics over it.",
-        right: "A writer takes the lock first and waits; a busy store changes no outcome and ends no worker.",
+        symptom: "`Database is locked` is returned at once although a timeout is set, and the engine panics.",
+        behaviour: "A writer takes the lock first and waits for it. A busy store changes no outcome and stops no \
+                    worker.",
         tests: &[
-            here![a_lock_that_others_hold_shows_in_no_run],
+            here![database_lock_contention_affects_no_run],
             elsewhere!["saga-sqlite/tests/processes.rs": two_processes_and_a_third_that_locks_claim_each_run_once],
             elsewhere!["saga-postgres/tests/failures.rs": two_writers_of_the_same_runs_never_lock_each_other_out],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 46,
         source: "Altinn/dialogporten#1763; wework/grabbit#52",
-        seen: "Under load the claim query fails to serialize, and such conflicts use up the tries of a step.",
-        right: "Conflicts are repeated inside the store and count as no attempt.",
+        symptom: "Under load the claim query has serialization failures, which use up the attempts of a step.",
+        behaviour: "The store retries such conflicts internally, and they do not count as attempts.",
         tests: &[elsewhere![
             "saga-postgres/tests/conformance.rs": where_transactions_are_serializable_by_default_it_keeps_the_contract,
             "saga-postgres/tests/failures.rs": two_writers_of_the_same_runs_never_lock_each_other_out
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 49,
         source: "zeroclaw-labs/zeroclaw PR #3405; pingdotgg/t3code PR #11585",
-        seen: "One row with a malformed time makes the query for due jobs fail, and nothing is executed at all.",
-        right: "Rows are read one by one; what cannot be read is quarantined with its cause, and the rest goes on.",
+        symptom: "One row with a malformed timestamp fails the query for due jobs, and nothing is executed at all.",
+        behaviour: "Rows are decoded one by one. An unreadable row is quarantined with its cause, and the other runs \
+                    continue.",
         tests: &[
-            here![rows_that_cannot_be_read_are_set_aside_and_the_rest_completes],
+            here![unreadable_rows_are_quarantined_and_other_runs_complete],
             elsewhere!["saga-sqlite/tests/poison.rs": good_runs_are_claimed_next_to_rows_that_cannot_be_read],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 50,
         source: "firecrawl/firecrawl#4113",
-        seen: "A result that cannot be stored ends the worker; the item is still queued, and the service crashes again.",
-        right: "A write that the store refuses sets that run aside, with the store's words; its effect is not repeated meanwhile.",
-        tests: &[here![a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_effect]],
-        waits: None,
+        symptom: "A result that cannot be stored crashes the worker. The item is still queued, so the service crashes \
+                  again.",
+        behaviour: "A write that the store rejects quarantines that run with the store's message. Its effect is not \
+                    repeated in the meantime.",
+        tests: &[here![rejected_write_quarantines_one_run_and_repeats_no_effect]],
+        needs: None,
     },
     Fault {
         number: 89,
         source: "que-rb/que#297",
-        seen: "A transaction stays open for long, the server cannot clean up, and each claim walks past all that were ever claimed.",
-        right: "A claim begins where the one before it ended, and looks at no more than without that transaction.",
+        symptom: "A long transaction prevents vacuuming, and each claim scans every row that was ever claimed.",
+        behaviour: "A claim starts where the previous one ended, and scans no more rows than it would without that \
+                    transaction.",
         tests: &[elsewhere![
             "saga-postgres/tests/counted.rs": a_claim_beside_an_old_snapshot_looks_at_no_more_than_before
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 90,
         source: "dbos-inc/dbos-transact-ts#1267",
-        seen: "Everybody who waits for a workflow polls the database by himself, and together they fill its pool.",
-        right: "One of those who wait asks for all of them.",
+        symptom: "Each client that waits for a workflow polls the database separately, and together they exhaust the \
+                  pool.",
+        behaviour: "One waiter polls on behalf of all of them.",
         tests: &[elsewhere!["saga-postgres/tests/counted.rs": those_who_wait_for_runs_elsewhere_ask_together]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 91,
         source: "nats-io/nats.go#1809; nats-io/nats.rs#1433",
-        seen: "A subject with a space or the end of a line in it is accepted, and the server closes the connection over it, or sends the message elsewhere.",
-        right: "A step cannot write a message that its target never takes: it is told what was expected.",
+        symptom: "A subject that contains a space or a line break is accepted. The server then closes the connection, \
+                  or routes the message elsewhere.",
+        behaviour: "A step cannot write a message that its target would always reject. The error says what was \
+                    expected.",
         tests: &[elsewhere![
             "saga-nats/tests/delivery.rs": what_a_server_never_takes_is_refused_when_a_step_writes_it,
             "saga-sqlite/tests/dead_letters.rs": a_step_cannot_write_what_the_target_of_its_relay_never_takes
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 92,
         source: "elixir-broadway/broadway_rabbitmq PR #73; getAlby/lndhub.go#376",
-        seen: "A message that can never be processed is sent again for ever, and what is behind it waits.",
-        right: "What is refused for good becomes a dead letter. An operator retries or skips it; until then its key waits, unless the author said otherwise.",
+        symptom: "A message that can never be processed is redelivered forever, and blocks the messages after it.",
+        behaviour: "A permanently rejected message becomes a dead letter, which an operator retries or skips. Until \
+                    then, later messages with its key wait, unless the author opts out.",
         tests: &[elsewhere![
             "saga-sqlite/tests/dead_letters.rs": a_message_that_is_refused_for_good_waits_for_an_operator_and_its_key_with_it,
             "saga-sqlite/tests/dead_letters.rs": the_author_decides_when_to_give_up_and_whether_the_key_goes_on,
             "saga-nats/tests/delivery.rs": what_its_stream_refuses_for_good_waits_for_an_operator_and_then_goes_first,
             "saga-postgres/tests/outbox.rs": it_keeps_the_contract
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 93,
         source: "MarcosRabadan/Agendia#322",
-        seen: "After an outage of half an hour all messages of that time are dead, and nobody can send them again.",
-        right: "An error that may pass is tried again for as long as it takes; and a dead letter can be retried.",
+        symptom: "After a half-hour outage, all messages from that period are dead and cannot be resent.",
+        behaviour: "Transient errors are retried for as long as necessary, and a dead letter can be retried.",
         tests: &[elsewhere![
             "saga-sqlite/tests/dead_letters.rs": the_author_decides_when_to_give_up_and_whether_the_key_goes_on,
             "saga-cli/tests/outbox.rs": a_dead_letter_is_listed_retried_and_skipped_and_the_record_says_by_whom
         ]],
-        waits: None,
+        needs: None,
     },
 ];
 
-/// jentic/jentic-one PR #529. Three workers, each with connections of its own, and somebody who locks the file again and again.
-/// Only a store in a file can be locked.
+/// jentic/jentic-one PR #529. Three workers have their own connections, and another thread keeps locking the file.
 #[test]
-pub(crate) fn a_lock_that_others_hold_shows_in_no_run() {
-    on_sqlite(3, |at, remote, file| async move {
-        // The file is locked nearly all the time, and a renewal waits its turn like every other write.
-        let at = at.long_leases();
-        let _workers = at.workers(&remote, all).await;
-        let client = at.client();
+pub(crate) fn database_lock_contention_affects_no_run() {
+    on_sqlite(3, |store, remote, file| async move {
+        // The file is almost always locked, and lease renewals queue like any other write.
+        let store = store.long_leases();
+        let _workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
         let done = Arc::new(AtomicBool::new(false));
-        let locks = std::thread::spawn({
+        let locker = std::thread::spawn({
             let done = done.clone();
             move || {
                 let connection = rusqlite::Connection::open(file).unwrap();
                 connection.busy_timeout(Duration::from_secs(30)).unwrap();
-                for span in [400_u64, 50, 900, 20, 150].into_iter().cycle() {
+                for millis in [400_u64, 50, 900, 20, 150].into_iter().cycle() {
                     if done.load(Ordering::SeqCst) {
                         return;
                     }
                     connection.execute_batch("BEGIN IMMEDIATE").unwrap();
-                    std::thread::sleep(Duration::from_millis(span));
+                    std::thread::sleep(Duration::from_millis(millis));
                     connection.execute_batch("ROLLBACK").unwrap();
                     std::thread::sleep(Duration::from_millis(30));
                 }
             }
         });
-        let runs = start_all(&client, 60, |_| four(what())).await;
+        let runs = start_all(&client, 60, |_| four_steps(item())).await;
         for run in runs {
-            assert_eq!(ended(&client, run).await, "completed");
-            let kinds = kinds(&client, run).await;
-            assert!(!kinds.iter().any(|kind| kind.starts_with("attempt")), "no step saw anything: {kinds:?}");
+            assert_eq!(until_ended(&client, run).await, "completed");
+            let kinds = entry_kinds(&client, run).await;
+            assert!(!kinds.iter().any(|kind| kind.starts_with("attempt")), "no attempt failed: {kinds:?}");
         }
         done.store(true, Ordering::SeqCst);
         for step in ["book", "pay", "ship", "close"] {
             assert_eq!((remote.count(step), remote.made(step)), (60, 60));
         }
-        locks.join().unwrap();
+        locker.join().unwrap();
     });
 }
 
-/// zeroclaw-labs/zeroclaw PR #3405. Written past the store, so only where there is a file. A time as text cannot be written at
-/// all: the tables are strict.
+/// zeroclaw-labs/zeroclaw PR #3405. The test corrupts rows directly, so it needs a file. The tables are strict, so a
+/// timestamp cannot be written as text at all.
 #[test]
-pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
-    on_sqlite(1, |mut at, remote, file| async move {
-        at.settings.missing_after = Duration::from_millis(300);
-        let client = at.client();
-        let bad = start_all(&client, 3, |_| four(what())).await;
+pub(crate) fn unreadable_rows_are_quarantined_and_other_runs_complete() {
+    on_sqlite(1, |mut store, remote, file| async move {
+        store.settings.missing_after = Duration::from_millis(300);
+        let client = store.client();
+        let bad = start_all(&client, 3, |_| four_steps(item())).await;
         let sql = rusqlite::Connection::open(file).unwrap();
         for (change, run) in [
             ("UPDATE saga_journal SET body = x'7b22' WHERE run = ?1", bad[0]),
@@ -167,14 +175,14 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
         }
         let text = "UPDATE saga_runs SET due = '2026-03-12 03:11:13' WHERE run = ?1";
         assert!(sql.execute(text, [bad[0].to_string()]).is_err());
-        let good = start_all(&client, 30, |_| four(what())).await;
-        let _worker = at.worker(&remote, all).await;
+        let good = start_all(&client, 30, |_| four_steps(item())).await;
+        let _worker = store.worker(&remote, common_sagas).await;
         for run in good {
-            assert_eq!(ended(&client, run).await, "completed");
+            assert_eq!(until_ended(&client, run).await, "completed");
         }
-        let aside = until("three set aside", async || {
-            let aside = client.store().quarantined(Page::first(9)).await.unwrap();
-            (aside.len() == 3).then_some(aside)
+        let quarantined = until("three quarantined runs", async || {
+            let quarantined = client.store().quarantined(Page::first(9)).await.unwrap();
+            (quarantined.len() == 3).then_some(quarantined)
         })
         .await;
         for (run, reason, cause) in [
@@ -182,7 +190,7 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
             (bad[1], Reason::JournalBroken, "state"),
             (bad[2], Reason::DefinitionMissing, "unknown"),
         ] {
-            let found = aside.iter().find(|aside| aside.run == run.to_string()).unwrap();
+            let found = quarantined.iter().find(|row| row.run == run.to_string()).unwrap();
             assert!(found.reason == reason && found.cause.contains(cause), "{found:?}");
         }
         assert_eq!(client.store().health().await.unwrap().quarantined, 3);
@@ -190,44 +198,44 @@ pub(crate) fn rows_that_cannot_be_read_are_set_aside_and_the_rest_completes() {
     });
 }
 
-/// Refuses to record what one run did, for a reason of its own.
+/// Rejects every write that records a step's outcome for one run.
 #[derive(Default)]
-struct Refuses(Mutex<Option<RunId>>);
+struct RejectOutcomes(Mutex<Option<RunId>>);
 
-impl Interceptor for Refuses {
+impl Interceptor for RejectOutcomes {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let refused = *self.0.lock().unwrap();
         Box::pin(async move {
-            let mut answers = Vec::new();
+            let mut results = Vec::new();
             for write in writes {
                 let records = matches!(&write, Write::Append(append) if Some(append.run) == refused
                     && append.entries.iter().any(|entry| entry.kind == "step_done"));
                 if records {
-                    answers.push(Err(Refused::Rejected("a constraint of its own".to_owned())));
+                    results.push(Err(Refused::Rejected("a constraint of its own".to_owned())));
                 } else {
-                    answers.extend(store.commit(vec![write]).await?);
+                    results.extend(store.commit(vec![write]).await?);
                 }
             }
-            Ok(answers)
+            Ok(results)
         })
     }
 }
 
 /// firecrawl/firecrawl#4113.
 #[test]
-pub(crate) fn a_record_that_the_store_refuses_sets_one_run_aside_and_repeats_no_effect() {
-    everywhere(|at, remote| async move {
-        let refuses = Arc::new(Refuses::default());
-        let client = at.client();
-        let run = client.start(four(what())).await.unwrap().run();
-        *refuses.0.lock().unwrap() = Some(run);
-        let _workers = at.clone().intercepted_by(&refuses).workers(&remote, all).await;
-        let review = asked(&client, run).await;
-        assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "desk"));
+pub(crate) fn rejected_write_quarantines_one_run_and_repeats_no_effect() {
+    on_all_stores(|store, remote| async move {
+        let interceptor = Arc::new(RejectOutcomes::default());
+        let client = store.client();
+        let run = client.start(four_steps(item())).await.unwrap().run();
+        *interceptor.0.lock().unwrap() = Some(run);
+        let _workers = store.clone().intercepted_by(&interceptor).workers(&remote, common_sagas).await;
+        let review = until_review(&client, run).await;
+        assert_eq!((review.reason, review.owner.as_str()), (Reason::JournalBroken, "support"));
         assert!(review.last.message.contains("a constraint of its own"), "{}", review.last.message);
-        let others = start_all(&client, 10, |_| published(what())).await;
+        let others = start_all(&client, 10, |_| published(item())).await;
         for other in others {
-            assert_eq!(ended(&client, other).await, "completed");
+            assert_eq!(until_ended(&client, other).await, "completed");
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
         assert_eq!((remote.count("book"), remote.count("pay")), (11, 0));

@@ -1,27 +1,26 @@
-//! What people met in production, played against every store, with one worker and with three. A file for each kind of fault;
-//! the list that the book shows stands beside the tests.
+//! Regression tests for faults seen in production, run on every store with one worker and with three. Each module
+//! covers one subject, and its `FAULTS` list is the source of the book's page.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub, reason = "test code")]
 
-mod again;
 mod cancel;
-mod children;
+mod catalog;
 mod contention;
-mod ends;
 mod features;
 mod harness;
+mod idempotency;
+mod late_effects;
 mod leases;
 mod operators;
-mod order;
 mod outcomes;
 mod payloads;
 mod recovery;
 mod registry;
-mod replayed;
 mod signals;
 mod steps;
-mod table;
+mod store_parity;
+mod termination;
 mod time;
-mod undo;
-mod unseen;
+mod undo_failures;
+mod undo_order;
 mod unsent;
 mod versions;

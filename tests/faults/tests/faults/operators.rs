@@ -1,6 +1,6 @@
-//! Kinds 29 and 30: operator actions; store parity and durability.
+//! Operator actions, store parity and durability.
 
-use crate::harness::{asked, everywhere, on_sqlite, until, until_sent, with_one_worker};
+use crate::harness::{on_all_stores, on_sqlite, until, until_review, until_sent, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Decision;
@@ -15,45 +15,50 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 57,
         source: "sidekiq/sidekiq#5997, #3243, #2221, #6853",
-        seen: "`Delete all` takes more than what was ticked, also what came after the page was loaded.",
-        right: "Bulk acts on a list that was seen, says how each went, and asks for the right to do it.",
+        symptom: "`Delete all` deletes more than the selected items, including items that arrived after the page was \
+                  loaded.",
+        behaviour: "A batch acts on the list that the operator saw, reports the result for each run, and requires \
+                    permission.",
         tests: &[elsewhere![
             "tests/tests/operators.rs": a_batch_is_about_what_was_frozen_and_does_each_run_once_also_when_it_is_worked_off_again,
             "tests/tests/operators.rs": a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 58,
         source: "Particular/docs.particular.net PR #1726; Particular/ServiceControl#2836",
-        seen: "A retry of something whose retry is under way makes a duplicate, and nobody can tell who did it.",
-        right: "A decision is taken once: the second is told who was first and when; who, when and why stand in the journal.",
+        symptom: "Retrying an item whose retry is already in flight creates a duplicate, and nobody can tell who did \
+                  it.",
+        behaviour: "A review accepts one decision. A second operator learns who decided first and when. The journal \
+                    records the operator, the time and the reason.",
         tests: &[
-            here![of_two_who_decide_the_second_is_told_who_was_first],
+            here![second_decision_is_refused_and_names_the_first_operator],
             elsewhere!["tests/tests/operators.rs": of_two_operators_the_second_is_told_who_was_first_and_both_are_on_record],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 59,
         source: "Particular/NServiceBus#4150",
-        seen: "The store in memory never raised a conflict, so tests passed while the real one lost updates.",
-        right: "One suite for all stores, with the same answers, line by line.",
+        symptom: "The in-memory store never raised a conflict, so tests passed while the real store lost updates.",
+        behaviour: "All stores pass one conformance suite, with identical results line by line.",
         tests: &[elsewhere![
             "saga-core/tests/store_conformance.rs": the_memory_store_keeps_the_contract,
             "saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract,
             "saga-sqlite/tests/conformance.rs": a_database_in_memory_keeps_the_contract,
             "saga-postgres/tests/conformance.rs": it_gives_the_answers_of_the_memory_store,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 60,
         source: "chiselstrike/chiselstrike#1854; ohdearquant/khive#1408 and #1416; transact-rs/sqlx PR #850",
-        seen: "With a write-ahead log and `synchronous=NORMAL` a committed row is lost at a power failure.",
-        right: "What is acknowledged is synchronised: FULL on every connection, checked, or the store does not open.",
+        symptom: "With a write-ahead log and `synchronous=NORMAL`, a power failure loses a committed row.",
+        behaviour: "Acknowledged writes are synced to disk. Every connection uses and verifies `FULL`, or the store \
+                    does not open.",
         tests: &[
-            here![a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknowledged],
+            here![database_files_contain_every_acknowledged_commit],
             elsewhere![
                 "saga-sqlite/src/connection.rs": every_connection_has_the_documented_settings,
                 "saga-sqlite/src/connection.rs": a_connection_that_lost_a_setting_is_unsafe,
@@ -62,84 +67,94 @@ pub(crate) const FAULTS: &[Fault] = &[
                 "saga-postgres/tests/opening.rs": a_server_that_loses_what_it_acknowledged_is_refused,
             ],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 85,
         source: "pgbouncer/pgbouncer#525",
-        seen: "PgBouncer drops a time limit that a client asks for while it connects, and nobody hears of it.",
-        right: "Sessions are set up when they are there. A pooler that shares them between clients is refused by name.",
+        symptom: "PgBouncer silently drops a timeout that a client sets as a startup parameter.",
+        behaviour: "Sessions are configured after they connect. A pooler that shares sessions between clients is \
+                    rejected with an error that names it.",
         tests: &[elsewhere![
             "saga-postgres/tests/pooler.rs": behind_a_pooler_of_sessions_the_store_works_as_without_it,
             "saga-postgres/tests/pooler.rs": a_pooler_that_ignores_startup_parameters_takes_no_time_limit_from_the_store,
             "saga-postgres/tests/pooler.rs": a_pooler_of_transactions_is_refused_by_name,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 86,
         source: "npgsql/efcore.pg#1551",
-        seen: "An application owns its schema and may create no other: its migration fails, although there is nothing to create.",
-        right: "A schema that is there is used as it is; where a right is missing, the error says what an administrator has to run.",
+        symptom: "An application owns its schema but may not create schemas. Its migration fails, although there is \
+                  nothing to create.",
+        behaviour: "An existing schema is used as it is. If a privilege is missing, the error gives the statement that \
+                    an administrator must run.",
         tests: &[elsewhere!["saga-postgres/tests/opening.rs": a_schema_that_the_application_was_given_is_enough]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 87,
         source: "mattermost/docs#3943",
-        seen: "The database was created as LATIN1, and a text with a euro sign cannot be saved.",
-        right: "No store is made in such a database, and the error has the command that creates a better one.",
+        symptom: "The database was created as LATIN1, and text with a euro sign cannot be saved.",
+        behaviour: "The store refuses to initialize such a database, and the error gives the command that creates a \
+                    suitable one.",
         tests: &[elsewhere![
             "saga-postgres/tests/opening.rs": a_database_that_cannot_keep_every_text_is_refused_with_a_way_out
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 88,
         source: "can1357/oh-my-pi#9082",
-        seen: "A SQLite file with a write-ahead log lies on NFS, is damaged without a word, and cannot be opened the next time.",
-        right: "No store is made on a network file system; one that is there opens with a warning.",
+        symptom: "A SQLite file with a write-ahead log is on NFS. It is silently corrupted, and cannot be opened the \
+                  next time.",
+        behaviour: "A new store cannot be created on a network file system. An existing one opens with a warning.",
         tests: &[elsewhere!["saga-sqlite/src/disk.rs": a_new_file_on_a_network_is_refused_and_an_old_one_opens]],
-        waits: Some("a machine that may mount a network file system"),
+        needs: Some("a machine that can mount a network file system"),
     },
     Fault {
         number: 94,
         source: "spatie/laravel-webhook-server#47; eventrelay/eventrelay#91",
-        seen: "A receiver that answers 410, or asks for a pause, gets the same request again and again.",
-        right: "One that is gone gets nothing more, one that asks for time gets it, and no notice is lost.",
+        symptom: "A webhook receiver that returns 410, or asks for a pause, keeps getting the same request.",
+        behaviour: "A receiver that is gone gets no more requests, a requested pause is honoured, and no notice is \
+                    lost.",
         tests: &[elsewhere![
             "saga-webhook/tests/patience.rs": a_receiver_that_is_gone_gets_nothing_more,
             "saga-webhook/tests/patience.rs": a_receiver_that_asks_for_time_gets_it
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 95,
         source: "superseriousbusiness/gotosocial#2808; BYK/loreai#1221; ohdearquant/khive#1876",
-        seen: "Somebody always reads, so the write-ahead log is never begun anew, and grows to many times the size of the database.",
-        right: "The writer makes the moment that the log needs; and where a reader never ends, people are told.",
+        symptom: "There is always an active reader, so the write-ahead log never resets and grows to many times the \
+                  size of the database.",
+        behaviour: "The writer creates the gap between readers that a reset needs. A reader that never finishes causes \
+                    a warning.",
         tests: &[elsewhere![
             "saga-sqlite/tests/log.rs": readers_that_overlap_do_not_make_it_grow_without_end,
             "saga-sqlite/tests/log.rs": a_reader_that_never_ends_is_warned_of_until_it_does
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 74,
-        source: "this console, in a day's work of a model",
-        seen: "A filter that the console does not understand is dropped, and the batch behind it cancels runs that nobody meant.",
-        right: "A page that does not understand a filter shows no runs and offers no batch. A batch holds the runs that were seen.",
+        source: "Found by a model while operating this console",
+        symptom: "The console drops a filter that it cannot parse, and the batch on that page cancels unintended runs.",
+        behaviour: "A page with an invalid filter shows no runs and offers no batch. A batch contains only the runs \
+                    that were shown.",
         tests: &[elsewhere![
             "saga-console/tests/filters.rs": a_filter_that_is_not_understood_shows_nothing_and_reaches_no_run,
             "saga-console/tests/filters.rs": who_mistypes_the_word_confirms_the_runs_that_they_saw,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 75,
-        source: "this console, in a day's work of a model",
-        seen: "A run is started again twice: by the way back in the browser, or by a colleague with the same idea.",
-        right: "What people saw alike starts one run, also at two servers. The second is told what the first one did.",
+        source: "Found by a model while operating this console",
+        symptom: "A run is restarted twice, through the browser's back button or by a colleague with the same idea.",
+        behaviour: "Requests that are based on the same view start one run, even on two servers. The second request \
+                    learns what the first one did.",
         tests: &[elsewhere![
             "saga-console/tests/once.rs": a_run_is_started_again_once_however_often_and_by_whom_the_form_is_sent,
             "saga-console/tests/once.rs": of_two_who_start_a_run_again_at_once_at_two_servers_one_does,
@@ -147,49 +162,56 @@ pub(crate) const FAULTS: &[Fault] = &[
             "saga-console/tests/once.rs": a_note_that_comes_twice_is_written_once_and_a_refusal_is_recorded_once,
             "saga-console/tests/once.rs": every_form_that_does_something_has_its_own_key,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 76,
-        source: "this console, in a day's work of a model",
-        seen: "The second person agrees without having seen the notes, the result or the effects that stay; nobody is told that the run is being cancelled.",
-        right: "Who agrees sees what the first person saw, or cannot agree. A review says what a cancel does to each answer, and a cancel what it undoes.",
+        source: "Found by a model while operating this console",
+        symptom: "The second approver cannot see the notes, the result or the remaining effects, and nobody is told \
+                  that the run is being cancelled.",
+        behaviour: "An approver sees everything that the proposer saw, or cannot approve. A review shows how a \
+                    cancellation affects each decision, and a cancellation lists what it undoes.",
         tests: &[elsewhere![
             "saga-console/tests/known.rs": the_second_person_sees_the_notes_and_the_effects_that_stay,
             "saga-console/tests/known.rs": nobody_agrees_to_a_result_that_they_may_not_read,
             "saga-console/tests/known.rs": a_review_says_that_its_run_is_being_cancelled_and_what_an_answer_then_does,
             "saga-console/tests/known.rs": a_cancel_lists_what_it_undoes,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 77,
-        source: "this console, in a day's work of a model",
-        seen: "A run that has ended is not found, nor any run by its identity, the key of a step, or the other side's reference.",
-        right: "All of these find it. With many runs, the search says how far back it looked.",
+        source: "Found by a model while operating this console",
+        symptom: "Search does not find a run that has ended, nor any run by its ID, a step's key or a remote \
+                  reference.",
+        behaviour: "Search finds a run by all of these. With many runs, it reports how far back it searched.",
         tests: &[elsewhere![
             "saga-console/tests/search.rs": a_run_that_ended_is_found_by_all_that_names_it,
             "tests/tests/operators.rs": a_search_says_how_far_back_it_looked,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 78,
-        source: "this console, in a day's work of a model",
-        seen: "Behind a proxy with TLS the session's cookie also travels without it, and ten wrong tokens of one visitor lock everybody out.",
-        right: "The cookie stays encrypted, the record names the visitor, and wrong tokens hold up only tokens that begin like them.",
+        source: "Found by a model while operating this console",
+        symptom: "Behind a TLS proxy the session cookie is also sent without TLS, and ten wrong tokens from one \
+                  visitor lock everybody out.",
+        behaviour: "The cookie is sent only over TLS, and the audit record names the visitor. Wrong tokens delay only \
+                    tokens with the same prefix.",
         tests: &[elsewhere![
             "saga-console/tests/login.rs": behind_a_proxy_with_tls_the_cookie_is_secure_and_each_console_has_its_own,
             "saga-console/tests/login.rs": wrong_tokens_hold_up_nobody_who_has_the_right_one,
             "saga-console/tests/login.rs": the_record_names_the_visitor_and_not_the_proxy,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 79,
         source: "elastic/kibana PR #254546; atlanhq/application-sdk PR #2690",
-        seen: "Inputs that a person typed are not looked at before the run starts, and one of the wrong type makes it fail for ever.",
-        right: "What the saga cannot read is refused where it is typed, with the name of the field and an example. So is the result of a step.",
+        symptom: "Inputs that an operator typed are not validated before the run starts, and one of the wrong type \
+                  makes the run fail forever.",
+        behaviour: "Input that the saga cannot deserialize is rejected on entry, with the field's name and an example. \
+                    The same applies to the result of a step.",
         tests: &[elsewhere![
             "saga-model/src/shape/tests.rs": a_shape_never_refuses_what_the_type_reads,
             "saga-model/src/shape/tests.rs": what_is_wrong_is_named_with_what_to_type,
@@ -197,54 +219,57 @@ pub(crate) const FAULTS: &[Fault] = &[
             "tests/tests/operators.rs": an_output_that_the_step_could_not_have_given_is_refused_before_anybody_agrees,
             "tests/tests/operators.rs": a_changed_input_is_a_new_run_and_one_of_the_wrong_type_is_refused,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 80,
         source: "4ier/notion-cli#54; jotaen/klog#217",
-        seen: "A JSON file that was saved on Windows, with a byte-order mark or as UTF-16, is refused as if it were no JSON.",
-        right: "Both are read. For another encoding the error names the line, and says how to save the file.",
+        symptom: "A JSON file that was saved on Windows, with a byte-order mark or as UTF-16, is rejected as invalid \
+                  JSON.",
+        behaviour: "Both are accepted. For any other encoding, the error names the line and says how to save the file.",
         tests: &[elsewhere![
             "saga-cli/src/files.rs": a_text_is_the_same_in_every_encoding_that_windows_writes,
             "saga-cli/tests/command/typed.rs": what_the_saga_cannot_read_is_refused_where_it_is_typed,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 81,
         source: "openlinker-project/openlinker PR #2032",
-        seen: "Pages count rows: whoever works the list off while they page never meets the rows that moved up.",
-        right: "A page begins behind a row that was seen, also when that has left the list.",
+        symptom: "Pagination uses offsets, so an operator who resolves items while paging skips the rows that move up.",
+        behaviour: "Pagination uses keys: a page starts after the last row that was shown, even if that row has left \
+                    the list.",
         tests: &[
-            here![who_settles_reviews_while_they_page_meets_each],
+            here![settling_reviews_while_paging_skips_none],
             elsewhere!["saga-cli/tests/command/typed.rs": pages_go_on_behind_a_row],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 82,
         source: "vavallee/bindery#2337; DeusData/codebase-memory-mcp#897",
-        seen: "A backup is copied over a SQLite file, and the write-ahead log of the old file silently changes it back.",
-        right: "A command restores it: it refuses while workers run, and moves the old file and its log aside, where they are kept.",
+        symptom: "A backup is copied over a SQLite file, and the old file's write-ahead log silently reverts it.",
+        behaviour: "The restore command refuses to run while workers are active. It moves the old file and its log out \
+                    of the way, and keeps them.",
         tests: &[elsewhere![
             "saga-sqlite/tests/backup.rs": what_is_restored_is_not_changed_back_by_the_log_of_the_old_file,
             "saga-sqlite/tests/backup.rs": a_backup_is_whole_while_others_write,
             "saga-sqlite/tests/backup.rs": what_would_do_harm_is_refused_and_leaves_everything_as_it_was,
         ]],
-        waits: None,
+        needs: None,
     },
 ];
 
-/// Particular/docs.particular.net PR #1726. The third comes when the retry is under way: by then the question is settled, and
-/// the record says by whom.
+/// Particular/docs.particular.net PR #1726. A third decision arrives while the retry is in flight. By then the review
+/// is settled, and its record names the operator.
 #[test]
-pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
-    everywhere(|at, remote| async move {
+pub(crate) fn second_decision_is_refused_and_names_the_first_operator() {
+    on_all_stores(|store, remote| async move {
         remote.always("publish", Act::LoseRequest);
-        let workers = at.workers(&remote, all).await;
-        let client = at.client();
-        let run = client.start(published(what())).await.unwrap();
-        let review = asked(&client, run.run()).await;
+        let workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
+        let run = client.start(published(item())).await.unwrap();
+        let review = until_review(&client, run.run()).await;
         crate::harness::stop_all(workers).await;
         let decide = async |by: &str| client.decide(run.run(), review.review, Decision::Retry, by, "").await;
         let (anna, berta) = tokio::join!(decide("anna"), decide("berta"));
@@ -256,7 +281,7 @@ pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
         let ClientError::Refused(Refused::AlreadyRequested { by, .. }) = error else { panic!("{error}") };
         assert_eq!(by, first);
         remote.always("publish", Act::Hold);
-        let _workers = at.workers(&remote, all).await;
+        let _workers = store.workers(&remote, common_sagas).await;
         until_sent(&remote, "publish", 4).await;
         let error = decide("clara").await.unwrap_err();
         assert!(matches!(error, ClientError::Refused(Refused::ReviewNotOpen { .. })), "{error}");
@@ -271,40 +296,40 @@ pub(crate) fn of_two_who_decide_the_second_is_told_who_was_first() {
     });
 }
 
-/// Copies the files when a commit is acknowledged, as a power failure would leave them.
-struct Copies {
+/// Copies the database files after each acknowledged commit, to capture what a power failure would leave.
+struct CopyAfterCommit {
     file: PathBuf,
-    taken: Mutex<Vec<PathBuf>>,
+    paths: Mutex<Vec<PathBuf>>,
 }
 
-impl Interceptor for Copies {
+impl Interceptor for CopyAfterCommit {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
-            let answers = store.commit(writes).await?;
-            let mut taken = self.taken.lock().unwrap();
-            let copy = self.file.with_extension(format!("copy-{}", taken.len()));
+            let results = store.commit(writes).await?;
+            let mut paths = self.paths.lock().unwrap();
+            let copy = self.file.with_extension(format!("copy-{}", paths.len()));
             for suffix in ["", "-wal"] {
-                let of = |path: &PathBuf| PathBuf::from(format!("{}{suffix}", path.display()));
-                std::fs::copy(of(&self.file), of(&copy)).unwrap();
+                let with_suffix = |path: &PathBuf| PathBuf::from(format!("{}{suffix}", path.display()));
+                std::fs::copy(with_suffix(&self.file), with_suffix(&copy)).unwrap();
             }
-            taken.push(copy);
-            Ok(answers)
+            paths.push(copy);
+            Ok(results)
         })
     }
 }
 
-/// transact-rs/sqlx PR #850. What a copy cannot show, that the disk has it too, is the documented setting of every connection;
-/// there is no seam at which a test could stand between SQLite and the disk.
+/// transact-rs/sqlx PR #850. A copy cannot show that the data reached the disk, and no test can intercept SQLite's disk
+/// writes. That part relies on the documented settings of every connection.
 #[test]
-pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknowledged() {
-    on_sqlite(1, |at, remote, file| async move {
-        let copies = Arc::new(Copies { file, taken: Mutex::default() });
-        let _worker = at.clone().intercepted_by(&copies).worker(&remote, all).await;
-        let run = at.client().start(four(what())).await.unwrap();
+pub(crate) fn database_files_contain_every_acknowledged_commit() {
+    on_sqlite(1, |store, remote, file| async move {
+        let copies = Arc::new(CopyAfterCommit { file, paths: Mutex::default() });
+        let _worker = store.clone().intercepted_by(&copies).worker(&remote, common_sagas).await;
+        let run = store.client().start(four_steps(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        // The client can read the end before the files are copied.
-        saga_faults::wait_until!(copies.taken.lock().unwrap().len() >= 5);
-        let copies = copies.taken.lock().unwrap().clone();
+        // The client can see the outcome before the last copy is made.
+        saga_faults::wait_until!(copies.paths.lock().unwrap().len() >= 5);
+        let copies = copies.paths.lock().unwrap().clone();
         assert_eq!(copies.len(), 5, "four intents and the end");
         for (number, copy) in copies.into_iter().enumerate() {
             let store = saga_sqlite::SqliteStore::open(copy).unwrap();
@@ -319,29 +344,29 @@ pub(crate) fn a_copy_of_the_files_at_any_acknowledgement_has_all_that_was_acknow
 
 /// openlinker-project/openlinker PR #2032.
 #[test]
-pub(crate) fn who_settles_reviews_while_they_page_meets_each() {
-    with_one_worker(|at, remote| async move {
+pub(crate) fn settling_reviews_while_paging_skips_none() {
+    with_one_worker(|store, remote| async move {
         remote.always("publish", Act::LoseRequest);
-        let _worker = at.worker(&remote, all).await;
-        let client = at.client();
+        let _worker = store.worker(&remote, common_sagas).await;
+        let client = store.client();
         for _ in 0..30 {
-            client.start(published(what())).await.unwrap();
+            client.start(published(item())).await.unwrap();
         }
         let open = async || client.reviews(Page::first(99)).await.unwrap();
         until("30 reviews", async || (open().await.len() == 30).then_some(())).await;
-        let mut met = BTreeSet::new();
+        let mut listed = BTreeSet::new();
         let mut page = client.reviews(Page::first(10)).await.unwrap();
         while let Some(last) = page.last() {
             for review in &page {
-                assert!(met.insert(review.run), "each once");
+                assert!(listed.insert(review.run), "each review is listed once");
                 client.decide(review.run, review.review, Decision::Abandon, "anna", "gone").await.unwrap();
             }
-            let settled = async || (!open().await.iter().any(|review| met.contains(&review.run))).then_some(());
+            let settled = async || (!open().await.iter().any(|review| listed.contains(&review.run))).then_some(());
             until("the page is settled", settled).await;
             let (client, last) = (client.clone(), last.clone());
-            // In a task, as a server would.
+            // Spawn the call, as a server would.
             page = tokio::spawn(async move { client.reviews_after(&last, 10).await }).await.unwrap().unwrap();
         }
-        assert_eq!(met.len(), 30);
+        assert_eq!(listed.len(), 30);
     });
 }

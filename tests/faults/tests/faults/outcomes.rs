@@ -1,6 +1,6 @@
-//! Kinds 4 and 5: what an answer proves, and how an unknown outcome is verified.
+//! Unknown outcomes, and how checks resolve them.
 
-use crate::harness::{asked, ended, entries, everywhere, row};
+use crate::harness::{count_entries, on_all_stores, row, until_ended, until_review};
 use crate::registry::{Fault, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Reason};
@@ -14,110 +14,109 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 7,
         source: "dtm-labs/dtm#8",
-        seen: "A participant answers neither success nor the agreed failure; after two tries nothing happens, and the transfer \
-               stays debited.",
-        right: "Every answer is applied, not applied or unknown. Tries that end in unknown lead to a check, the undo or a review, \
-                never to silence.",
-        tests: &[here![
-            an_answer_that_says_nothing_ends_in_the_undo,
-            an_answer_that_says_nothing_about_a_pivot_ends_with_a_person
-        ]],
-        waits: None,
+        symptom: "A participant returns neither success nor the agreed failure. After two attempts nothing more \
+                  happens, and the transfer stays debited.",
+        behaviour: "Every response means applied, not applied or unknown. An outcome that is still unknown after the \
+                    last attempt leads to a check, the undo or a review.",
+        tests: &[here![unknown_outcome_ends_in_the_undo, unknown_outcome_of_a_pivot_opens_a_review]],
+        needs: None,
     },
     Fault {
         number: 8,
         source: "databricks-solutions/databricks-genie-workbench PR #324",
-        seen: "A create times out though the object was made; it is called a failure and sent again; 15 copies in 14 minutes.",
-        right: "What is not idempotent is never sent again on a guess: it is verified, or a person is asked.",
-        tests: &[here![
-            what_is_not_idempotent_is_looked_up_and_not_sent_again,
-            what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_after_one_attempt
-        ]],
-        waits: None,
+        symptom: "A create request times out although the object was created. It is treated as a failure and retried, \
+                  which makes 15 copies in 14 minutes.",
+        behaviour: "A step that is not idempotent is never retried blindly. The engine runs its check, or opens a \
+                    review.",
+        tests: &[here![non_idempotent_step_is_checked_not_retried, non_idempotent_step_without_check_opens_a_review]],
+        needs: None,
     },
     Fault {
         number: 9,
         source: "linuxfoundation/lfx-self-serve PR #1409; wormforce/sustech-cli#6",
-        seen: "After a timeout the remote is asked once, says `not found`, and the request commits afterwards.",
-        right: "`Not found` proves nothing within the settle window; it is looked up again until then.",
-        tests: &[here![not_found_is_not_believed_before_the_settle_window_is_over]],
-        waits: None,
+        symptom: "After a timeout the remote service is queried once and returns `not found`. The request commits \
+                  afterwards.",
+        behaviour: "`Not found` proves nothing during the settle window, so the check repeats until the window ends.",
+        tests: &[here![not_found_is_not_trusted_during_the_settle_window]],
+        needs: None,
     },
     Fault {
         number: 10,
         source: "alphagov/pay-connector PR #1027 and #2175",
-        seen: "Records and payment gateway disagree: an error here, authorised there; or the gateway knows nothing of a charge.",
-        right: "A check has five answers, and each has a next move; none makes a second effect.",
-        tests: &[here![each_of_the_five_answers_of_a_check_has_its_next_move]],
-        waits: None,
+        symptom: "Local records and the payment gateway disagree: a charge failed locally but was authorised there, or \
+                  the gateway has no record of it.",
+        behaviour: "A check has five possible results. Each has a defined next action, and none doubles the effect.",
+        tests: &[here![each_check_result_has_a_defined_next_action]],
+        needs: None,
     },
     Fault {
         number: 73,
-        source: "A trial on this engine",
-        seen: "A saga is refused with an error that cannot be written down, or whose `Display` panics: its effects stay until a person decides.",
-        right: "What the saga did is undone all the same, and the run says why its error is missing.",
-        tests: &[here![an_error_that_cannot_be_kept_does_not_keep_the_effects]],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "A saga is refused with an error that cannot be serialized, or whose `Display` panics. Its effects \
+                  remain until an operator decides.",
+        behaviour: "The effects are still undone, and the run records why its error is missing.",
+        tests: &[here![unrecordable_error_still_undoes_the_effects]],
+        needs: None,
     },
 ];
 
 /// dtm-labs/dtm#8.
 #[test]
-pub(crate) fn an_answer_that_says_nothing_ends_in_the_undo() {
-    everywhere(|at, remote| async move {
+pub(crate) fn unknown_outcome_ends_in_the_undo() {
+    on_all_stores(|store, remote| async move {
         remote.always("pay", Act::LoseRequest);
-        let _workers = at.workers(&remote, all).await;
-        let run = at.client().start(four(what())).await.unwrap();
+        let _workers = store.workers(&remote, common_sagas).await;
+        let run = store.client().start(four_steps(item())).await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Lost));
         assert_eq!(run.outcome().await.unwrap(), refused);
         assert_eq!(remote.sent(), ["book", "pay", "pay", "pay", "unpay", "unbook"]);
     });
 }
 
-/// dtm-labs/dtm#8: of what cannot be undone.
+/// dtm-labs/dtm#8, for an irreversible step.
 #[test]
-pub(crate) fn an_answer_that_says_nothing_about_a_pivot_ends_with_a_person() {
-    everywhere(|at, remote| async move {
+pub(crate) fn unknown_outcome_of_a_pivot_opens_a_review() {
+    on_all_stores(|store, remote| async move {
         remote.always("publish", Act::LoseRequest);
-        let _workers = at.workers(&remote, all).await;
-        let client = at.client();
-        let run = client.start(published(what())).await.unwrap().run();
-        let review = asked(&client, run).await;
-        assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "desk"));
+        let _workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
+        let run = client.start(published(item())).await.unwrap().run();
+        let review = until_review(&client, run).await;
+        assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "support"));
         assert_eq!(remote.sent(), ["book", "publish", "publish", "publish"]);
         let row = row(&client, run).await;
         assert_eq!(row.state.name(), "review");
-        assert!(row.why.unwrap().starts_with("desk must decide"));
+        assert!(row.why.unwrap().starts_with("support must decide"));
     });
 }
 
 /// databricks-solutions/databricks-genie-workbench PR #324.
 #[test]
-pub(crate) fn what_is_not_idempotent_is_looked_up_and_not_sent_again() {
-    everywhere(|at, remote| async move {
+pub(crate) fn non_idempotent_step_is_checked_not_retried() {
+    on_all_stores(|store, remote| async move {
         remote.counts_every_send("charge");
         remote.always("charge", Act::LoseReply);
-        let _workers = at.workers(&remote, all).await;
-        let client = at.client();
-        let run = client.start(charged(what())).await.unwrap();
+        let _workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
+        let run = client.start(charged(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
         let charge = crate::harness::inspect(&client, run.run()).await;
         let charge = charge.step(saga_core::CallNumber(1)).unwrap();
-        assert_eq!(charge.output().unwrap().text(), "7", "the reference that was found");
+        assert_eq!(charge.output().unwrap().text(), "7", "the output comes from the check");
     });
 }
 
 /// databricks-solutions/databricks-genie-workbench PR #324.
 #[test]
-pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_after_one_attempt() {
-    everywhere(|at, remote| async move {
+pub(crate) fn non_idempotent_step_without_check_opens_a_review() {
+    on_all_stores(|store, remote| async move {
         remote.counts_every_send("send");
         remote.always("send", Act::LoseReply);
-        let _workers = at.workers(&remote, all).await;
-        let client = at.client();
-        let run = client.start(posted(what())).await.unwrap().run();
-        let review = asked(&client, run).await;
+        let _workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
+        let run = client.start(posted(item())).await.unwrap().run();
+        let review = until_review(&client, run).await;
         assert_eq!((review.reason, review.owner.as_str()), (Reason::UnknownOutcome, "clerks"));
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         tokio::time::sleep(Duration::from_millis(300)).await;
@@ -125,19 +124,19 @@ pub(crate) fn what_is_not_idempotent_and_cannot_be_looked_up_is_asked_about_afte
     });
 }
 
-/// linuxfoundation/lfx-self-serve PR #1409. The remote shows the effect only 700 ms after it took it; the window is 1.5 s.
+/// linuxfoundation/lfx-self-serve PR #1409. The effect becomes visible after 700 ms, and the settle window is 1.5 s.
 #[test]
-pub(crate) fn not_found_is_not_believed_before_the_settle_window_is_over() {
-    everywhere(|at, remote| async move {
+pub(crate) fn not_found_is_not_trusted_during_the_settle_window() {
+    on_all_stores(|store, remote| async move {
         remote.counts_every_send("charge");
         remote.shows_after("charge", Duration::from_millis(700));
         remote.always("charge", Act::LoseReply);
-        let _workers = at.workers(&remote, all).await;
-        let client = at.client();
-        let run = client.start(charged(what())).await.unwrap();
+        let _workers = store.workers(&remote, common_sagas).await;
+        let client = store.client();
+        let run = client.start(charged(item())).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((remote.count("charge"), remote.made("charge")), (1, 1));
-        assert!(entries(&client, run.run(), "looked").await > 0, "it was looked for before it showed");
+        assert!(count_entries(&client, run.run(), "looked").await > 0, "a check ran before the effect was visible");
     });
 }
 
@@ -155,9 +154,9 @@ pub async fn find_print(cx: &StepCx<FakeRemote>) -> Result<Found<u64>, RemoteErr
     cx.env().look("print", cx.effect_key()).await
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn printed(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
+#[saga(version = 1, owner = "support")]
+pub async fn printed(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
     Ok(print(cx).await?.into_inner())
 }
 
@@ -165,12 +164,12 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
     builder.saga::<printed>()
 }
 
-/// alphagov/pay-connector PR #1027 and #2175. Played with a pivot. Of a step whose undo is safe when there is nothing, the
-/// three answers that end here with a person end in that undo: see `an_answer_that_says_nothing_ends_in_the_undo`.
+/// alphagov/pay-connector PR #1027 and #2175. The step is a pivot. If it had an undo that is safe without an effect,
+/// the three results that open a review here would run that undo instead: see `unknown_outcome_ends_in_the_undo`.
 #[test]
-pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
-    everywhere(|at, _| async move {
-        for (look, first, end, sends) in [
+pub(crate) fn each_check_result_has_a_defined_next_action() {
+    on_all_stores(|store, _| async move {
+        for (look, first, expected, sends) in [
             (Look::Truth, Act::LoseReply, "completed", 1),
             (Look::NotApplied, Act::LoseRequest, "completed", 2),
             (Look::Pending, Act::LoseReply, "review", 1),
@@ -181,13 +180,13 @@ pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
             remote.counts_every_send("print");
             remote.script("print", &[first]);
             remote.looks("print", &[look]);
-            let workers = at.workers(&remote, sagas).await;
-            let client = at.client();
-            let run = client.start(printed(what())).await.unwrap().run();
-            if end == "review" {
-                assert_eq!(asked(&client, run).await.reason, Reason::UnknownOutcome, "{look:?}");
+            let workers = store.workers(&remote, sagas).await;
+            let client = store.client();
+            let run = client.start(printed(item())).await.unwrap().run();
+            if expected == "review" {
+                assert_eq!(until_review(&client, run).await.reason, Reason::UnknownOutcome, "{look:?}");
             } else {
-                assert_eq!(ended(&client, run).await, end, "{look:?}");
+                assert_eq!(until_ended(&client, run).await, expected, "{look:?}");
             }
             assert_eq!((remote.count("print"), remote.made("print")), (sends, 1), "{look:?}");
             let checks =
@@ -198,57 +197,57 @@ pub(crate) fn each_of_the_five_answers_of_a_check_has_its_next_move() {
     });
 }
 
-/// An error with what an author did not think of.
+/// An error that either fails to serialize or panics in `Display`.
 #[derive(Debug, Deserialize)]
-pub enum Odd {
-    Unwritable,
-    Unspeakable,
+pub enum BrokenError {
+    Unserializable,
+    Undisplayable,
 }
 
-impl Serialize for Odd {
+impl Serialize for BrokenError {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Odd::Unwritable => Err(S::Error::custom("no such number in JSON")),
-            Odd::Unspeakable => serializer.serialize_str("Unspeakable"),
+            BrokenError::Unserializable => Err(S::Error::custom("no such number in JSON")),
+            BrokenError::Undisplayable => serializer.serialize_str("Undisplayable"),
         }
     }
 }
 
-impl fmt::Display for Odd {
+impl fmt::Display for BrokenError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Odd::Unwritable => f.write_str("too odd"),
-            Odd::Unspeakable => panic!("no words"),
+            BrokenError::Unserializable => f.write_str("too odd"),
+            BrokenError::Undisplayable => panic!("cannot be displayed"),
         }
     }
 }
 
-impl From<Failed> for Odd {
-    fn from(_: Failed) -> Odd {
-        Odd::Unwritable
+impl From<Failed> for BrokenError {
+    fn from(_: Failed) -> BrokenError {
+        BrokenError::Unserializable
     }
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn odd(cx: &mut Saga, speaks: bool) -> Result<u64, Odd> {
+#[saga(version = 1, owner = "support")]
+pub async fn broken(cx: &mut Saga, is_displayable: bool) -> Result<u64, BrokenError> {
     book(cx, "a seat").await?;
-    if speaks { Err(Odd::Unwritable) } else { Err(Odd::Unspeakable) }
+    if is_displayable { Err(BrokenError::Unserializable) } else { Err(BrokenError::Undisplayable) }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn an_error_that_cannot_be_kept_does_not_keep_the_effects() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, |builder| builder.saga::<odd>()).await;
-        let client = at.client();
-        let run = client.start(odd(true)).await.unwrap();
-        let words = run.outcome().await.unwrap_err().to_string();
+pub(crate) fn unrecordable_error_still_undoes_the_effects() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, |builder| builder.saga::<broken>()).await;
+        let client = store.client();
+        let run = client.start(broken(true)).await.unwrap();
+        let message = run.outcome().await.unwrap_err().to_string();
         assert!(
-            words.contains("the run was refused, and undone: too odd (the error itself cannot be journaled"),
-            "{words}"
+            message.contains("the run was refused, and undone: too odd (the error itself cannot be journaled"),
+            "{message}"
         );
-        let run = client.start(odd(false)).await.unwrap();
-        assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(Odd::Unspeakable)));
+        let run = client.start(broken(false)).await.unwrap();
+        assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(BrokenError::Undisplayable)));
         assert_eq!((remote.count("book"), remote.count("unbook")), (2, 2));
     });
 }

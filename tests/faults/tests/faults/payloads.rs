@@ -1,6 +1,6 @@
-//! Kinds 20, 21 and 22: text, numbers and sizes of what is stored.
+//! Text, numbers and size limits in stored payloads.
 
-use crate::harness::{asked, ended, everywhere, inspect, row, stop_all, until_state, with_one_worker};
+use crate::harness::{inspect, on_all_stores, row, stop_all, until_ended, until_review, until_state, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::Reason;
@@ -17,60 +17,63 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 39,
         source: "hatchet-dev/hatchet PR #4619; windmill-labs/windmill PR #10274; osbuild/osbuild-composer PR #4779",
-        seen: "A NUL in an error text: storing the failure fails, and is tried again for ever.",
-        right: "Text comes back as it was written, NUL included, in inputs, outputs, keys of maps and errors, on every store.",
-        tests: &[here![a_nul_is_a_character_like_any_other]],
-        waits: None,
+        symptom: "An error message contains NUL. Storing the failure fails, and is retried forever.",
+        behaviour: "Every store returns text exactly as it was written, including NUL, in inputs, outputs, map keys \
+                    and errors.",
+        tests: &[here![nul_characters_round_trip]],
+        needs: None,
     },
     Fault {
         number: 40,
         source: "astrid-runtime/astrid#73; vectordotdev/vector#1349; qltysh/qlty PR #1955",
-        seen: "Shortening a text panics where the cut falls into a character.",
-        right: "Cuts fall between characters and leave a mark.",
+        symptom: "Truncating a text panics when the limit falls inside a character.",
+        behaviour: "Text is truncated at a character boundary, and marked as truncated.",
         tests: &[
-            here![a_long_text_is_cut_between_characters_with_a_mark],
+            here![long_message_is_truncated_at_a_character_boundary],
             elsewhere!["saga-model/src/exchange/failure.rs": text_is_cut_on_a_character_boundary_with_a_mark],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 41,
         source: "temporalio/ui#2670; cadence-workflow/cadence-web#28; riverqueue/riverui 0.18.0 (issue #593)",
-        seen: "A console rounds a 64-bit number, and the run that is started from it addresses another entity.",
-        right: "What a person sees, copies or sends again keeps its digits.",
+        symptom: "A console rounds a 64-bit number, so a run that is started from it addresses the wrong entity.",
+        behaviour: "Numbers keep all their digits wherever an operator views, copies or resubmits them.",
         tests: &[elsewhere![
             "tests/tests/redaction.rs": what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits,
             "tests/tests/operators.rs": the_page_of_a_run_says_what_each_step_promised_and_did_and_masks_what_is_secret,
             "saga-cli/tests/command.rs": a_morning_on_a_file,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 42,
         source: "kurrent-io/KurrentDB#1541; ClickHouse/ClickHouse#103104; databricks/cli PR #5494",
-        seen: "Decimals and large integers come back changed.",
-        right: "What was written is what is read, to the next step and to the undo, also after a restart.",
-        tests: &[here![numbers_keep_every_bit_over_a_restart]],
-        waits: None,
+        symptom: "Decimals and large integers are read back with different values.",
+        behaviour: "The next step and the undo read exactly the values that were written, even after a restart.",
+        tests: &[here![numbers_are_exact_after_a_restart]],
+        needs: None,
     },
     Fault {
         number: 43,
         source: "Shopify/maintenance_tasks#493; datajoint/datajoint-python#265; Extra-Chill/data-machine#932",
-        seen: "An error message longer than its column cannot be saved, so the failure is not, and the run stays `running`.",
-        right: "No state depends on whether free text fits: it is cut, with a mark.",
+        symptom: "An error message is longer than its column. The failure cannot be saved, and the run stays \
+                  `running`.",
+        behaviour: "No state change depends on whether free text fits. Long text is truncated and marked.",
         tests: &[
-            here![a_failure_is_stored_however_long_its_words_are],
+            here![failure_with_a_huge_message_is_stored],
             elsewhere!["saga-model/src/exchange/failure.rs": a_chain_of_sources_without_end_is_cut],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 44,
         source: "temporalio/temporal#6638 and #1267",
-        seen: "A run that is larger than the limit can neither go on nor be ended.",
-        right: "Sizes are checked before anything is stored; what is too large fails in words, can be undone, and harms no other run.",
-        tests: &[here![what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelled]],
-        waits: None,
+        symptom: "A run that exceeds the size limit can neither continue nor be terminated.",
+        behaviour: "Sizes are checked before anything is stored. An oversized value fails with a clear error, can be \
+                    undone, and affects no other run.",
+        tests: &[here![oversized_input_is_rejected_and_oversized_output_is_undone]],
+        needs: None,
     },
 ];
 
@@ -81,23 +84,23 @@ pub async fn echo(cx: &StepCx<FakeRemote>, texts: &Texts) -> Result<Texts, Remot
     cx.env().note("echo");
     if texts.contains_key("fail") { Err(RemoteError::Said(texts["fail"].clone())) } else { Ok(texts.clone()) }
 }
-pub async fn unecho(cx: &StepCx<FakeRemote>, _texts: &Texts, _made: Option<&Texts>) -> Result<(), RemoteError> {
+pub async fn unecho(cx: &StepCx<FakeRemote>, _texts: &Texts, _output: Option<&Texts>) -> Result<(), RemoteError> {
     cx.env().note("unecho");
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn echoing(cx: &mut Saga, texts: Texts) -> Result<Texts, Failed> {
     Ok(echo(cx, &texts).await?.into_inner())
 }
 
-/// hatchet-dev/hatchet PR #4619. The recipe refuses a start with NUL; here every store keeps it exactly, so there is nothing
-/// to refuse. A lone surrogate is no text in Rust.
+/// hatchet-dev/hatchet PR #4619. Every store preserves NUL, so a start need not reject it. A lone surrogate cannot
+/// occur in a Rust string.
 #[test]
-pub(crate) fn a_nul_is_a_character_like_any_other() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+pub(crate) fn nul_characters_round_trip() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         let texts: Texts = [("k\0ey", "v\0alue"), ("\u{FFFF}", "\\u0000"), ("", "\u{1F980}")]
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into();
@@ -105,19 +108,20 @@ pub(crate) fn a_nul_is_a_character_like_any_other() {
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(texts));
         let bad: Texts = [("fail".to_owned(), "bad\0byte".to_owned())].into();
         let run = client.start(echoing(bad)).await.unwrap();
-        let said = RemoteError::Said("bad\0byte".to_owned());
-        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(said)));
+        let error = RemoteError::Said("bad\0byte".to_owned());
+        assert_eq!(run.outcome().await.unwrap(), RunOutcome::Refused(StepError::Failed(error)));
         assert_eq!(row(&client, run.run()).await.error.as_deref(), Some("bad\0byte"));
         assert_eq!(remote.notes(), ["echo", "echo"]);
     });
 }
 
-/// astrid-runtime/astrid#73. Around 2,048 bytes, where words of a failure are cut; and a cut at each byte of a character.
+/// astrid-runtime/astrid#73. Failure messages are truncated at 2,048 bytes. The test puts that limit at each byte of a
+/// character.
 #[test]
-pub(crate) fn a_long_text_is_cut_between_characters_with_a_mark() {
-    with_one_worker(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+pub(crate) fn long_message_is_truncated_at_a_character_boundary() {
+    with_one_worker(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         for (length, crabs) in (2_036..2_052).map(|length| (length, 1)).chain((0..4).map(|length| (length, 600))) {
             let text = "a".repeat(length) + &"\u{1F980}".repeat(crabs);
             let run = client.start(echoing([("fail".to_owned(), text.clone())].into())).await.unwrap();
@@ -164,13 +168,13 @@ pub async fn count(cx: &StepCx<FakeRemote>, numbers: &Numbers) -> Result<Numbers
     cx.env().note("count");
     Ok(numbers.clone())
 }
-pub async fn uncount(cx: &StepCx<FakeRemote>, numbers: &Numbers, made: Option<&Numbers>) -> Result<(), RemoteError> {
-    let exact = *numbers == self::numbers() && made == Some(&self::numbers());
+pub async fn uncount(cx: &StepCx<FakeRemote>, numbers: &Numbers, output: Option<&Numbers>) -> Result<(), RemoteError> {
+    let exact = *numbers == self::numbers() && output == Some(&self::numbers());
     cx.env().note(format!("undone: {exact}"));
     Ok(())
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn counting(cx: &mut Saga, numbers: Numbers) -> Result<u64, Failed> {
     let first = count(cx, &numbers).await?.into_inner();
     let _ = signal::<Go>(cx).within(seconds(600)).await;
@@ -178,26 +182,26 @@ pub async fn counting(cx: &mut Saga, numbers: Numbers) -> Result<u64, Failed> {
     Ok(close(cx, "the books").await?.into_inner())
 }
 
-/// kurrent-io/KurrentDB#1541. Floats are bitwise the same, the smallest subnormal too; decimals are text, as their types write
-/// them.
+/// kurrent-io/KurrentDB#1541. Floats keep their exact bits, including the smallest subnormal. Decimals are strings, as
+/// decimal types serialize them.
 #[test]
-pub(crate) fn numbers_keep_every_bit_over_a_restart() {
-    everywhere(|at, remote| async move {
+pub(crate) fn numbers_are_exact_after_a_restart() {
+    on_all_stores(|store, remote| async move {
         remote.always("close", Act::Refuse);
-        let workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+        let workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         let run = client.start(counting(numbers())).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
         stop_all(workers).await;
         run.send(Go).await.unwrap();
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         assert_eq!(remote.notes(), ["count", "count", "undone: true", "undone: true"]);
     });
 }
 
 #[derive(Debug, Clone, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum Wordy {
+pub enum HugeError {
     #[failure(refused)]
     #[error("{0}")]
     Refused(String),
@@ -206,11 +210,11 @@ pub enum Wordy {
     Lost(String),
 }
 
-fn words() -> String {
+fn huge_message() -> String {
     "\u{e9}".repeat(5 << 20)
 }
 
-/// `how`: where it fails with ten megabytes of words.
+/// Fails with a 10 MB message in the phase that `phase` names.
 #[step(
     compensable(undo = unshout, needs = output, retry(times = 1)),
     verifiable(check = find_shout, settle = "10ms", retry(times = 1)),
@@ -218,55 +222,55 @@ fn words() -> String {
     retry(times = 1),
     timeout = "20s"
 )]
-pub async fn shout(cx: &StepCx<FakeRemote>, how: &str) -> Result<u64, Wordy> {
+pub async fn shout(cx: &StepCx<FakeRemote>, phase: &str) -> Result<u64, HugeError> {
     cx.env().note("shout");
-    match how {
-        "forward" => Err(Wordy::Refused(words())),
-        "check" => Err(Wordy::Lost(words())),
+    match phase {
+        "forward" => Err(HugeError::Refused(huge_message())),
+        "check" => Err(HugeError::Lost(huge_message())),
         _ => Ok(7),
     }
 }
-pub async fn unshout(cx: &StepCx<FakeRemote>, _how: &str, _made: &u64) -> Result<(), Wordy> {
+pub async fn unshout(cx: &StepCx<FakeRemote>, _how: &str, _output: &u64) -> Result<(), HugeError> {
     cx.env().note("unshout");
-    Err(Wordy::Refused(words()))
+    Err(HugeError::Refused(huge_message()))
 }
-pub async fn find_shout(cx: &StepCx<FakeRemote>, _how: &str) -> Result<Found<u64>, Wordy> {
+pub async fn find_shout(cx: &StepCx<FakeRemote>, _how: &str) -> Result<Found<u64>, HugeError> {
     cx.env().note("find");
-    Err(Wordy::Refused(words()))
+    Err(HugeError::Refused(huge_message()))
 }
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error, Serialize, Deserialize)]
-pub enum Over {
-    #[error("in words: {0}")]
-    Words(String),
+pub enum SagaError {
+    #[error("failed: {0}")]
+    Failed(String),
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn shouting(cx: &mut Saga, how: String) -> Result<u64, Over> {
-    match shout(cx, &how).await {
-        Ok(_) => Err(Over::Words("enough".to_owned())),
-        Err(StepError::Failed(_)) => Err(Over::Words("an error that large was kept".to_owned())),
-        Err(StepError::Unanswered(cut)) => Err(Over::Words(cut.message)),
+#[saga(version = 1, owner = "support")]
+pub async fn shouting(cx: &mut Saga, phase: String) -> Result<u64, SagaError> {
+    match shout(cx, &phase).await {
+        Ok(_) => Err(SagaError::Failed("enough".to_owned())),
+        Err(StepError::Failed(_)) => Err(SagaError::Failed("an error that large was kept".to_owned())),
+        Err(StepError::Unanswered(cut)) => Err(SagaError::Failed(cut.message)),
     }
 }
 
 /// Shopify/maintenance_tasks#493: ten megabytes, in the step, in its check and in its undo.
 #[test]
-pub(crate) fn a_failure_is_stored_however_long_its_words_are() {
-    with_one_worker(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+pub(crate) fn failure_with_a_huge_message_is_stored() {
+    with_one_worker(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         let cut = |text: &str| text.len() <= 2_048 && text.ends_with("\u{e9} [cut]");
         let run = client.start(shouting("forward".to_owned())).await.unwrap();
         match run.outcome().await.unwrap() {
-            RunOutcome::Refused(Over::Words(kept)) => assert!(cut(&kept), "{} bytes", kept.len()),
+            RunOutcome::Refused(SagaError::Failed(kept)) => assert!(cut(&kept), "{} bytes", kept.len()),
             other => panic!("{other:?}"),
         }
-        for (how, reason) in [("check", Reason::UnknownOutcome), ("undo", Reason::UndoRefused)] {
-            let run = client.start(shouting(how.to_owned())).await.unwrap().run();
-            let review = asked(&client, run).await;
-            assert_eq!(review.reason, reason, "{how}");
-            assert!(cut(&review.last.message), "{how}: {} bytes", review.last.message.len());
+        for (phase, reason) in [("check", Reason::UnknownOutcome), ("undo", Reason::UndoRefused)] {
+            let run = client.start(shouting(phase.to_owned())).await.unwrap().run();
+            let review = until_review(&client, run).await;
+            assert_eq!(review.reason, reason, "{phase}");
+            assert!(cut(&review.last.message), "{phase}: {} bytes", review.last.message.len());
         }
         for row in client.store().list(RunFilter::default(), Page::first(9)).await.unwrap() {
             let shown = row.error.unwrap_or_default().len() + row.why.unwrap_or_default().len();
@@ -280,34 +284,34 @@ pub async fn emit(cx: &StepCx<FakeRemote>, length: usize) -> Result<String, Remo
     cx.env().note("emit");
     Ok("x".repeat(length))
 }
-pub async fn unemit(cx: &StepCx<FakeRemote>, _length: usize, _made: Option<&String>) -> Result<(), RemoteError> {
+pub async fn unemit(cx: &StepCx<FakeRemote>, _length: usize, _output: Option<&String>) -> Result<(), RemoteError> {
     cx.env().note("unemit");
     Ok(())
 }
 
-/// Emits as much, and ends with its length.
-#[saga(version = 1, owner = "desk")]
+/// Emits `length` bytes and returns their count. `filling` only makes the input larger.
+#[saga(version = 1, owner = "support")]
 pub async fn emitting(cx: &mut Saga, length: usize, filling: String) -> Result<usize, Failed> {
     let _ = filling;
-    let made = emit(cx, length).await?.into_inner().len();
+    let output = emit(cx, length).await?.into_inner().len();
     let _ = signal::<Go>(cx).within(seconds(600)).await;
-    Ok(made)
+    Ok(output)
 }
 
-/// What a payload takes besides a text in it.
-fn around(start: &str) -> usize {
-    start.len()
+/// Returns the bytes that a payload needs besides its text, given the payload with an empty text.
+fn overhead(empty_payload: &str) -> usize {
+    empty_payload.len()
 }
 
-/// temporalio/temporal#6638: exactly the limit, a byte more, and ten times as much; of an input and of an output.
+/// temporalio/temporal#6638: inputs and outputs of exactly the limit, one byte more, and ten times the limit.
 #[test]
-pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelled() {
-    everywhere(|at, _| async move {
-        // Ten mebibytes are written and read back without a pause: beside other tests that takes longer than a short lease.
-        let (at, remote) = (at.long_leases(), FakeRemote::default());
-        let client = at.client();
-        let most = LARGEST_PAYLOAD - around(r#"{"length":1,"filling":""}"#);
-        for length in [most + 1, 10 * most] {
+pub(crate) fn oversized_input_is_rejected_and_oversized_output_is_undone() {
+    on_all_stores(|store, _| async move {
+        // Writing and reading 10 MiB does not yield, and on a busy machine takes longer than a short lease.
+        let (store, remote) = (store.long_leases(), FakeRemote::default());
+        let client = store.client();
+        let max = LARGEST_PAYLOAD - overhead(r#"{"length":1,"filling":""}"#);
+        for length in [max + 1, 10 * max] {
             let error = client.start(emitting(1, "y".repeat(length))).await.unwrap_err();
             assert!(matches!(error, ClientError::Inputs(_)), "{error}");
             assert!(error.to_string().contains("the limit is 1048576"), "{error}");
@@ -316,23 +320,23 @@ pub(crate) fn what_is_too_large_is_refused_or_undone_and_the_run_can_be_cancelle
             client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().is_empty(),
             "nothing is stored"
         );
-        let largest = client.start(emitting(1, "y".repeat(most))).await.unwrap();
-        let _workers = at.workers(&remote, sagas).await;
+        let largest = client.start(emitting(1, "y".repeat(max))).await.unwrap();
+        let _workers = store.workers(&remote, sagas).await;
         until_state(&client, largest.run(), "waiting").await;
         assert_eq!(largest.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);
-        assert_eq!(ended(&client, largest.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, largest.run()).await, "cancelled");
 
-        let most = LARGEST_PAYLOAD - around(r#""""#);
-        let fits = client.start(emitting(most, String::new())).await.unwrap();
+        let max = LARGEST_PAYLOAD - overhead(r#""""#);
+        let fits = client.start(emitting(max, String::new())).await.unwrap();
         fits.send(Go).await.unwrap();
-        assert_eq!(fits.outcome().await.unwrap(), RunOutcome::Completed(most));
-        for length in [most + 1, 10 * most] {
+        assert_eq!(fits.outcome().await.unwrap(), RunOutcome::Completed(max));
+        for length in [max + 1, 10 * max] {
             let before = remote.notes().len();
             let run = client.start(emitting(length, String::new())).await.unwrap();
             let outcome = run.outcome().await.unwrap();
-            let RunOutcome::Refused(StepError::Unanswered(why)) = outcome else { panic!("{outcome:?}") };
-            assert!(why.message.contains("the limit is 1048576"), "{why}");
-            assert_eq!(remote.notes()[before..], ["emit", "emit", "unemit"], "it may be there, so it is undone");
+            let RunOutcome::Refused(StepError::Unanswered(failure)) = outcome else { panic!("{outcome:?}") };
+            assert!(failure.message.contains("the limit is 1048576"), "{failure}");
+            assert_eq!(remote.notes()[before..], ["emit", "emit", "unemit"], "the effect may exist, so it is undone");
             let last = inspect(&client, run.run()).await.step(saga_core::CallNumber(0)).unwrap().forward.last.clone();
             assert_eq!(last.unwrap().0.code.as_deref(), Some("unrecordable_output"));
         }

@@ -1,33 +1,32 @@
-//! The faults: what each was, what is right, and which tests hold it; or what it waits for. One list for the tests and
-//! for the table in the book. Decides nothing about engines.
+//! The types of the fault list, which links each fault to its tests and is rendered as a page of the book.
 
-/// One fault.
+/// A fault that was reported for this engine or a similar one.
 pub(crate) struct Fault {
-    /// Its number, 1 to 60.
+    /// A unique number. The numbers of all faults run from 1 without gaps.
     pub(crate) number: u32,
-    /// Where it was reported.
+    /// The bug reports or other origin, separated by semicolons.
     pub(crate) source: &'static str,
-    /// What people saw.
-    pub(crate) seen: &'static str,
-    /// What is right.
-    pub(crate) right: &'static str,
-    /// The tests that hold it.
+    /// The failure as users saw it.
+    pub(crate) symptom: &'static str,
+    /// The behaviour of this engine in the same situation.
+    pub(crate) behaviour: &'static str,
+    /// The tests that verify the behaviour.
     pub(crate) tests: &'static [&'static [Test]],
-    /// What is still missing, and why.
-    pub(crate) waits: Option<&'static str>,
+    /// The prerequisite for testing a part that has no test yet.
+    pub(crate) needs: Option<&'static str>,
 }
 
-/// A test.
+/// A reference to a test.
 pub(crate) struct Test {
-    /// The file it stands in, from the root of the workspace.
+    /// The path of the test's file, relative to the workspace root.
     pub(crate) file: &'static str,
-    /// Its name.
+    /// The name of the test function.
     pub(crate) name: &'static str,
-    /// The test itself, where it stands in this binary.
+    /// The test function, if it is in this binary.
     pub(crate) here: Option<fn()>,
 }
 
-/// Tests of the module in which this is written: they are looked up by the compiler.
+/// Lists tests of the current module. The compiler checks that they exist.
 macro_rules! here {
     ($($name:ident),* $(,)?) => {
         &[$($crate::registry::Test { file: file!(), name: stringify!($name), here: Some($name) }),*]
@@ -35,7 +34,7 @@ macro_rules! here {
 }
 pub(crate) use here;
 
-/// Tests of another file of the workspace: [`super::table`] looks whether they are there.
+/// Lists tests in other files of the workspace. [`super::catalog`] checks that they exist.
 macro_rules! elsewhere {
     ($($file:literal: $name:ident),* $(,)?) => {
         &[$($crate::registry::Test { file: $file, name: stringify!($name), here: None }),*]

@@ -1,6 +1,6 @@
-//! Kind 19: signals and events.
+//! Signal delivery.
 
-use crate::harness::{by_manual_clock, everywhere, row, stop_all, until_sent, until_state, with_one_worker};
+use crate::harness::{on_all_stores, row, stop_all, until_sent, until_state, with_manual_clock, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::{Command, State};
@@ -17,63 +17,65 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 37,
         source: "mercury/hs-temporal-sdk PR #280; elsa-workflows/elsa-core#3797",
-        seen: "A signal that is sent together with the start, before the run waits for it, is lost.",
-        right: "A signal is durable when it was sent, and is delivered in order, once, also over restarts.",
-        tests: &[here![signals_that_come_before_the_wait_are_delivered_in_order_over_a_kill]],
-        waits: None,
+        symptom: "A signal that is sent together with the start, before the run waits for it, is lost.",
+        behaviour: "A signal is durable once it is sent. It is delivered once and in order, even across restarts.",
+        tests: &[here![early_signals_are_delivered_in_order_after_a_kill]],
+        needs: None,
     },
     Fault {
         number: 38,
         source: "temporalio/sdk-dotnet#427; microsoft/durabletask-dotnet#387",
-        seen: "Signals that arrive while the run finishes are dropped without a trace.",
-        right: "What no wait took up is counted and shown, and the sender of a later one is told that the run is over.",
-        tests: &[here![signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_told]],
-        waits: None,
+        symptom: "Signals that arrive while the run finishes are silently dropped.",
+        behaviour: "Unconsumed signals are counted and shown. Sending a signal to a run that has ended returns an \
+                    error.",
+        tests: &[here![unconsumed_signals_are_counted_and_late_ones_are_rejected]],
+        needs: None,
     },
     Fault {
         number: 65,
-        source: "A trial on this engine",
-        seen: "One signal in a wrong form sets the run aside for good, and its sender heard that all is well.",
-        right: "The sender is told what the workers read. What got through nevertheless is skipped with a warning, and the next signal is taken.",
-        tests: &[
-            here![a_signal_that_cannot_be_read_stops_nothing],
-            here![a_sender_with_another_type_hears_what_the_workers_read],
-        ],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "One malformed signal quarantines the run permanently, although sending it succeeded.",
+        behaviour: "The sender gets an error that describes the type the workers expect. A malformed signal that still \
+                    gets through is skipped with a warning, and the next one is consumed.",
+        tests: &[here![malformed_signal_is_skipped], here![sending_the_wrong_type_reports_the_expected_one]],
+        needs: None,
     },
     Fault {
         number: 66,
-        source: "A trial on this engine",
-        seen: "An answer that came after the time of its wait is accepted, because no worker had looked at the time.",
-        right: "Time stamps decide, and not who looks first.",
-        tests: &[here![a_signal_after_the_time_of_its_wait_is_too_late_whoever_looks_first]],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "A signal that arrived after the wait's timeout is accepted, because no worker had processed the \
+                  timeout yet.",
+        behaviour: "Timestamps decide, not the order in which a worker sees the events.",
+        tests: &[here![signal_after_timeout_is_late_even_without_a_worker]],
+        needs: None,
     },
     Fault {
         number: 67,
-        source: "A trial on this engine",
-        seen: "A run was done in time, and ends as cancelled: its last record was held up while a signal came for which it did not wait.",
-        right: "What changes nothing about a decision does not have it made once more.",
-        tests: &[here![a_stray_signal_does_not_make_a_run_late]],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "A run finishes in time but ends as cancelled: its last commit was delayed while an unrelated signal \
+                  arrived.",
+        behaviour: "An input that cannot change a decision does not cause the decision to be made again.",
+        tests: &[here![unrelated_signal_does_not_cause_a_missed_deadline]],
+        needs: None,
     },
     Fault {
         number: 68,
-        source: "A trial on this engine",
-        seen: "Two branches wait for the same type of signal, and each takes the answer that was meant for the other.",
-        right: "A wait can choose by a field of the signal; without that the compiler warns.",
+        source: "Found while testing this engine",
+        symptom: "Two branches wait for the same signal type, and each consumes the signal that was meant for the \
+                  other.",
+        behaviour: "A wait can match on a field of the signal. Without such a match, the compiler warns.",
         tests: &[
-            here![each_branch_gets_the_signal_that_it_chose],
+            here![each_branch_gets_its_matching_signal],
             elsewhere!["tests/tests/compile.rs": what_is_wrong_does_not_compile_and_says_why],
         ],
-        waits: None,
+        needs: None,
     },
 ];
 
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Note(u32);
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn reading(cx: &mut Saga, wanted: u32) -> Result<Vec<u32>, Failed> {
     book(cx, "a seat").await?;
     let mut seen = Vec::new();
@@ -91,19 +93,19 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 
 /// mercury/hs-temporal-sdk PR #280. The worker is killed before the run reaches its first wait.
 #[test]
-pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_kill() {
-    everywhere(|at, remote| async move {
-        let at = at.short_leases();
+pub(crate) fn early_signals_are_delivered_in_order_after_a_kill() {
+    on_all_stores(|store, remote| async move {
+        let store = store.short_leases();
         remote.script("book", &[Act::Hang]);
-        let client = at.client();
+        let client = store.client();
         let run = client.start(reading(3)).await.unwrap();
         for number in 1..=3 {
             run.send(Note(number)).await.unwrap();
         }
-        let first = at.worker(&remote, sagas).await;
+        let first = store.worker(&remote, sagas).await;
         until_sent(&remote, "book", 1).await;
         first.kill();
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1, 2, 3]));
         assert_eq!(row(&client, run.run()).await.unconsumed_signals, 0);
     });
@@ -111,14 +113,14 @@ pub(crate) fn signals_that_come_before_the_wait_are_delivered_in_order_over_a_ki
 
 /// temporalio/sdk-dotnet#427.
 #[test]
-pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_told() {
-    everywhere(|at, remote| async move {
-        let client = at.client();
+pub(crate) fn unconsumed_signals_are_counted_and_late_ones_are_rejected() {
+    on_all_stores(|store, remote| async move {
+        let client = store.client();
         let run = client.start(reading(1)).await.unwrap();
         for number in 1..=3 {
             run.send(Note(number)).await.unwrap();
         }
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![1]));
         let status = run.status().await.unwrap();
         assert_eq!(status.unconsumed_signals, 2);
@@ -128,19 +130,19 @@ pub(crate) fn signals_that_no_wait_takes_up_are_counted_and_a_later_sender_is_to
     });
 }
 
-/// A trial on this engine. The first signal is of another version of the program.
+/// Found while testing this engine. The first signal comes from another version of the program.
 #[test]
-pub(crate) fn a_signal_that_cannot_be_read_stops_nothing() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+pub(crate) fn malformed_signal_is_skipped() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         let run = client.start(reading(1)).await.unwrap();
         until_state(&client, run.run(), "waiting").await;
-        let mistaken = Command::Signal { name: "Note".to_owned(), payload: Payload::of(&"three".to_owned()).unwrap() };
+        let malformed = Command::Signal { name: "Note".to_owned(), payload: Payload::of(&"three".to_owned()).unwrap() };
         let post = InboxPost {
             run: run.run(),
             kind: InboxKind::Signal { name: "Note".to_owned() },
-            body: serde_json::to_vec(&mistaken).unwrap(),
+            body: serde_json::to_vec(&malformed).unwrap(),
             by: "an old program".to_owned(),
             note: String::new(),
             once: None,
@@ -152,8 +154,8 @@ pub(crate) fn a_signal_that_cannot_be_read_stops_nothing() {
     });
 }
 
-/// The same saga in a program that was built from other code than the workers.
-mod elsewhere {
+/// The same saga in a client that was built from different code than the workers.
+mod other_build {
     use super::*;
 
     #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
@@ -162,7 +164,7 @@ mod elsewhere {
     #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
     pub struct Closing(pub u32);
 
-    #[saga(version = 2, owner = "desk")]
+    #[saga(version = 2, owner = "support")]
     pub async fn reading(cx: &mut Saga) -> Result<(String, u32), Failed> {
         let Note(text) = signal::<Note>(cx).forever().await;
         let Closing(last) = signal::<Closing>(cx).forever().await;
@@ -170,54 +172,54 @@ mod elsewhere {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn a_sender_with_another_type_hears_what_the_workers_read() {
-    everywhere(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
+pub(crate) fn sending_the_wrong_type_reports_the_expected_one() {
+    on_all_stores(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
         let run = client.start(reading(1)).await.unwrap();
-        let other = client.run::<elsewhere::reading>(run.run()).await.unwrap();
-        let words = other.send(elsewhere::Note("three".to_owned())).await.unwrap_err().to_string();
-        assert!(words.starts_with("the signal `Note` is not sent: it has to be a whole number"), "{words}");
-        let words = other.send(elsewhere::Closing(3)).await.unwrap_err().to_string();
-        assert!(words.ends_with("the run is of `reading` version 1, which does not wait for it"), "{words}");
+        let other = client.run::<other_build::reading>(run.run()).await.unwrap();
+        let message = other.send(other_build::Note("three".to_owned())).await.unwrap_err().to_string();
+        assert!(message.starts_with("the signal `Note` is not sent: it has to be a whole number"), "{message}");
+        let message = other.send(other_build::Closing(3)).await.unwrap_err().to_string();
+        assert!(message.ends_with("the run is of `reading` version 1, which does not wait for it"), "{message}");
         run.send(Note(3)).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(vec![3]));
         assert_eq!(run.status().await.unwrap().unconsumed_signals, 0);
     });
 }
 
-/// A trial on this engine. No worker is there when the time of the wait ends, and when the signal comes.
+/// Found while testing this engine. No worker is running when the wait times out or when the signal arrives.
 #[test]
-pub(crate) fn a_signal_after_the_time_of_its_wait_is_too_late_whoever_looks_first() {
-    by_manual_clock(|at, remote| async move {
-        let client = at.client();
+pub(crate) fn signal_after_timeout_is_late_even_without_a_worker() {
+    with_manual_clock(|store, remote| async move {
+        let client = store.client();
         let (early, late) = (client.start(reading(1)).await.unwrap(), client.start(reading(1)).await.unwrap());
-        let workers = at.workers(&remote, sagas).await;
+        let workers = store.workers(&remote, sagas).await;
         for run in [&early, &late] {
             until_state(&client, run.run(), "waiting").await;
         }
         stop_all(workers).await;
         early.send(Note(1)).await.unwrap();
-        at.manual().advance(seconds(601));
+        store.manual_clock().advance(seconds(601));
         late.send(Note(2)).await.unwrap();
-        let _workers = at.workers(&remote, sagas).await;
-        assert_eq!(early.outcome().await.unwrap(), RunOutcome::Completed(vec![1]), "it came in time");
-        assert_eq!(late.outcome().await.unwrap(), RunOutcome::Completed(vec![]), "it did not");
+        let _workers = store.workers(&remote, sagas).await;
+        assert_eq!(early.outcome().await.unwrap(), RunOutcome::Completed(vec![1]), "the signal arrived in time");
+        assert_eq!(late.outcome().await.unwrap(), RunOutcome::Completed(vec![]), "the signal arrived too late");
     });
 }
 
-#[saga(version = 1, owner = "desk", deadline = "3s")]
-pub async fn brief(cx: &mut Saga) -> Result<u64, Failed> {
+#[saga(version = 1, owner = "support", deadline = "3s")]
+pub async fn short_deadline(cx: &mut Saga) -> Result<u64, Failed> {
     Ok(charge(cx, "a seat").await?.into_inner())
 }
 
-/// Holds up the record of an end beyond the deadline, while a signal arrives.
+/// Delays a run's final commit past its deadline, and posts a signal in the meantime.
 #[derive(Default)]
-struct HeldUp(AtomicBool);
+struct DelayFinalCommit(AtomicBool);
 
-impl Interceptor for HeldUp {
+impl Interceptor for DelayFinalCommit {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         let ends = writes.iter().find_map(|write| match write {
             Write::Append(append) if append.head.state == State::Completed => Some(append.run),
@@ -242,15 +244,16 @@ impl Interceptor for HeldUp {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn a_stray_signal_does_not_make_a_run_late() {
-    with_one_worker(|at, _| async move {
-        let (remote, held_up) = (FakeRemote::default(), Arc::new(HeldUp::default()));
-        let _worker = at.clone().intercepted_by(&held_up).worker(&remote, |builder| builder.saga::<brief>()).await;
-        let run = at.client().start(brief()).await.unwrap();
+pub(crate) fn unrelated_signal_does_not_cause_a_missed_deadline() {
+    with_one_worker(|store, _| async move {
+        let (remote, delay) = (FakeRemote::default(), Arc::new(DelayFinalCommit::default()));
+        let _worker =
+            store.clone().intercepted_by(&delay).worker(&remote, |builder| builder.saga::<short_deadline>()).await;
+        let run = store.client().start(short_deadline()).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
-        assert!(held_up.0.load(Ordering::SeqCst) && remote.count("uncharge") == 0);
+        assert!(delay.0.load(Ordering::SeqCst) && remote.count("uncharge") == 0);
     });
 }
 
@@ -261,7 +264,7 @@ pub struct Vote {
     yes: bool,
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn voting(cx: &mut Saga, first: String, second: String) -> Result<(bool, bool), Failed> {
     book(cx, "a seat").await?;
     let (first, second) = join!(cx, { Ok(signal::<Vote>(cx).matching(&first).within(seconds(600)).await) }, {
@@ -271,16 +274,16 @@ pub async fn voting(cx: &mut Saga, first: String, second: String) -> Result<(boo
     Ok((first.is_some_and(|vote| vote.yes), second.is_some_and(|vote| vote.yes)))
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn each_branch_gets_the_signal_that_it_chose() {
-    everywhere(|at, remote| async move {
-        let client = at.client();
+pub(crate) fn each_branch_gets_its_matching_signal() {
+    on_all_stores(|store, remote| async move {
+        let client = store.client();
         let run = client.start(voting("anna".to_owned(), "boris".to_owned())).await.unwrap();
         let vote = |voter: &str, yes| Vote { voter: voter.to_owned(), yes };
         run.send(vote("boris", false)).await.unwrap();
         run.send(vote("carla", false)).await.unwrap();
-        let _workers = at.workers(&remote, |builder| builder.saga::<voting>()).await;
+        let _workers = store.workers(&remote, |builder| builder.saga::<voting>()).await;
         until_state(&client, run.run(), "waiting").await;
         run.send(vote("anna", true)).await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed((true, false)));

@@ -14,33 +14,34 @@ use std::time::Duration;
 
 pub(crate) const FAULTS: &[Fault] = &[Fault {
     number: 96,
-    source: "A trial on this engine",
-    seen: "A worker writes that it sends a step, the store holds that up until its lease has ended, and a person is asked what became of a request that was never sent.",
-    right: "The worker knows what it did not send, and says so when it has the run again.",
+    source: "Found while testing this engine",
+    symptom: "A worker records the intent to send a step, and the store delays that write until the lease has expired. \
+              A review opens for a request that was never sent.",
+    behaviour: "The worker remembers the attempts that it did not send, and records that when it claims the run again.",
     tests: &[here![
-        a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked,
-        an_attempt_of_another_worker_is_not_recorded_as_unsent,
-        an_attempt_whose_first_write_was_refused_is_not_recorded_as_unsent,
+        unsent_step_is_sent_later_without_a_review,
+        attempt_of_another_worker_is_not_recorded_as_unsent,
+        attempt_with_a_retried_write_is_not_recorded_as_unsent,
     ]],
-    waits: None,
+    needs: None,
 }];
 
-/// It is sent once: if its answer were lost, a person would be asked.
+/// Is sent at most once. A lost response would open a review.
 #[step(irreversible, not_idempotent, unknown = review, timeout = "20s")]
 pub async fn announce(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().act("announce", cx.key(), 1).await
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn announcing(cx: &mut Saga) -> Result<u64, Failed> {
     Ok(announce(cx).await?.into_inner())
 }
 
-/// Answers the first append that begins a step only when the lease is over, and no renewal meanwhile.
+/// Delays the response to the first intent until the lease has expired, and fails renewals in the meantime.
 #[derive(Default)]
-struct Slow(AtomicU32);
+struct SlowIntent(AtomicU32);
 
-impl Interceptor for Slow {
+impl Interceptor for SlowIntent {
     fn request<'a>(&'a self, name: &'static str) -> StoreFuture<'a, ()> {
         let is_held = name == "renew" && self.0.load(Ordering::SeqCst) == 1;
         Box::pin(std::future::ready(if is_held { cut_off() } else { Ok(()) }))
@@ -51,9 +52,9 @@ impl Interceptor for Slow {
         store: &'a dyn Store,
         writes: Vec<Write>,
     ) -> StoreFuture<'a, Vec<Result<Written, Refused>>> {
-        let begins = |write: &Write| matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == "step_intended"));
+        let is_intent = |write: &Write| matches!(write, Write::Append(append) if append.entries.iter().any(|entry| entry.kind == "step_intended"));
         let is_first =
-            writes.iter().any(begins) && self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
+            writes.iter().any(is_intent) && self.0.compare_exchange(0, 1, Ordering::SeqCst, Ordering::SeqCst).is_ok();
         Box::pin(async move {
             let written = store.commit(writes).await;
             if is_first {
@@ -65,20 +66,20 @@ impl Interceptor for Slow {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn a_step_that_was_not_sent_is_sent_later_and_nobody_is_asked() {
-    with_one_worker(|at, _| async move {
-        let (remote, slow) = (FakeRemote::default(), Arc::new(Slow::default()));
-        let at = at.short_leases();
-        let run = at.client().start(announcing()).await.unwrap();
-        let _worker = at.clone().intercepted_by(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
+pub(crate) fn unsent_step_is_sent_later_without_a_review() {
+    with_one_worker(|store, _| async move {
+        let (remote, slow) = (FakeRemote::default(), Arc::new(SlowIntent::default()));
+        let store = store.short_leases();
+        let run = store.client().start(announcing()).await.unwrap();
+        let _worker = store.clone().intercepted_by(&slow).worker(&remote, |builder| builder.saga::<announcing>()).await;
         assert_eq!(run.outcome_or_review().await.unwrap(), OutcomeOrReview::Outcome(RunOutcome::Completed(7)));
         assert_eq!((slow.0.load(Ordering::SeqCst), remote.count("announce")), (2, 1));
     });
 }
 
-/// Loses the first commit, and fails every request until the test sets it to 2.
+/// Loses the first commit, and then fails every request until the test stores 2.
 #[derive(Default)]
 struct Partition(AtomicU32);
 
@@ -101,38 +102,38 @@ impl Interceptor for Partition {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn an_attempt_of_another_worker_is_not_recorded_as_unsent() {
-    with_one_worker(|at, remote| async move {
-        let (at, partition) = (at.short_leases(), Arc::new(Partition::default()));
+pub(crate) fn attempt_of_another_worker_is_not_recorded_as_unsent() {
+    with_one_worker(|store, remote| async move {
+        let (store, partition) = (store.short_leases(), Arc::new(Partition::default()));
         remote.script("announce", &[Act::Hang]);
-        let run = at.client().start(announcing()).await.unwrap();
-        let first = at.clone().intercepted_by(&partition);
+        let run = store.client().start(announcing()).await.unwrap();
+        let first = store.clone().intercepted_by(&partition);
         let _first = first.worker(&remote, |builder| builder.saga::<announcing>()).await;
         wait_until!(partition.0.load(Ordering::SeqCst) == 1);
-        let second = at.worker(&remote, |builder| builder.saga::<announcing>()).await;
+        let second = store.worker(&remote, |builder| builder.saga::<announcing>()).await;
         wait_until!(remote.count("announce") == 1);
         second.kill();
-        // The first worker gives its write up when its own lease has ended.
-        tokio::time::sleep(at.settings.lease).await;
+        // The first worker gives up on its write when its own lease expires.
+        tokio::time::sleep(store.settings.lease).await;
         partition.0.store(2, Ordering::SeqCst);
-        let ended = run.outcome_or_review().await.unwrap();
-        assert_eq!(remote.count("announce"), 1, "{ended:?}");
-        assert!(!matches!(ended, OutcomeOrReview::Outcome(_)), "{ended:?}");
+        let outcome = run.outcome_or_review().await.unwrap();
+        assert_eq!(remote.count("announce"), 1, "{outcome:?}");
+        assert!(!matches!(outcome, OutcomeOrReview::Outcome(_)), "{outcome:?}");
     });
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Go(u32);
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn announcing_on_signal(cx: &mut Saga) -> Result<u64, Failed> {
     let Go(_) = signal::<Go>(cx).forever().await;
     Ok(announce(cx).await?.into_inner())
 }
 
-/// Holds commits until it is opened, and fails every request while it is cut off.
+/// Blocks commits until `is_open` is set, and fails every request while `is_cut_off` is set.
 #[derive(Default)]
 struct Gate {
     is_reached: AtomicBool,
@@ -158,27 +159,28 @@ impl Interceptor for Gate {
     }
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn an_attempt_whose_first_write_was_refused_is_not_recorded_as_unsent() {
-    with_one_worker(|at, remote| async move {
-        let (at, gate) = (at.short_leases(), Arc::new(Gate::default()));
+pub(crate) fn attempt_with_a_retried_write_is_not_recorded_as_unsent() {
+    with_one_worker(|store, remote| async move {
+        let (store, gate) = (store.short_leases(), Arc::new(Gate::default()));
         remote.script("announce", &[Act::Hang]);
-        let run = at.client().start(announcing_on_signal()).await.unwrap();
+        let run = store.client().start(announcing_on_signal()).await.unwrap();
         run.send(Go(1)).await.unwrap();
-        let gated = at.clone().intercepted_by(&gate);
+        let gated = store.clone().intercepted_by(&gate);
         let _worker = gated.worker(&remote, |builder| builder.saga::<announcing_on_signal>()).await;
-        // The store refuses the write that starts the attempt, because the inbox has changed. The worker writes it again.
+        // The store refuses the write that starts the attempt, because the inbox has changed. The worker writes it
+        // again.
         wait_until!(gate.is_reached.load(Ordering::SeqCst));
         run.send(Go(2)).await.unwrap();
         gate.is_open.store(true, Ordering::SeqCst);
         wait_until!(remote.count("announce") == 1);
         // The worker loses its lease during the attempt, and claims the run again.
         gate.is_cut_off.store(true, Ordering::SeqCst);
-        tokio::time::sleep(at.settings.lease * 2).await;
+        tokio::time::sleep(store.settings.lease * 2).await;
         gate.is_cut_off.store(false, Ordering::SeqCst);
-        let ended = run.outcome_or_review().await.unwrap();
-        assert_eq!(remote.count("announce"), 1, "{ended:?}");
-        assert!(!matches!(ended, OutcomeOrReview::Outcome(_)), "{ended:?}");
+        let outcome = run.outcome_or_review().await.unwrap();
+        assert_eq!(remote.count("announce"), 1, "{outcome:?}");
+        assert!(!matches!(outcome, OutcomeOrReview::Outcome(_)), "{outcome:?}");
     });
 }

@@ -1,4 +1,4 @@
-//! Searches by labels give the same runs on each store.
+//! Label searches return the same runs on every store.
 
 use crate::harness::with_one_worker;
 use crate::steps::Failed;
@@ -21,7 +21,7 @@ pub async fn starter(cx: &mut Saga) -> Result<(), Failed> {
 }
 
 #[test]
-fn runs_are_found_by_texts_numbers_and_times() {
+fn runs_are_found_by_text_number_and_time_labels() {
     with_one_worker(async |store, remote| {
         let (client, long) = (store.client(), "\u{e4}".repeat(5_000));
         let names = ["Anna", "anna", "17", "a'%_\\\0\n\u{1e}", &long, &format!("{long}!")];
@@ -42,7 +42,7 @@ fn runs_are_found_by_texts_numbers_and_times() {
         }
         assert_eq!(keys(&[entry::sum().within(-3..17)]).await, "123");
         assert_eq!(keys(&[entry::sum().within(..=9), entry::due().within(..)]).await, "2");
-        for (written, found) in [
+        for (filter, found) in [
             ("name=17", "2"),
             ("sum=17", "4"),
             (" sum > 9 ", "345"),
@@ -51,10 +51,10 @@ fn runs_are_found_by_texts_numbers_and_times() {
             ("due<1970-01-11T00:00:00Z", "2"),
             ("unknown=17", ""),
         ] {
-            assert_eq!(keys(&[written.parse().unwrap()]).await, found, "{written}");
+            assert_eq!(keys(&[filter.parse().unwrap()]).await, found, "{filter}");
         }
-        for wrong in ["name", "=17", "sum>many", "a b=1"] {
-            wrong.parse::<LabelFilter>().unwrap_err();
+        for invalid in ["name", "=17", "sum>many", "a b=1"] {
+            invalid.parse::<LabelFilter>().unwrap_err();
         }
 
         let _worker = store.worker(&remote, |engine| engine.saga::<entry>().saga::<starter>()).await;

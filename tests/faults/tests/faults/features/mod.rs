@@ -1,5 +1,6 @@
-//! Features that each store implements for itself, played on all of them. These tests are not in the list of faults.
+//! Features that are tested on every store. These tests are not in the list of faults.
 
+mod children;
 mod labels;
 mod races;
 mod requests;

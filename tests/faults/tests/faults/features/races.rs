@@ -1,6 +1,6 @@
-//! Races, detached runs and the saga after an undo, on each store, with workers that are killed or late.
+//! Races, detached runs and `after_undo` sagas on every store, with killed or delayed workers.
 
-use crate::harness::{asked, by_manual_clock, everywhere, until_sent, until_state, with_one_worker};
+use crate::harness::{on_all_stores, until_review, until_sent, until_state, with_manual_clock, with_one_worker};
 use crate::steps::{Act, Failed, book, pay, send, ship};
 use saga_core::journal::{Action, Decision};
 use saga_core::time::days;
@@ -20,7 +20,7 @@ pub async fn booking(cx: &mut Saga) -> Result<u64, Failed> {
 }
 
 #[saga(version = 1, owner = "me", after_undo = booking())]
-pub async fn errand(cx: &mut Saga) -> Result<u64, Failed> {
+pub async fn race(cx: &mut Saga) -> Result<u64, Failed> {
     first!(
         cx,
         {
@@ -37,25 +37,25 @@ pub async fn errand(cx: &mut Saga) -> Result<u64, Failed> {
 }
 
 #[test]
-fn a_loser_is_settled_and_undone_in_reverse_order_also_by_another_worker() {
+fn losing_branch_is_undone_in_reverse_order_after_a_kill() {
     with_one_worker(async |store, remote| {
         let store = store.short_leases();
         remote.script("ship", &[Act::Hang]);
-        let worker = store.worker(&remote, |engine| engine.saga::<errand>().saga::<booking>()).await;
+        let worker = store.worker(&remote, |engine| engine.saga::<race>().saga::<booking>()).await;
         let client = store.client();
-        let run = client.start(errand()).await.unwrap();
+        let run = client.start(race()).await.unwrap();
         until_sent(&remote, "ship", 1).await;
         run.send(Left).await.unwrap();
-        wait_until!(crate::harness::entries(&client, run.run(), "branches_lost").await == 1);
+        wait_until!(crate::harness::count_entries(&client, run.run(), "branches_lost").await == 1);
         worker.kill();
-        let _next = store.worker(&remote, |engine| engine.saga::<errand>().saga::<booking>()).await;
+        let _next = store.worker(&remote, |engine| engine.saga::<race>().saga::<booking>()).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(0));
         assert_eq!(remote.sent(), ["book", "pay", "ship", "unship", "unpay", "unbook"]);
     });
 }
 
 #[test]
-fn a_step_is_not_sent_if_its_branch_has_lost_before() {
+fn step_is_not_sent_if_its_branch_already_lost() {
     #[saga(version = 1, owner = "me")]
     pub async fn decided(cx: &mut Saga) -> Result<u64, Failed> {
         first!(cx, { Ok(*pay(cx, "late").await?) }, {
@@ -64,7 +64,7 @@ fn a_step_is_not_sent_if_its_branch_has_lost_before() {
         })
         .await
     }
-    everywhere(async |store, remote| {
+    on_all_stores(async |store, remote| {
         let run = store.client().start(decided()).await.unwrap();
         run.send(Left).await.unwrap();
         let _workers = store.workers(&remote, |engine| engine.saga::<decided>()).await;
@@ -74,7 +74,7 @@ fn a_step_is_not_sent_if_its_branch_has_lost_before() {
 }
 
 #[test]
-fn a_call_that_loses_before_it_begins_keeps_the_numbers_of_the_others() {
+fn call_that_loses_before_starting_keeps_call_numbers_stable() {
     #[saga(version = 1, owner = "me")]
     pub async fn nested(cx: &mut Saga) -> Result<u64, Failed> {
         let (_, booked) =
@@ -99,7 +99,7 @@ fn a_call_that_loses_before_it_begins_keeps_the_numbers_of_the_others() {
 }
 
 #[test]
-fn time_stamps_decide_between_waits_and_the_signal_of_a_loser_stays_unread() {
+fn timestamps_pick_the_winner_and_losing_signals_stay_unconsumed() {
     #[saga(version = 1, owner = "me")]
     pub async fn waits(cx: &mut Saga) -> Result<(String, bool), Failed> {
         let won = first!(
@@ -121,7 +121,7 @@ fn time_stamps_decide_between_waits_and_the_signal_of_a_loser_stays_unread() {
         let later = now(cx).await.plus(days(1));
         Ok((won, signal::<Left>(cx).until(later).await.is_some()))
     }
-    by_manual_clock(async |store, remote| {
+    with_manual_clock(async |store, remote| {
         let client = store.client();
         let worker = store.worker(&remote, |engine| engine.saga::<waits>()).await;
         let (early, late) = (client.start(waits()).await.unwrap(), client.start(waits()).await.unwrap());
@@ -131,7 +131,7 @@ fn time_stamps_decide_between_waits_and_the_signal_of_a_loser_stays_unread() {
         worker.stop(days(1)).await;
         early.send(Right).await.unwrap();
         early.send(Left).await.unwrap();
-        store.manual().advance(days(4));
+        store.manual_clock().advance(days(4));
         late.send(Left).await.unwrap();
         let _next = store.worker(&remote, |engine| engine.saga::<waits>()).await;
         assert_eq!(early.outcome().await.unwrap(), RunOutcome::Completed(("right".to_owned(), true)));
@@ -140,7 +140,7 @@ fn time_stamps_decide_between_waits_and_the_signal_of_a_loser_stays_unread() {
 }
 
 #[test]
-fn a_person_settles_the_unknown_outcome_of_a_loser_and_cannot_send_it_again() {
+fn unknown_outcome_in_losing_branch_opens_review_without_retry() {
     #[saga(version = 1, owner = "me")]
     pub async fn letter(cx: &mut Saga) -> Result<u64, Failed> {
         first!(cx, { Ok(*send(cx, "loser").await?) }, {
@@ -157,10 +157,10 @@ fn a_person_settles_the_unknown_outcome_of_a_loser_and_cannot_send_it_again() {
         let run = client.start(letter()).await.unwrap();
         until_sent(&remote, "send", 1).await;
         run.send(Left).await.unwrap();
-        wait_until!(crate::harness::entries(&client, run.run(), "branches_lost").await == 1);
+        wait_until!(crate::harness::count_entries(&client, run.run(), "branches_lost").await == 1);
         worker.kill();
         let _next = store.worker(&remote, |engine| engine.saga::<letter>()).await;
-        let review = asked(&client, run.run()).await;
+        let review = until_review(&client, run.run()).await;
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
         let output = saga_core::Payload::from_bytes(*b"1");
         client
@@ -173,20 +173,20 @@ fn a_person_settles_the_unknown_outcome_of_a_loser_and_cannot_send_it_again() {
 }
 
 #[test]
-fn a_detached_run_outlives_the_undo_of_its_starter_and_another_follows_that() {
+fn unwind_keeps_detached_run_and_starts_after_undo_saga() {
     #[saga(version = 1, owner = "me", after_undo = booking(), allow(detached_pivot))]
     pub async fn starter(cx: &mut Saga) -> Result<u64, Failed> {
         start_detached(cx, booking()).await;
         Ok(*pay(cx, "refused").await?)
     }
-    everywhere(async |store, remote| {
+    on_all_stores(async |store, remote| {
         remote.always("pay", Act::Refuse);
         let _workers = store.workers(&remote, |engine| engine.saga::<starter>().saga::<booking>()).await;
         let client = store.client();
         let run = client.start(starter()).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
-        for place in ["0", "after_undo"] {
-            let started = client.find::<booking>(&format!("{}:{place}:booking", run.run())).await.unwrap().unwrap();
+        for position in ["0", "after_undo"] {
+            let started = client.find::<booking>(&format!("{}:{position}:booking", run.run())).await.unwrap().unwrap();
             assert!(matches!(started.outcome().await.unwrap(), RunOutcome::Completed(_)));
         }
         assert_eq!((remote.count("book"), remote.standing("book")), (2, 2));

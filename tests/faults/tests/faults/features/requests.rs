@@ -1,6 +1,6 @@
-//! Requests and states over turns, races and cancels, on each store.
+//! Requests and shown state across turns, races and cancellations, on every store.
 
-use crate::harness::{everywhere, until_sent, with_one_worker};
+use crate::harness::{on_all_stores, until_sent, with_one_worker};
 use crate::steps::{Act, Failed, book};
 use saga_core::{ClientError, Saga, Signal, again, answer_request, first, request, saga, show_state, signal};
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,8 @@ pub async fn counter(cx: &mut Saga, sum: u32) -> Result<(), Failed> {
 }
 
 #[test]
-fn each_request_gets_its_own_answer_over_all_turns_and_the_state_needs_no_worker() {
-    everywhere(async |store, remote| {
+fn answers_and_state_survive_turns_and_need_no_worker() {
+    on_all_stores(async |store, remote| {
         let workers = store.workers(&remote, |engine| engine.saga::<counter>()).await;
         let run = store.client().start(counter(0)).await.unwrap();
         assert_eq!(run.shown_state().await.unwrap(), None);
@@ -41,9 +41,9 @@ fn each_request_gets_its_own_answer_over_all_turns_and_the_state_needs_no_worker
 }
 
 #[test]
-fn who_asks_hears_that_no_answer_will_come() {
+fn caller_gets_an_error_when_no_answer_will_come() {
     #[saga(version = 1, owner = "me")]
-    pub async fn desk(cx: &mut Saga) -> Result<(), Failed> {
+    pub async fn responder(cx: &mut Saga) -> Result<(), Failed> {
         let won = first!(
             cx,
             {
@@ -65,8 +65,8 @@ fn who_asks_hears_that_no_answer_will_come() {
     }
     with_one_worker(async |store, remote| {
         remote.script("book", &[Act::Hold]);
-        let _worker = store.worker(&remote, |engine| engine.saga::<desk>()).await;
-        let run = store.client().start(desk()).await.unwrap();
+        let _worker = store.worker(&remote, |engine| engine.saga::<responder>()).await;
+        let run = store.client().start(responder()).await.unwrap();
         let (lost, ()) = tokio::join!(run.ask(Add(1)), async {
             until_sent(&remote, "book", 1).await;
             run.send(Enough).await.unwrap();

@@ -1,6 +1,6 @@
 //! Delayed starts and schedules, with several workers on one store.
 
-use crate::harness::{START, by_manual_clock};
+use crate::harness::{START, with_manual_clock};
 use crate::steps::{Failed, book};
 use saga_core::schedule::{Overlap, ScheduledTime};
 use saga_core::store::{Page, RunFilter};
@@ -15,8 +15,8 @@ pub async fn nightly(cx: &mut Saga, time: ScheduledTime) -> Result<(String, u64)
 }
 
 #[test]
-fn each_time_gets_one_run_and_a_delayed_start_waits_for_its_time() {
-    by_manual_clock(async |store, remote| {
+fn each_scheduled_time_runs_once_and_delayed_starts_wait() {
+    with_manual_clock(async |store, remote| {
         let (client, time): (_, ScheduledTime) = (store.client(), "2026-01-01T00:00:00Z".parse().unwrap());
         let after = client.start(nightly(time)).after(days(10)).await.unwrap();
         let at = client.start(nightly(time)).at(START.plus(days(11))).await.unwrap();
@@ -25,9 +25,9 @@ fn each_time_gets_one_run_and_a_delayed_start_waits_for_its_time() {
             client.schedule(name, times.clone(), nightly(ScheduledTime::EACH)).overlap(overlap).await.unwrap();
         }
         let _workers = store.workers(&remote, |engine| engine.saga::<nightly>()).await;
-        store.manual().advance(days(10));
+        store.manual_clock().advance(days(10));
         let schedule = client.find_schedule("in turn").await.unwrap().unwrap();
-        // All of these times have their runs already, but for the first.
+        // All of these times except the first already have a run.
         schedule.backfill(START.minus(hours(24)), START.plus(days(3))).await.unwrap();
         for time in times.times_after(START.minus(hours(24))).take(11) {
             let run = wait_for!(client.find::<nightly>(&schedule.key(time.instant())).await.unwrap());
@@ -35,7 +35,7 @@ fn each_time_gets_one_run_and_a_delayed_start_waits_for_its_time() {
         }
         assert!(
             matches!(after.outcome().await.unwrap(), RunOutcome::Completed((_, 10))),
-            "the deadline counts from the beginning"
+            "the deadline counts from the delayed start"
         );
         assert_eq!(at.status().await.unwrap().until, Some(START.plus(days(11))));
         assert_eq!(at.cancel("anna", "").await.unwrap(), CancelAnswer::Accepted);

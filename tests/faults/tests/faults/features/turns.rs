@@ -1,6 +1,6 @@
-//! Endless sagas: signals, cancels and repeated starts meet the change from turn to turn.
+//! Endless sagas: signals, cancellations and repeated starts that race with the next turn.
 
-use crate::harness::{everywhere, with_one_worker};
+use crate::harness::{on_all_stores, with_one_worker};
 use crate::steps::{Failed, book};
 use saga_core::decide::State;
 use saga_core::store::{Page, RunFilter};
@@ -30,8 +30,8 @@ mod second {
 }
 
 #[test]
-fn each_signal_arrives_once_and_in_order_over_all_turns() {
-    everywhere(async |store, remote| {
+fn signals_arrive_once_and_in_order_across_turns() {
+    on_all_stores(async |store, remote| {
         let (client, key) = (store.client(), "k".repeat(255));
         let start = async |read| client.start(mailbox(read)).tenant("t").key(&key).await;
         let run = start(vec![]).await.unwrap();
@@ -56,7 +56,7 @@ fn each_signal_arrives_once_and_in_order_over_all_turns() {
 }
 
 #[test]
-fn the_next_turn_takes_the_newest_version_and_a_cancel_undoes_only_that_turn() {
+fn next_turn_uses_newest_version_and_is_cancelled_alone() {
     with_one_worker(async |store, remote| {
         let _worker = store.worker(&remote, |engine| engine.saga::<mailbox>().saga::<second::mailbox>()).await;
         let client = store.client();

@@ -9,17 +9,17 @@ use std::time::{Duration, Instant};
 /// The clock of a store under test.
 #[derive(Debug, Clone)]
 pub(crate) enum TestClock {
-    /// The machine's.
+    /// The system clock.
     Real,
-    /// Stands still until it is moved.
+    /// A clock that only the test advances.
     Manual(ManualClock),
-    /// Runs this many times faster than the machine's, from that moment on.
+    /// A clock that runs this many times faster than the system clock, starting at the given instant.
     Fast(u32, Instant),
-    /// The machine's, ahead by so many seconds.
+    /// The system clock plus an offset in seconds.
     Jumping(Arc<AtomicU64>),
 }
 
-/// When clocks that are not the machine's begin: 2026-03-12T03:11:13Z.
+/// The initial time of manual and fast clocks: 2026-03-12T03:11:13Z.
 pub(crate) const START: Timestamp = Timestamp(1_773_285_073_000_000);
 
 impl Clock for TestClock {
@@ -27,7 +27,7 @@ impl Clock for TestClock {
         match self {
             TestClock::Real => SystemClock.now(),
             TestClock::Manual(clock) => clock.now(),
-            TestClock::Fast(times, began) => START.plus(began.elapsed() * *times),
+            TestClock::Fast(factor, started) => START.plus(started.elapsed() * *factor),
             TestClock::Jumping(ahead) => SystemClock.now().plus(Duration::from_secs(ahead.load(Ordering::SeqCst))),
         }
     }

@@ -1,13 +1,13 @@
-//! What the tests of faults are played with: stores, clocks and workers. Knows no fault.
+//! The harness of the fault tests: stores, clocks and workers.
 
 mod clock;
-mod play;
+mod runner;
 mod runs;
 mod stores;
 mod worker;
 
 pub(crate) use clock::*;
-pub(crate) use play::*;
+pub(crate) use runner::*;
 pub(crate) use runs::*;
 pub(crate) use stores::*;
 pub(crate) use worker::*;

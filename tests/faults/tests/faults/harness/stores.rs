@@ -1,4 +1,5 @@
-//! The stores on which faults are played, each with the number and the settings of its workers. A further store is one line in [`STORES`].
+//! The stores that the tests run on, with the number and settings of their workers. To add a store, add it to
+//! [`STORES`].
 
 use super::clock::TestClock;
 use super::worker::Worker;
@@ -14,34 +15,34 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-/// Opens a store: each call is another process's view of the same one.
-type Opens = Arc<dyn Fn() -> Arc<dyn Store> + Send + Sync>;
+/// Opens a new handle to the same store, as another process would.
+type Opener = Arc<dyn Fn() -> Arc<dyn Store> + Send + Sync>;
 
-/// Makes a store, in a file if it needs one.
-type Makes = fn(PathBuf, TestClock) -> Opens;
+/// Creates a store, at the given path if it needs a file.
+type Constructor = fn(PathBuf, TestClock) -> Opener;
 
-/// The stores.
-const STORES: &[(&str, Makes)] = &[("memory", memory), ("sqlite file", sqlite), ("postgres", postgres)];
+/// The name and constructor of each store.
+const STORES: &[(&str, Constructor)] = &[("memory", memory), ("sqlite file", sqlite), ("postgres", postgres)];
 
-/// How many stores there are.
-pub(crate) fn stores() -> u64 {
+/// Returns the number of stores that each test runs on.
+pub(crate) fn store_count() -> u64 {
     STORES.len() as u64
 }
 
-fn memory(_: PathBuf, clock: TestClock) -> Opens {
+fn memory(_: PathBuf, clock: TestClock) -> Opener {
     let store = MemoryStore::with_clock(clock);
     Arc::new(move || Arc::new(store.clone()))
 }
 
-fn sqlite(file: PathBuf, clock: TestClock) -> Opens {
+fn sqlite(file: PathBuf, clock: TestClock) -> Opener {
     Arc::new(move || Arc::new(SqliteOptions::file(&file).clock(clock.clone()).open().unwrap()))
 }
 
-/// One server for all stores of a test, a schema for each. It ends with the process.
-fn postgres(_: PathBuf, clock: TestClock) -> Opens {
+/// All stores of a test share one server, which stops with the process. Each store has its own schema.
+fn postgres(_: PathBuf, clock: TestClock) -> Opener {
     static SERVER: LazyLock<Cluster> = LazyLock::new(|| Cluster::with(&["max_connections=300"]).unwrap());
     static BOUNCER: LazyLock<Bouncer> = LazyLock::new(|| Bouncer::reusing_sessions(&SERVER).unwrap());
-    // Stores outlive the workers that are killed: what they do lives elsewhere.
+    // Stores outlive killed workers, so their tasks need a separate runtime.
     static RUNTIME: LazyLock<tokio::runtime::Runtime> =
         LazyLock::new(|| tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap());
     let schema = format!("saga_{}", uuid::Uuid::new_v4().simple());
@@ -57,17 +58,17 @@ fn postgres(_: PathBuf, clock: TestClock) -> Opens {
     })
 }
 
-/// One store, and so many workers.
+/// A store under test, with the number and settings of its workers.
 #[derive(Clone)]
 pub(crate) struct TestStore {
     pub(super) name: String,
     pub(crate) workers: usize,
     pub(crate) settings: Settings,
-    opens: Opens,
-    /// Where the store's file is, if it has one.
+    opener: Opener,
+    /// The path of the store's file, if it has one.
     pub(crate) file: Option<PathBuf>,
     pub(crate) clock: TestClock,
-    /// Goes away with the last clone.
+    /// Removed when the last clone is dropped.
     _folder: Arc<tempfile::TempDir>,
 }
 
@@ -77,7 +78,7 @@ impl fmt::Debug for TestStore {
     }
 }
 
-/// Each store, once for each number of workers.
+/// Creates one store for each combination of backend and worker count.
 pub(super) fn test_stores(workers: &[usize], clock: &dyn Fn() -> TestClock) -> Vec<TestStore> {
     let mut stores = Vec::new();
     for (store, open) in STORES {
@@ -88,7 +89,7 @@ pub(super) fn test_stores(workers: &[usize], clock: &dyn Fn() -> TestClock) -> V
                 name: format!("on {store} with {workers} workers"),
                 workers,
                 settings: settings(),
-                opens: open(file.clone(), clock.clone()),
+                opener: open(file.clone(), clock.clone()),
                 file: (*store == "sqlite file").then_some(file),
                 clock,
                 _folder: Arc::new(folder),
@@ -98,7 +99,7 @@ pub(super) fn test_stores(workers: &[usize], clock: &dyn Fn() -> TestClock) -> V
     stores
 }
 
-/// Short polls; a lease that a busy machine does not lose by itself.
+/// Returns settings with fast polling, and a lease that is long enough for a busy machine.
 fn settings() -> Settings {
     let mut settings = Settings::default();
     settings.poll = Duration::from_millis(50);
@@ -108,26 +109,26 @@ fn settings() -> Settings {
 }
 
 impl TestStore {
-    /// The store, as another process would see it.
-    pub(crate) fn store(&self) -> Arc<dyn Store> {
-        (self.opens)()
+    /// Opens a new handle to the store, as another process would.
+    pub(crate) fn open(&self) -> Arc<dyn Store> {
+        (self.opener)()
     }
 
     pub(crate) fn client(&self) -> Client {
-        Client::new(self.store())
+        Client::new(self.open())
     }
 
-    /// The clock that the test moves.
-    pub(crate) fn manual(&self) -> &ManualClock {
+    /// Returns the store's manual clock. Panics if it has another kind of clock.
+    pub(crate) fn manual_clock(&self) -> &ManualClock {
         match &self.clock {
             TestClock::Manual(clock) => clock,
             other => panic!("{other:?} cannot be moved"),
         }
     }
 
-    /// Moves the manual clock along with the machine's, until the test ends.
+    /// Advances the manual clock in real time until the test ends.
     pub(crate) fn let_time_pass(&self) {
-        let (clock, tick) = (self.manual().clone(), Duration::from_millis(50));
+        let (clock, tick) = (self.manual_clock().clone(), Duration::from_millis(50));
         tokio::spawn(async move {
             loop {
                 tokio::time::sleep(tick).await;
@@ -136,7 +137,7 @@ impl TestStore {
         });
     }
 
-    /// Lets the clock jump ahead.
+    /// Makes the clock jump ahead by `seconds`.
     pub(crate) fn jump(&self, seconds: u64) {
         match &self.clock {
             TestClock::Jumping(ahead) => drop(ahead.fetch_add(seconds, Ordering::SeqCst)),
@@ -144,28 +145,28 @@ impl TestStore {
         }
     }
 
-    /// A lease that ends soon after a worker is killed.
+    /// Uses leases that expire soon after a worker is killed.
     pub(crate) fn short_leases(mut self) -> TestStore {
         self.settings.lease = Duration::from_millis(900);
         self.settings.renew = Duration::from_millis(100);
         self
     }
 
-    /// A lease that outlasts whatever keeps the only thread busy.
+    /// Uses leases that outlast any work that keeps the worker's only thread busy.
     pub(crate) fn long_leases(mut self) -> TestStore {
         self.settings.lease = Duration::from_secs(60);
         self
     }
 
-    /// The same with something before the store.
+    /// Routes all requests to the store through `interceptor`.
     pub(crate) fn intercepted_by<B: saga_faults::intercept::Interceptor>(mut self, interceptor: &Arc<B>) -> TestStore {
-        let (opens, interceptor) = (self.opens, interceptor.clone());
-        self.opens =
-            Arc::new(move || Arc::new(saga_faults::intercept::InterceptedStore::new(opens(), interceptor.clone())));
+        let (opener, interceptor) = (self.opener, interceptor.clone());
+        self.opener =
+            Arc::new(move || Arc::new(saga_faults::intercept::InterceptedStore::new(opener(), interceptor.clone())));
         self
     }
 
-    /// A worker.
+    /// Starts one worker.
     pub(crate) async fn worker(
         &self,
         remote: &FakeRemote,
@@ -179,10 +180,10 @@ impl TestStore {
         remote: &FakeRemote,
         sagas: fn(EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote>,
     ) -> Result<Worker, saga_core::BuildError> {
-        Worker::start(sagas(Engine::builder(self.store(), remote.clone())).settings(self.settings.clone())).await
+        Worker::start(sagas(Engine::builder(self.open(), remote.clone())).settings(self.settings.clone())).await
     }
 
-    /// As many workers as the store has.
+    /// Starts the configured number of workers.
     pub(crate) async fn workers(
         &self,
         remote: &FakeRemote,

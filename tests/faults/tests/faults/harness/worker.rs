@@ -1,11 +1,11 @@
-//! A worker that a test can stop or kill. Knows no store.
+//! A worker that a test can stop or kill.
 
 use saga_core::{Engine, EngineBuilder};
 use saga_faults::FakeRemote;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A worker in a runtime of its own. Dropped, it is killed.
+/// A worker with its own runtime. Dropping it kills it.
 pub(crate) struct Worker {
     runtime: Option<tokio::runtime::Runtime>,
     engine: Option<Arc<Engine<FakeRemote>>>,
@@ -13,7 +13,7 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(super) async fn start(builder: EngineBuilder<FakeRemote>) -> Result<Worker, saga_core::BuildError> {
-        // One thread: a step that blocks it also keeps the lease from being renewed.
+        // With one thread, a step that blocks it also prevents lease renewal.
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let mut worker = Worker { engine: None, runtime: Some(runtime) };
         let starting = worker.runtime.as_ref().unwrap().spawn(builder.start());
@@ -25,18 +25,18 @@ impl Worker {
         self.engine.as_ref().unwrap()
     }
 
-    /// Ends it in the middle of whatever it does: nothing more is written, no lease given back.
+    /// Kills the worker immediately. It writes nothing more, and does not release its leases.
     pub(crate) fn kill(self) {
         drop(self);
     }
 
-    /// Asks it to stop, and does not wait.
+    /// Starts a graceful stop without waiting for it.
     pub(crate) fn begin_stop(&self, grace: Duration) {
         let engine = self.engine().clone();
         self.runtime.as_ref().unwrap().spawn(async move { engine.stop(grace).await });
     }
 
-    /// Asks it to stop, and waits until it has.
+    /// Stops the worker gracefully, and returns the result of [`Engine::stop`].
     pub(crate) async fn stop(&self, grace: Duration) -> bool {
         let engine = self.engine().clone();
         self.runtime.as_ref().unwrap().spawn(async move { engine.stop(grace).await }).await.unwrap()
@@ -51,7 +51,7 @@ impl Drop for Worker {
     }
 }
 
-/// Stops all of them.
+/// Stops all workers gracefully.
 pub(crate) async fn stop_all(workers: Vec<Worker>) {
     for worker in &workers {
         worker.stop(Duration::from_secs(5)).await;

@@ -1,6 +1,6 @@
-//! Kinds 27 and 28: cancel, completion and forced ends; interruptions, retention and leftovers.
+//! Races between cancellation and completion, forced termination, graceful stops and retention.
 
-use crate::harness::{asked, entries, everywhere, start_all, until, with_one_worker};
+use crate::harness::{count_entries, on_all_stores, start_all, until, until_review, with_one_worker};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::decide::JOURNAL_LIMIT;
@@ -15,64 +15,64 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 53,
         source: "dbos-inc/dbos-transact-golang PR #77; dbos-transact-py PR #703",
-        seen: "A run is cancelled, and a moment later its own ending overwrites that with success.",
-        right: "A cancel that was accepted is kept: the run cannot complete any more. One that comes later says so.",
-        tests: &[here![no_run_completes_behind_a_cancel_that_was_accepted, a_cancel_just_before_the_last_commit_wins]],
-        waits: None,
+        symptom: "A run is cancelled, and a moment later its own completion overwrites that with success.",
+        behaviour: "After an accepted cancellation the run cannot complete. A cancellation that comes too late reports \
+                    that.",
+        tests: &[here![no_run_completes_after_an_accepted_cancel, cancel_just_before_the_final_commit_wins]],
+        needs: None,
     },
     Fault {
         number: 54,
         source: "temporalio/temporal#1069; restatedev/restate#401",
-        seen: "A run that reaches a limit of its history is ended by the server, with no chance to clean up.",
-        right: "At the limit a person is asked while there is room to undo. To give a run up takes a reason, and lists what is left.",
+        symptom: "The server terminates a run that reaches its history limit, without letting it clean up.",
+        behaviour: "At the limit a review opens, while the run can still be undone. Abandoning a run requires a \
+                    reason, and lists the effects that remain.",
         tests: &[
-            here![
-                a_journal_that_is_full_asks_a_person_and_can_still_be_undone,
-                a_run_that_is_given_up_lists_the_effects_it_leaves
-            ],
+            here![full_journal_opens_a_review_and_can_be_undone, abandoned_run_lists_its_remaining_effects],
             elsewhere!["saga-cli/tests/command.rs": a_morning_on_a_file],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 55,
         source: "Appsilon/mediforce#907; graphile/worker#352",
-        seen: "A deploy in the middle of a long step shows up much later as a timeout, though it was only interrupted.",
-        right: "A stop waits a while, then hands over as interrupted: no failed attempt, and never an unwind.",
+        symptom: "A deploy interrupts a long step, which shows up much later as a timeout.",
+        behaviour: "A graceful stop waits for a grace period, and then hands the attempt over as interrupted. That is \
+                    not a failed attempt, and never starts an unwind.",
         tests: &[elsewhere![
-            "tests/crash/tests/graceful.rs": a_stop_in_a_long_step_undoes_nothing_and_counts_nothing,
-            "tests/crash/tests/graceful.rs": a_stop_with_enough_grace_records_the_answer,
-            "tests/crash/tests/graceful.rs": a_stop_in_a_long_undo_is_no_failed_undo,
+            "tests/crash/tests/graceful_stop.rs": stop_during_step_undoes_nothing_and_counts_no_failure,
+            "tests/crash/tests/graceful_stop.rs": stop_with_enough_grace_records_the_outcome,
+            "tests/crash/tests/graceful_stop.rs": stop_during_undo_counts_no_failure,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 56,
         source: "Altinn/altinn-studio#20005; pgflow-dev/pgflow PR #224",
-        seen: "Retention deletes failed runs together with what is needed to resume or to undo them.",
-        right: "Only what needs nothing more may be purged, as a whole.",
+        symptom: "Retention deletes failed runs, along with the data that is needed to resume or undo them.",
+        behaviour: "Only runs that need no further action can be purged, and each is purged as a whole.",
         tests: &[elsewhere![
             "saga-sqlite/tests/incident.rs": forgetting_a_run_forgets_all_of_it,
             "tests/tests/operators.rs": what_ended_long_ago_is_purged_and_what_was_done_about_it_is_not,
         ]],
-        waits: None,
+        needs: None,
     },
 ];
 
-#[saga(version = 1, owner = "desk")]
-pub async fn racing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
-    Ok(pay(cx, &what).await?.into_inner())
+#[saga(version = 1, owner = "support")]
+pub async fn racing(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
+    Ok(pay(cx, &item).await?.into_inner())
 }
 
-/// dbos-inc/dbos-transact-golang PR #77. A hundred runs in each store, cancelled at any moment around their end.
+/// dbos-inc/dbos-transact-golang PR #77. Cancels 100 runs at varying moments around their completion.
 #[test]
-pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
-    everywhere(|at, remote| async move {
+pub(crate) fn no_run_completes_after_an_accepted_cancel() {
+    on_all_stores(|store, remote| async move {
         remote.always("pay", Act::Slow(Duration::from_millis(10)));
-        let client = at.client();
-        let runs = start_all(&client, 100, |_| racing(what())).await;
-        // The first is cancelled before anybody works on it, and the last after its end: so both answers occur.
+        let client = store.client();
+        let runs = start_all(&client, 100, |_| racing(item())).await;
+        // The first is cancelled before any worker starts, and the last after it has ended, so both results occur.
         let racing: Vec<_> = (0..100_u64)
             .zip(runs)
             .map(|(number, run)| {
@@ -93,7 +93,7 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
             requested.iter().any(|row| row.cancel_requested).then_some(())
         })
         .await;
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         let (mut accepted, mut late) = (0, 0);
         for raced in racing {
             let (run, answer, outcome) = raced.await.unwrap();
@@ -107,10 +107,10 @@ pub(crate) fn no_run_completes_behind_a_cancel_that_was_accepted() {
     });
 }
 
-/// Cancels a run when the commit that would complete it is already on its way to the store.
-struct CancelsBeforeTheEnd(Client, OnceLock<CancelAnswer>);
+/// Cancels a run while the commit that would complete it is in flight.
+struct CancelBeforeCompletion(Client, OnceLock<CancelAnswer>);
 
-impl Interceptor for CancelsBeforeTheEnd {
+impl Interceptor for CancelBeforeCompletion {
     fn commit<'a>(&'a self, store: &'a dyn Store, writes: Vec<Write>) -> CommitFuture<'a> {
         Box::pin(async move {
             for write in &writes {
@@ -126,72 +126,72 @@ impl Interceptor for CancelsBeforeTheEnd {
     }
 }
 
-/// dbos-inc/dbos-transact-golang PR #77. The race itself, which the test above meets only by chance.
+/// dbos-inc/dbos-transact-golang PR #77. Forces the race that the previous test only hits at random.
 #[test]
-pub(crate) fn a_cancel_just_before_the_last_commit_wins() {
-    everywhere(|at, remote| async move {
-        let client = at.client();
-        let cancels = Arc::new(CancelsBeforeTheEnd(client.clone(), OnceLock::new()));
-        let _workers = at.clone().intercepted_by(&cancels).workers(&remote, sagas).await;
-        let outcome = client.start(racing(what())).await.unwrap().outcome().await.unwrap();
+pub(crate) fn cancel_just_before_the_final_commit_wins() {
+    on_all_stores(|store, remote| async move {
+        let client = store.client();
+        let cancels = Arc::new(CancelBeforeCompletion(client.clone(), OnceLock::new()));
+        let _workers = store.clone().intercepted_by(&cancels).workers(&remote, sagas).await;
+        let outcome = client.start(racing(item())).await.unwrap().outcome().await.unwrap();
         assert_eq!(cancels.1.get(), Some(&CancelAnswer::Accepted));
         assert!(matches!(outcome, RunOutcome::Cancelled(_)), "{outcome:?}");
         assert_eq!(remote.sent(), ["book", "pay", "unpay", "unbook"]);
     });
 }
 
-/// Draws for ever, so to say.
-#[saga(version = 1, owner = "desk")]
-pub async fn drawing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
+/// Generates more UUIDs than a journal can hold.
+#[saga(version = 1, owner = "support")]
+pub async fn journal_filler(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
     for _ in 0..20_000 {
         let _ = new_uuid(cx).await;
     }
     Ok(0)
 }
 
-/// temporalio/temporal#1069. What is counted is that each run, one on each store, warned at 80%.
+/// temporalio/temporal#1069. A metric shows that the run on each store warned at 80% of the limit.
 #[test]
-pub(crate) fn a_journal_that_is_full_asks_a_person_and_can_still_be_undone() {
+pub(crate) fn full_journal_opens_a_review_and_can_be_undone() {
     let recorder = metrics_util::debugging::DebuggingRecorder::new();
-    let counted = recorder.snapshotter();
+    let metrics = recorder.snapshotter();
     recorder.install().unwrap();
-    with_one_worker(|at, remote| async move {
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(drawing(what())).await.unwrap();
-        let review = asked(&client, run.run()).await;
+    with_one_worker(|store, remote| async move {
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(journal_filler(item())).await.unwrap();
+        let review = until_review(&client, run.run()).await;
         assert_eq!((review.reason, review.last.code.as_deref()), (Reason::ForwardExhausted, Some("journal_limit")));
         assert!(review.actions.contains(&Action::Compensate), "{:?}", review.actions);
-        let drawn = entries(&client, run.run(), "value_drawn").await as u64;
+        let drawn = count_entries(&client, run.run(), "value_drawn").await as u64;
         assert!((JOURNAL_LIMIT - 10..=JOURNAL_LIMIT).contains(&drawn), "{drawn}");
         client.decide(run.run(), review.review, Decision::Compensate, "anna", "it never ends").await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Cancelled(_)));
         assert!(remote.effects().is_empty());
-        // Room that forward work leaves is used for the undo, however full the journal is.
+        // The limit applies only to forward work, so the undo can exceed it.
         assert!(crate::harness::row(&client, run.run()).await.length > JOURNAL_LIMIT);
     });
-    let counted = counted.snapshot().into_vec();
-    let warned = counted.iter().filter_map(|(key, .., value)| match (key.key().name(), value) {
+    let metrics = metrics.snapshot().into_vec();
+    let warned = metrics.iter().filter_map(|(key, .., value)| match (key.key().name(), value) {
         ("saga_journals_nearly_full_total", metrics_util::debugging::DebugValue::Counter(count)) => Some(count),
         _ => None,
     });
-    assert_eq!(warned.sum::<u64>(), crate::harness::stores());
+    assert_eq!(warned.sum::<u64>(), crate::harness::store_count());
 }
 
-/// restatedev/restate#401. Refused without a reason.
+/// restatedev/restate#401. Abandoning a run requires a reason.
 #[test]
-pub(crate) fn a_run_that_is_given_up_lists_the_effects_it_leaves() {
-    everywhere(|at, remote| async move {
+pub(crate) fn abandoned_run_lists_its_remaining_effects() {
+    on_all_stores(|store, remote| async move {
         remote.always("close", Act::Refuse);
         remote.always("unship", Act::Refuse);
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(four(what())).await.unwrap();
-        let review = asked(&client, run.run()).await;
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(four_steps(item())).await.unwrap();
+        let review = until_review(&client, run.run()).await;
         client.decide(run.run(), review.review, Decision::Abandon, "anna", "  ").await.unwrap();
         until("the refusal of a decision without a reason", async || {
-            (entries(&client, run.run(), "decision_refused").await == 1).then_some(())
+            (count_entries(&client, run.run(), "decision_refused").await == 1).then_some(())
         })
         .await;
         client.decide(run.run(), review.review, Decision::Abandon, "anna", "the shop is gone").await.unwrap();
@@ -202,5 +202,5 @@ pub(crate) fn a_run_that_is_given_up_lists_the_effects_it_leaves() {
 }
 
 fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
-    builder.saga::<racing>().saga::<drawing>().saga::<four>()
+    builder.saga::<racing>().saga::<journal_filler>().saga::<four_steps>()
 }

@@ -1,5 +1,5 @@
-//! Random schedules of the simulator, with faults and events, end on SQLite and on PostgreSQL as they do on the memory
-//! store.
+//! The simulator's random schedules, with faults and events, must have the same outcomes on SQLite and PostgreSQL as on
+//! the memory store.
 
 use saga_cluster::Cluster;
 use saga_core::simulate::{Counterexample, Summary, explore};
@@ -47,11 +47,11 @@ pub async fn subscription(cx: &mut Saga, customer: u32) -> Result<(), PlainFailu
     again(cx, subscription(customer)).await
 }
 
-type Opening = StoreFuture<'static, Arc<dyn OperatorStore>>;
+type OpenFuture = StoreFuture<'static, Arc<dyn OperatorStore>>;
 
 fn compare(
     walks: u64,
-    open: impl Fn(ManualClock) -> Opening + Send + Sync + 'static,
+    open: impl Fn(ManualClock) -> OpenFuture + Send + Sync + 'static,
 ) -> Result<Summary, Box<Counterexample>> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let subscription = explore(|| subscription(7)).child::<payment>().signal(Packed).everything();
@@ -59,8 +59,8 @@ fn compare(
 }
 
 #[test]
-fn random_schedules_end_on_sqlite_as_in_memory() {
-    let open = |clock| -> Opening {
+fn sqlite_matches_memory_on_random_schedules() {
+    let open = |clock| -> OpenFuture {
         Box::pin(async { Ok(Arc::new(SqliteOptions::in_memory().clock(clock).open()?) as Arc<dyn OperatorStore>) })
     };
     let summary = compare(40, open).unwrap_or_else(|found| panic!("{found}"));
@@ -68,10 +68,10 @@ fn random_schedules_end_on_sqlite_as_in_memory() {
 }
 
 #[test]
-fn random_schedules_end_on_postgres_as_in_memory() {
+fn postgres_matches_memory_on_random_schedules() {
     let server = Cluster::start().unwrap();
     let url = server.url();
-    let open = move |clock| -> Opening {
+    let open = move |clock| -> OpenFuture {
         let options = PgOptions::url(&url).schema(&format!("saga_{}", uuid::Uuid::new_v4().simple())).clock(clock);
         Box::pin(async { Ok(Arc::new(options.open().await?) as Arc<dyn OperatorStore>) })
     };
@@ -79,7 +79,7 @@ fn random_schedules_end_on_postgres_as_in_memory() {
     assert!(summary.ends.len() > 3 && summary.events.len() > 4, "{summary}");
 }
 
-/// Is a day ahead of the simulator.
+/// A clock that is one day ahead of the simulator's.
 #[derive(Debug)]
 struct Ahead(ManualClock);
 
@@ -90,8 +90,8 @@ impl Clock for Ahead {
 }
 
 #[test]
-fn a_store_that_behaves_otherwise_is_found() {
-    let open = |clock| -> Opening {
+fn diverging_store_is_detected() {
+    let open = |clock| -> OpenFuture {
         Box::pin(async { Ok(Arc::new(MemoryStore::with_clock(Ahead(clock))) as Arc<dyn OperatorStore>) })
     };
     let found = compare(4, open).unwrap_err();

@@ -1,6 +1,9 @@
-//! Kinds 14, 15 and 16: execution after a crash, idempotency keys, and counters of attempts.
+//! Re-execution after a crash, idempotency keys, and attempt counters.
 
-use crate::harness::{asked, by_manual_clock, ended, entries, everywhere, inspect, until, until_sent, with_one_worker};
+use crate::harness::{
+    count_entries, inspect, on_all_stores, until, until_ended, until_review, until_sent, with_manual_clock,
+    with_one_worker,
+};
 use crate::registry::{Fault, elsewhere, here};
 use crate::steps::*;
 use saga_core::journal::{Action, Decision};
@@ -16,88 +19,96 @@ pub(crate) const FAULTS: &[Fault] = &[
     Fault {
         number: 27,
         source: "oxidecomputer/omicron#6069",
-        seen: "After a restart a create runs again, the remote says it exists, and a healthy saga is unwound.",
-        right: "What may have run is repeated under the same key; `exists, with my key` is success, with another's it is a refusal.",
-        tests: &[here![what_exists_under_the_same_key_was_made_by_the_first_attempt]],
-        waits: None,
+        symptom: "After a restart a create request runs again. The remote service reports that the resource exists, \
+                  and a healthy saga is unwound.",
+        behaviour: "A request that may have run is retried with the same key. A resource that exists with this key is \
+                    a success; with another key it is a refusal.",
+        tests: &[here![retry_accepts_resource_that_exists_with_its_own_key]],
+        needs: None,
     },
     Fault {
         number: 28,
         source: "threefoldtech/ledger_chain PR #1096",
-        seen: "A crash between submitting a payment and confirming it could pay twice.",
-        right: "The intent is durable before the call; an intent without an outcome is looked up before anything is sent.",
+        symptom: "A crash between submitting a payment and confirming it could pay twice.",
+        behaviour: "The intent is durable before the call. An intent without an outcome is checked before anything is \
+                    sent.",
         tests: &[elsewhere![
-            "tests/crash/tests/boundaries/mod.rs": a_kill_around_a_step_leaves_what_its_class_promises,
-            "tests/crash/tests/boundaries/mod.rs": a_kill_in_a_check_leaves_the_effect_once,
+            "tests/crash/tests/boundaries/mod.rs": kill_around_step_keeps_class_guarantees,
+            "tests/crash/tests/boundaries/mod.rs": kill_during_check_applies_effect_once,
         ]],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 29,
         source: "tempoxyz/pympp PR #155; woocommerce/woocommerce-gateway-stripe#2339",
-        seen: "A buyer is charged twice: the key held a short-lived credential, so that each try looked new.",
-        right: "The key is a function of run, call and step: the same over attempts, kills, workers and a person's retry; an undo \
-                has its own.",
-        tests: &[here![the_key_of_a_step_stays_the_same_and_its_undo_has_its_own]],
-        waits: None,
+        symptom: "A buyer is charged twice: the idempotency key contained a short-lived credential, so each attempt \
+                  looked new.",
+        behaviour: "The key depends only on the run, the call and the step. It is stable across attempts, kills, \
+                    workers and operator retries. An undo has its own key.",
+        tests: &[here![step_key_is_stable_and_undo_has_its_own]],
+        needs: None,
     },
     Fault {
         number: 30,
         source: "josipmusa/idempotency4j#12; ietf-wg-httpapi/idempotency",
-        seen: "A key is used again with another payload, and the caller silently gets the first answer.",
-        right: "The same key with another input is a conflict that names the run, in every version of the saga.",
-        tests: &[here![a_known_key_with_another_input_is_a_conflict_that_names_the_run]],
-        waits: None,
+        symptom: "A key is reused with a different payload, and the caller silently gets the first response.",
+        behaviour: "The same key with a different input is a conflict that names the existing run, in every version of \
+                    the saga.",
+        tests: &[here![reused_key_with_different_input_is_a_conflict]],
+        needs: None,
     },
     Fault {
         number: 61,
         source: "docs.stripe.com/api/idempotent_requests",
-        seen: "A request whose reply was lost is sent again days later under the same key, which the other side has forgotten: it charges twice.",
-        right: "A step says how long its key is remembered. After that nothing is sent on a guess, also when a person had asked for it: the effect is \
-                looked up, or a person looks.",
+        symptom: "A request whose response was lost is retried days later with the same key. The remote service has \
+                  forgotten the key, and charges twice.",
+        behaviour: "A step declares how long its key is remembered. After that it is never retried blindly, even at an \
+                    operator's request: the engine runs its check, or opens a review.",
         tests: &[
-            here![a_key_that_may_be_forgotten_is_asked_about_and_not_sent],
+            here![expired_key_is_checked_or_reviewed_but_not_retried],
             elsewhere!["saga-model/src/decide/tests.rs": a_key_that_may_be_forgotten_is_not_sent_again],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 31,
         source: "stepflow-ai/stepflow#637",
-        seen: "After a crash in the middle of retries counting begins again at 1.",
-        right: "An attempt is durable before its call; limits hold over restarts and workers.",
+        symptom: "After a crash between retries, the attempt count restarts at 1.",
+        behaviour: "Each attempt is durable before its call, so limits hold across restarts and workers.",
         tests: &[
-            here![attempts_are_counted_over_a_kill],
+            here![attempt_count_survives_a_kill],
             elsewhere![
-                "tests/crash/tests/boundaries/mod.rs": a_worker_that_is_lost_again_and_again_is_brought_before_a_person
+                "tests/crash/tests/boundaries/mod.rs": crash_loop_opens_review
             ],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 32,
         source: "productdevbook/tezgah#167",
-        seen: "A step with three tries loops for ever: its counter was rolled back together with its transaction.",
-        right: "Counter and delay are committed on their own.",
+        symptom: "A step with three attempts loops forever, because its counter is rolled back with its transaction.",
+        behaviour: "The attempt count and the backoff are committed separately from the step's transaction.",
         tests: &[
-            here![attempts_grow_apart_and_end],
+            here![retries_back_off_and_stop_at_the_limit],
             elsewhere![
                 "saga-postgres/tests/transactional.rs": attempts_are_counted_although_their_transactions_are_rolled_back
             ],
         ],
-        waits: None,
+        needs: None,
     },
     Fault {
         number: 97,
-        source: "A trial on this engine",
-        seen: "An effect can be undone for a week. No worker is there for longer, and then its undo finds nothing, and says that all is well.",
-        right: "After that time a person is asked, who looks at the other side. Before it, each review says until when.",
-        tests: &[here![an_effect_whose_time_for_an_undo_is_over_is_asked_about]],
-        waits: None,
+        source: "Found while testing this engine",
+        symptom: "An effect can be undone for one week, but no worker runs for longer than that. The undo then finds \
+                  nothing, and reports success.",
+        behaviour: "After the undo deadline a review opens, so that an operator inspects the remote service. Before \
+                    the deadline, every review shows it.",
+        tests: &[here![undo_past_its_deadline_opens_a_review]],
+        needs: None,
     },
 ];
 
-/// Makes a thing under a name; it is there already if an earlier attempt made it.
+/// Creates a named resource, which already exists if an earlier attempt created it.
 #[step(compensable(undo = uncreate), idempotent(key), timeout = "20s")]
 pub async fn create(cx: &StepCx<FakeRemote>, name: &str) -> Result<u64, RemoteError> {
     if cx.env().change(name, None, cx.key()).is_err() && cx.env().value(name).as_deref() != Some(cx.key()) {
@@ -105,61 +116,61 @@ pub async fn create(cx: &StepCx<FakeRemote>, name: &str) -> Result<u64, RemoteEr
     }
     cx.env().act("create", cx.key(), 1).await
 }
-pub async fn uncreate(cx: &UndoCx<FakeRemote>, _name: &str, _made: Option<&u64>) -> Result<(), RemoteError> {
+pub async fn uncreate(cx: &UndoCx<FakeRemote>, _name: &str, _output: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("uncreate", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn creating(cx: &mut Saga, name: String) -> Result<u64, Failed> {
     book(cx, &name).await?;
     Ok(create(cx, &name).await?.into_inner())
 }
 
-/// oxidecomputer/omicron#6069. The worker is killed when the thing is made and nothing is recorded.
+/// oxidecomputer/omicron#6069. The worker is killed after the resource is created, before that is recorded.
 #[test]
-pub(crate) fn what_exists_under_the_same_key_was_made_by_the_first_attempt() {
-    everywhere(|at, remote| async move {
-        let at = at.short_leases();
+pub(crate) fn retry_accepts_resource_that_exists_with_its_own_key() {
+    on_all_stores(|store, remote| async move {
+        let store = store.short_leases();
         remote.script("create", &[Act::Hang]);
-        let first = at.worker(&remote, sagas).await;
-        let client = at.client();
+        let first = store.worker(&remote, sagas).await;
+        let client = store.client();
         let run = client.start(creating("mine".to_owned())).await.unwrap();
         until_sent(&remote, "create", 1).await;
         first.kill();
         remote.change("theirs", None, "somebody else's key").unwrap();
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!((remote.made("create"), remote.count("create"), remote.count("uncreate")), (1, 2, 0));
 
         let run = client.start(creating("theirs".to_owned())).await.unwrap();
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Conflict));
         assert_eq!(run.outcome().await.unwrap(), refused);
-        assert_eq!(remote.value("theirs").as_deref(), Some("somebody else's key"), "theirs is left alone");
+        assert_eq!(remote.value("theirs").as_deref(), Some("somebody else's key"), "the other resource is unchanged");
         assert_eq!((remote.count("uncreate"), remote.count("unbook")), (0, 1));
     });
 }
 
 step_with_undo! { buy(), compensable(undo = unbuy), idempotent(key), retry(times = 5, base = "20ms"), timeout = "20s" }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn buying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn buying(cx: &mut Saga, item: String) -> Result<u64, Failed> {
     buy(cx).await?;
-    Ok(close(cx, &what).await?.into_inner())
+    Ok(close(cx, &item).await?.into_inner())
 }
 
-/// tempoxyz/pympp PR #155. Credentials are the environment's; no key is made of them.
+/// tempoxyz/pympp PR #155. Credentials belong to the environment, and are never part of a key.
 #[test]
-pub(crate) fn the_key_of_a_step_stays_the_same_and_its_undo_has_its_own() {
-    everywhere(|at, remote| async move {
-        let at = at.short_leases();
+pub(crate) fn step_key_is_stable_and_undo_has_its_own() {
+    on_all_stores(|store, remote| async move {
+        let store = store.short_leases();
         remote.script("buy", &[Act::LoseReply, Act::LoseReply, Act::Hang]);
         remote.always("close", Act::Refuse);
-        let first = at.worker(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(buying(what())).await.unwrap();
+        let first = store.worker(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(buying(item())).await.unwrap();
         until_sent(&remote, "buy", 3).await;
         first.kill();
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         let key = format!("{}:0:buy", run.run());
         assert_eq!(remote.keys("buy"), vec![key.clone(); 4]);
@@ -167,8 +178,8 @@ pub(crate) fn the_key_of_a_step_stays_the_same_and_its_undo_has_its_own() {
         assert_eq!((remote.made("buy"), remote.standing("buy")), (1, 0));
 
         remote.always("publish", Act::LoseReply);
-        let run = client.start(published(what())).await.unwrap();
-        let review = asked(&client, run.run()).await;
+        let run = client.start(published(item())).await.unwrap();
+        let review = until_review(&client, run.run()).await;
         remote.always("publish", Act::Apply);
         client.decide(run.run(), review.review, Decision::Retry, "anna", "").await.unwrap();
         assert_eq!(run.outcome().await.unwrap(), RunOutcome::Completed(7));
@@ -177,58 +188,58 @@ pub(crate) fn the_key_of_a_step_stays_the_same_and_its_undo_has_its_own() {
     });
 }
 
-/// What callers hand in may have no order: nobody goes through it here in a way that depends on one.
+/// An input with no stable order. The sagas only sum it, so the order does not affect them.
 #[derive(Serialize, Deserialize)]
 pub struct Amounts(HashMap<String, u32>);
 
-#[saga(version = 1, owner = "desk")]
+#[saga(version = 1, owner = "support")]
 pub async fn ordering(cx: &mut Saga, amounts: Amounts) -> Result<u64, Failed> {
     let total: u32 = amounts.0.values().sum();
     Ok(book(cx, &total.to_string()).await?.into_inner())
 }
 
-mod later {
+mod v2 {
     use super::*;
-    #[saga(version = 2, owner = "desk")]
+    #[saga(version = 2, owner = "support")]
     pub async fn ordering(cx: &mut Saga, amounts: Amounts) -> Result<u64, Failed> {
         let total: u32 = amounts.0.values().sum();
         Ok(pay(cx, &total.to_string()).await?.into_inner())
     }
 }
 
-/// A map that is written in another order each time, most likely.
+/// Builds a map that most likely serializes in a different order each time.
 fn amounts(last: u32) -> Amounts {
     let amount = |number: u32| (format!("item {number}"), number);
     Amounts((0..20).map(amount).chain([("last".to_owned(), last)]).collect())
 }
 
-/// josipmusa/idempotency4j#12. The recipe also asks about 10 and 10.0: those differ, by their digits; one type of input writes
-/// only one of them.
+/// josipmusa/idempotency4j#12. Inputs are compared by their digits, so 10 and 10.0 differ, but a given input type
+/// serializes only one of them.
 #[test]
-pub(crate) fn a_known_key_with_another_input_is_a_conflict_that_names_the_run() {
-    with_one_worker(|at, remote| async move {
-        let client = at.client();
+pub(crate) fn reused_key_with_different_input_is_a_conflict() {
+    with_one_worker(|store, remote| async move {
+        let client = store.client();
         let first = client.start(ordering(amounts(10))).key("K").await.unwrap();
         for _ in 0..5 {
             assert_eq!(client.start(ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
         }
-        let taken = |error: ClientError| match error {
+        let conflict = |error: ClientError| match error {
             ClientError::Refused(Refused::KeyTaken { key, run, other }) => (key, run, other),
             other => panic!("{other}"),
         };
         let error = client.start(ordering(amounts(11))).key("K").await.unwrap_err();
         assert!(error.to_string().contains(&first.run().to_string()), "{error}");
-        assert_eq!(taken(error), ("K".to_owned(), first.run(), "input"));
-        let error = client.start(later::ordering(amounts(11))).key("K").await.unwrap_err();
-        assert_eq!(taken(error).2, "input");
-        assert_eq!(client.start(later::ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
+        assert_eq!(conflict(error), ("K".to_owned(), first.run(), "input"));
+        let error = client.start(v2::ordering(amounts(11))).key("K").await.unwrap_err();
+        assert_eq!(conflict(error).2, "input");
+        assert_eq!(client.start(v2::ordering(amounts(10))).key("K").await.unwrap().run(), first.run());
         assert_eq!(client.store().list(RunFilter::default(), Page::first(9)).await.unwrap().len(), 1);
-        let _worker = at.worker(&remote, sagas).await;
+        let _worker = store.worker(&remote, sagas).await;
         assert_eq!(first.outcome().await.unwrap(), RunOutcome::Completed(7));
         assert_eq!(
             client.start(ordering(amounts(10))).key("K").await.unwrap().run(),
             first.run(),
-            "also when it is over"
+            "the key also finds a run that has ended"
         );
         assert_eq!(remote.count("book"), 1);
     });
@@ -239,13 +250,13 @@ pub async fn tried(cx: &StepCx<FakeRemote>) -> Result<u64, RemoteError> {
     cx.env().note(format!("attempt {}", cx.attempt()));
     cx.env().act("tried", cx.key(), 1).await
 }
-pub async fn untry(cx: &UndoCx<FakeRemote>, _made: Option<&u64>) -> Result<(), RemoteError> {
+pub async fn untry(cx: &UndoCx<FakeRemote>, _output: Option<&u64>) -> Result<(), RemoteError> {
     cx.env().act("untried", cx.undo_key(), -1).await.map(drop)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn trying(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
+#[saga(version = 1, owner = "support")]
+pub async fn trying(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
     Ok(tried(cx).await?.into_inner())
 }
 
@@ -260,61 +271,61 @@ pub async fn find_wire(cx: &UndoCx<FakeRemote>) -> Result<Found<u64>, RemoteErro
 
 step_with_undo! { remit(), compensable(undo = unremit), idempotent(key, remembered = "24h"), timeout = "20s" }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn remitted(cx: &mut Saga, _what: String) -> Result<u64, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn remitted(cx: &mut Saga, _item: String) -> Result<u64, Failed> {
     Ok(remit(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn wired(cx: &mut Saga, _what: String) -> Result<u64, Failed> {
+#[saga(version = 1, owner = "support")]
+pub async fn wired(cx: &mut Saga, _item: String) -> Result<u64, Failed> {
     Ok(wire(cx).await?.into_inner())
 }
 
-/// docs.stripe.com/api/idempotent_requests. The remote counts every request, as if it had forgotten the key.
+/// docs.stripe.com/api/idempotent_requests. The remote service applies every request, as if the key had expired.
 #[test]
-pub(crate) fn a_key_that_may_be_forgotten_is_asked_about_and_not_sent() {
-    by_manual_clock(|at, remote| async move {
+pub(crate) fn expired_key_is_checked_or_reviewed_but_not_retried() {
+    with_manual_clock(|store, remote| async move {
         for step in ["remit", "wire"] {
             remote.counts_every_send(step);
             remote.always(step, Act::Hang);
         }
         let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<remitted>().saga::<wired>();
-        let workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let asks = client.start(remitted(what())).await.unwrap().run();
-        let looks = client.start(wired(what())).await.unwrap().run();
+        let workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let unverifiable = client.start(remitted(item())).await.unwrap().run();
+        let verifiable = client.start(wired(item())).await.unwrap().run();
         until_sent(&remote, "remit", 1).await;
         until_sent(&remote, "wire", 1).await;
         workers.into_iter().for_each(crate::harness::Worker::kill);
-        at.manual().advance(Duration::from_secs(25 * 3_600));
-        // A renewal or a claim of a killed worker may reach the store only now. That lease must end too.
-        at.let_time_pass();
+        store.manual_clock().advance(Duration::from_secs(25 * 3_600));
+        // A killed worker's renewal or claim may reach the store only after the jump. That lease must expire too.
+        store.let_time_pass();
         for step in ["remit", "wire"] {
             remote.always(step, Act::Apply);
         }
-        let _workers = at.workers(&remote, sagas).await;
-        let review = asked(&client, asks).await;
+        let _workers = store.workers(&remote, sagas).await;
+        let review = until_review(&client, unverifiable).await;
         assert!(!review.actions.contains(&Action::Retry), "{:?}", review.actions);
-        assert_eq!(ended(&client, looks).await, "completed");
+        assert_eq!(until_ended(&client, verifiable).await, "completed");
         assert_eq!((remote.count("remit"), remote.count("wire")), (1, 1));
     });
 }
 
 /// stepflow-ai/stepflow#637. The worker is killed after the second failed attempt is recorded.
 #[test]
-pub(crate) fn attempts_are_counted_over_a_kill() {
-    everywhere(|at, remote| async move {
-        let at = at.short_leases();
+pub(crate) fn attempt_count_survives_a_kill() {
+    on_all_stores(|store, remote| async move {
+        let store = store.short_leases();
         remote.always("tried", Act::Busy);
-        let first = at.worker(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(trying(what())).await.unwrap();
+        let first = store.worker(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(trying(item())).await.unwrap();
         until("the second failure recorded", async || {
-            (entries(&client, run.run(), "attempt_failed").await == 2).then_some(())
+            (count_entries(&client, run.run(), "attempt_failed").await == 2).then_some(())
         })
         .await;
         first.kill();
-        let _workers = at.workers(&remote, sagas).await;
+        let _workers = store.workers(&remote, sagas).await;
         let refused = RunOutcome::Refused(StepError::Failed(RemoteError::Busy));
         assert_eq!(run.outcome().await.unwrap(), refused);
         assert_eq!(remote.notes(), ["attempt 1", "attempt 2", "attempt 3"]);
@@ -327,20 +338,20 @@ step_with_undo! {
     idempotent(key), retry(times = 3, base = "100ms", factor = 2.0, jitter = false), timeout = "20s"
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn pacing(cx: &mut Saga, what: String) -> Result<u64, Failed> {
-    book(cx, &what).await?;
+#[saga(version = 1, owner = "support")]
+pub async fn pacing(cx: &mut Saga, item: String) -> Result<u64, Failed> {
+    book(cx, &item).await?;
     Ok(pace(cx).await?.into_inner())
 }
 
 /// productdevbook/tezgah#167.
 #[test]
-pub(crate) fn attempts_grow_apart_and_end() {
-    everywhere(|at, remote| async move {
+pub(crate) fn retries_back_off_and_stop_at_the_limit() {
+    on_all_stores(|store, remote| async move {
         remote.always("pace", Act::Busy);
-        let _workers = at.workers(&remote, sagas).await;
-        let client = at.client();
-        let run = client.start(pacing(what())).await.unwrap();
+        let _workers = store.workers(&remote, sagas).await;
+        let client = store.client();
+        let run = client.start(pacing(item())).await.unwrap();
         assert!(matches!(run.outcome().await.unwrap(), RunOutcome::Refused(_)));
         let began: Vec<_> =
             remote.requests().iter().filter(|sent| sent.step == "pace").map(|sent| sent.began).collect();
@@ -358,31 +369,31 @@ fn sagas(builder: EngineBuilder<FakeRemote>) -> EngineBuilder<FakeRemote> {
 
 step_with_undo! { authorise(), compensable(undo = release, until = "7d"), idempotent(key), timeout = "20s" }
 
-#[saga(version = 1, owner = "desk", deadline = "6d")]
+#[saga(version = 1, owner = "support", deadline = "6d")]
 pub async fn authorised(cx: &mut Saga) -> Result<(), Failed> {
     authorise(cx).await?;
     saga_core::sleep(cx, Duration::from_secs(90 * 86_400)).await;
     Ok(())
 }
 
-/// A trial on this engine.
+/// Found while testing this engine.
 #[test]
-pub(crate) fn an_effect_whose_time_for_an_undo_is_over_is_asked_about() {
-    by_manual_clock(|at, remote| async move {
+pub(crate) fn undo_past_its_deadline_opens_a_review() {
+    with_manual_clock(|store, remote| async move {
         let sagas = |builder: EngineBuilder<FakeRemote>| builder.saga::<authorised>();
-        let client = at.client();
+        let client = store.client();
         let (early, late) = (client.start(authorised()).await.unwrap(), client.start(authorised()).await.unwrap());
-        let workers = at.workers(&remote, sagas).await;
+        let workers = store.workers(&remote, sagas).await;
         until_sent(&remote, "authorise", 2).await;
         for run in [&early, &late] {
             crate::harness::until_state(&client, run.run(), "waiting").await;
         }
         let _ = early.cancel("anna", "not needed").await.unwrap();
-        assert_eq!(ended(&client, early.run()).await, "cancelled");
+        assert_eq!(until_ended(&client, early.run()).await, "cancelled");
         crate::harness::stop_all(workers).await;
-        at.manual().advance(Duration::from_secs(8 * 86_400));
-        let _workers = at.workers(&remote, sagas).await;
-        let review = asked(&client, late.run()).await;
+        store.manual_clock().advance(Duration::from_secs(8 * 86_400));
+        let _workers = store.workers(&remote, sagas).await;
+        let review = until_review(&client, late.run()).await;
         assert_eq!(review.last.code.as_deref(), Some("undo_too_late"), "{review:?}");
         assert!(review.actions.contains(&Action::Retry) && review.actions.contains(&Action::MarkUndone));
         assert_eq!(remote.count("release"), 1);
