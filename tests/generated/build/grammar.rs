@@ -1,22 +1,22 @@
 //! The grammar of a random family of sagas.
 //!
-//! Each family compiles by construction: [`Place`] tracks what the order rules allow. Each is also correct, so that any
-//! finding is a fault of the engine or of the simulator. In particular, the error of a part or of branches always ends
-//! the body or an `undo_on_error!` block, and all runs take their `alone` keys in one order.
+//! Each family compiles by construction: [`Context`] tracks what the order rules allow. Each is also correct, so any
+//! finding is a bug in the engine or the simulator. In particular, an error from a part or from branches always ends
+//! the body or an `undo_on_error!` block, and all runs acquire their `alone` keys in the same order.
 
 use crate::random::Random;
 use crate::source::{Family, Function, Kind, Lines, Versions};
 use crate::steps::{Class, Step, Takes};
 
-/// The statements of a family after which its bodies get only steps and waits. A random schedule seldom reaches the end
-/// of a longer one.
-const STATEMENTS: usize = 11;
+/// Once a family has this many statements, only steps and waits are added. A random schedule rarely reaches the end of
+/// a longer family.
+const STATEMENT_BUDGET: usize = 11;
 
-/// What the order rules know at a place in a body.
+/// The facts that the order rules depend on at one point in a body.
 #[derive(Clone, Copy, Default)]
-struct Place {
+struct Context {
     past_pivot: bool,
-    /// In a branch that can lose a race, of this run or of an ancestor.
+    /// Whether this point is in a branch that can lose a race, in this run or an ancestor.
     can_lose: bool,
     /// Whether this run and all its ancestors have a deadline, which `until` needs.
     has_deadline: bool,
@@ -24,11 +24,12 @@ struct Place {
     in_loop: bool,
     /// Whether the two versions of the saga may differ here.
     may_differ: bool,
-    /// How many runs lie between the root and this one.
+    /// The depth of this run in its family. The root has depth 0.
     generation: usize,
-    /// The first evidence in scope that may be moved: a loop or a race cannot move what it did not create.
+    /// The index of the first evidence in scope that may be moved. A loop or a race can move only evidence that it
+    /// created.
     movable_from: usize,
-    /// The first evidence in scope that no other branch can borrow.
+    /// The index of the first evidence in scope that no other branch can borrow.
     owned_from: usize,
 }
 
@@ -43,7 +44,7 @@ enum Role {
 struct Evidence {
     variable: String,
     step: usize,
-    was_lent: bool,
+    was_borrowed: bool,
     is_moved: bool,
 }
 
@@ -53,7 +54,7 @@ struct Body {
     versions: Versions,
     has_two_versions: bool,
     evidence: Vec<Evidence>,
-    /// Whether the branch has a call that is undone if it loses. It may then show no state and answer no request.
+    /// Whether the branch has a call that is undone if it loses. If so, it may not show state or answer a request.
     has_undo: bool,
 }
 
@@ -80,17 +81,17 @@ impl Body {
         self.evidence.truncate(outside);
     }
 
-    /// The place inside a block that runs more than once, or may lose.
-    fn isolated(&self, place: Place) -> Place {
-        Place { movable_from: self.evidence.len(), owned_from: self.evidence.len(), ..place }
+    /// Returns the context inside a block that runs more than once, or that may lose a race.
+    fn isolated(&self, context: Context) -> Context {
+        Context { movable_from: self.evidence.len(), owned_from: self.evidence.len(), ..context }
     }
 
-    fn can_move(&self, index: usize, place: Place) -> bool {
-        index >= place.owned_from || index >= place.movable_from && !self.evidence[index].was_lent
+    fn can_move(&self, index: usize, context: Context) -> bool {
+        index >= context.owned_from || index >= context.movable_from && !self.evidence[index].was_borrowed
     }
 
-    fn may_tell(&self, place: Place) -> bool {
-        !place.can_lose || !self.has_undo && !place.in_loop
+    fn may_respond(&self, context: Context) -> bool {
+        !context.can_lose || !self.has_undo && !context.in_loop
     }
 }
 
@@ -101,14 +102,14 @@ struct Writer<'a> {
     statements: usize,
     names: usize,
     has_deploy: bool,
-    /// Whether the deploy adds `ask` to a signal, or else removes it.
+    /// Whether the deploy adds `ask` to a signal, as opposed to removing it.
     adds_ask: bool,
 }
 
 pub(crate) fn family(mut random: Random, pool: &[Step]) -> Family<'_> {
     let (has_deploy, adds_ask, has_pivot) = (random.one_in(3), random.one_in(2), random.one_in(2));
     let mut writer = Writer { random, pool, functions: Vec::new(), statements: 0, names: 0, has_deploy, adds_ask };
-    writer.saga(Role::Root, Place::default(), has_pivot);
+    writer.saga(Role::Root, Context::default(), has_pivot);
     Family { functions: writer.functions, pool }
 }
 
@@ -123,7 +124,7 @@ impl Writer<'_> {
     }
 
     /// Writes a saga that is started at `caller`. Returns its name, and whether it has two versions.
-    fn saga(&mut self, role: Role, caller: Place, has_pivot: bool) -> (String, bool) {
+    fn saga(&mut self, role: Role, caller: Context, has_pivot: bool) -> (String, bool) {
         let name = match role {
             Role::Root => "root".to_owned(),
             Role::Child => self.name("child"),
@@ -136,12 +137,12 @@ impl Writer<'_> {
             false => Versions::Both,
         };
         let deadline = self.random.one_in(2).then(|| since(&mut self.random));
-        let place = Place {
+        let context = Context {
             can_lose: role == Role::Child && caller.can_lose,
             has_deadline: deadline == Some(Versions::Both) && (role != Role::Child || caller.has_deadline),
             may_differ: has_two_versions,
             generation: if role == Role::Root { 0 } else { caller.generation + 1 },
-            ..Place::default()
+            ..Context::default()
         };
 
         let (mut properties, mut body) = (Lines::new(), Body::new(has_two_versions));
@@ -155,22 +156,22 @@ impl Writer<'_> {
         if self.random.one_in(3) {
             properties.push((since(&mut self.random), "labels(customer: u64 = account)".to_owned()));
         }
-        if place.generation < 2 && self.random.one_in(7) {
-            let start = self.start(&body, Role::AfterUndo, place, false);
+        if context.generation < 2 && self.random.one_in(7) {
+            let start = self.start(&body, Role::AfterUndo, context, false);
             properties.push((Versions::Both, format!("after_undo = {start}")));
         }
 
         let count = if role == Role::Root { 2 + self.random.below(3) } else { 1 + self.random.below(2) };
-        let mut place = self.sequence(&mut body, place, count, has_pivot);
+        let mut context = self.sequence(&mut body, context, count, has_pivot);
         let is_endless = matches!(role, Role::Root | Role::Detached) && self.random.one_in(4);
         if is_endless {
-            self.wait(&mut body, place);
+            self.wait(&mut body, context);
         }
         if has_two_versions && self.random.one_in(2) {
-            // Open runs make these calls too. A child must not gain a pivot, because its parent counts on undoing it.
+            // Open runs make these calls too. A child must not gain a pivot, because its parent relies on undoing it.
             body.versions = Versions::New;
             let gains_pivot = role == Role::Root && !has_pivot && self.random.one_in(2);
-            place = self.sequence(&mut body, Place { may_differ: false, ..place }, 1, gains_pivot);
+            context = self.sequence(&mut body, Context { may_differ: false, ..context }, 1, gains_pivot);
             body.versions = Versions::Both;
         }
         if is_endless {
@@ -178,7 +179,7 @@ impl Writer<'_> {
             body.line(&format!("    return again(cx, {name}(account, turn + 1)).await;"));
             body.line("}");
         }
-        let fails = !place.past_pivot && self.random.one_in(if role == Role::Root { 4 } else { 16 });
+        let fails = !context.past_pivot && self.random.one_in(if role == Role::Root { 4 } else { 16 });
         body.line(if fails { "Err(Refusal::No)" } else { "Ok(())" });
         let kind = Kind::Saga { has_two_versions };
         self.functions.push(Function { name: name.clone(), kind, properties, body: body.lines });
@@ -186,93 +187,95 @@ impl Writer<'_> {
     }
 
     /// Writes a saga, and returns the expression that starts it.
-    fn start(&mut self, body: &Body, role: Role, place: Place, has_pivot: bool) -> String {
-        let (name, has_two_versions) = self.saga(role, place, has_pivot);
-        // A caller that the deploy does not change keeps naming the version with which it was written.
+    fn start(&mut self, body: &Body, role: Role, context: Context, has_pivot: bool) -> String {
+        let (name, has_two_versions) = self.saga(role, context, has_pivot);
+        // A caller that the deploy does not change keeps calling the old version.
         let module = if has_two_versions && !body.has_two_versions { "v1::" } else { "" };
         format!("{module}{name}(account, 1)")
     }
 
-    /// Writes statements, and then perhaps a pivot with what follows it. Returns the place after them.
-    fn sequence(&mut self, body: &mut Body, place: Place, count: usize, has_pivot: bool) -> Place {
+    /// Writes `count` statements. With `has_pivot`, adds a pivot and the statements after it. Returns the context at
+    /// the end.
+    fn sequence(&mut self, body: &mut Body, context: Context, count: usize, has_pivot: bool) -> Context {
         for _ in 0..count {
-            self.statement(body, place);
+            self.statement(body, context);
         }
         if !has_pivot {
-            return place;
+            return context;
         }
         match self.random.below(7) {
-            0 if place.generation < 2 => {
-                let start = self.start(body, Role::Child, place, true);
+            0 if context.generation < 2 => {
+                let start = self.start(body, Role::Child, context, true);
                 body.line(&format!("child(cx, {start}).await?;"));
             }
-            1 if !place.in_part => self.part(body, place, true),
-            2 | 3 => self.parallel_pivots(body, place),
+            1 if !context.in_part => self.part(body, context, true),
+            2 | 3 => self.parallel_pivots(body, context),
             _ => {
-                let (call, _) = self.call(body, place, |step| step.class == Class::Irreversible);
+                let (call, _) = self.call(body, context, |step| step.class == Class::Irreversible);
                 body.line(&format!("{call}?;"));
             }
         }
-        let after = Place { past_pivot: true, ..place };
+        let after = Context { past_pivot: true, ..context };
         for _ in 0..self.random.below(3) {
             self.statement(body, after);
         }
         after
     }
 
-    fn block(&mut self, body: &mut Body, place: Place) {
-        let count = 1 + usize::from(self.statements < STATEMENTS && self.random.one_in(2));
-        body.scope(|body| _ = self.sequence(body, place, count, false));
+    fn block(&mut self, body: &mut Body, context: Context) {
+        let count = 1 + usize::from(self.statements < STATEMENT_BUDGET && self.random.one_in(2));
+        body.scope(|body| _ = self.sequence(body, context, count, false));
     }
 
-    fn statement(&mut self, body: &mut Body, place: Place) {
+    fn statement(&mut self, body: &mut Body, context: Context) {
         self.statements += 1;
-        if place.may_differ && self.random.one_in(4) {
-            return self.change(body, place);
+        if context.may_differ && self.random.one_in(4) {
+            return self.change(body, context);
         }
-        let may_nest = self.statements < STATEMENTS && body.depth < 3;
-        let may_start = may_nest && place.generation < 2;
+        let may_nest = self.statements < STATEMENT_BUDGET && body.depth < 3;
+        let may_start = may_nest && context.generation < 2;
         match self.random.below(32) {
-            0..3 => self.wait(body, place),
-            3 if body.may_tell(place) => self.request(body, place),
-            4 if body.may_tell(place) && !place.in_part => {
+            0..3 => self.wait(body, context),
+            3 if body.may_respond(context) => self.request(body, context),
+            4 if body.may_respond(context) && !context.in_part => {
                 body.line(&format!("show_state::<u64>(cx, {}).await;", self.statements));
             }
-            5 | 6 if !place.past_pivot => self.undo(body, place),
-            7 | 8 if may_nest => self.join(body, place),
-            9 | 10 if may_nest => self.all(body, place),
-            11..14 if may_nest => self.first(body, place),
-            14 | 15 if may_nest && !place.in_part => self.part(body, place, false),
+            5 | 6 if !context.past_pivot => self.undo(body, context),
+            7 | 8 if may_nest => self.join(body, context),
+            9 | 10 if may_nest => self.all(body, context),
+            11..14 if may_nest => self.first(body, context),
+            14 | 15 if may_nest && !context.in_part => self.part(body, context, false),
             16..21 if may_start => {
-                let start = self.start(body, Role::Child, place, false);
+                let start = self.start(body, Role::Child, context, false);
                 body.has_undo = true;
-                self.fallible(body, place, &format!("child(cx, {start}).await"));
+                self.fallible(body, context, &format!("child(cx, {start}).await"));
             }
-            21 | 22 if may_start && !place.can_lose => {
-                // Before a pivot the starter may still be undone, which an irreversible effect must not outlive.
-                let has_pivot = place.past_pivot && self.random.one_in(2);
-                let start = self.start(body, Role::Detached, place, has_pivot);
+            21 | 22 if may_start && !context.can_lose => {
+                // Before its pivot the starting run may still be undone, and an irreversible effect must not outlive
+                // that.
+                let has_pivot = context.past_pivot && self.random.one_in(2);
+                let start = self.start(body, Role::Detached, context, has_pivot);
                 body.line(&format!("start_detached(cx, {start}).await;"));
             }
-            23 if may_nest && !place.in_loop => {
+            23 if may_nest && !context.in_loop => {
                 body.line("for _ in 0..2 {");
-                self.block(body, Place { in_loop: true, ..body.isolated(place) });
+                self.block(body, Context { in_loop: true, ..body.isolated(context) });
                 body.line("}");
             }
             24 if may_nest => {
                 let (signal, duration) = (self.signal(), self.duration());
                 body.line(&format!("if {signal}.within({duration}).await.is_some() {{"));
-                self.block(body, place);
+                self.block(body, context);
                 body.line("}");
             }
-            25 | 26 if may_nest => self.undo_on_error(body, place),
-            _ => self.step(body, place),
+            25 | 26 if may_nest => self.undo_on_error(body, context),
+            _ => self.step(body, context),
         }
     }
 
     /// Writes a difference between the two versions.
-    fn change(&mut self, body: &mut Body, place: Place) {
-        let inside = Place { may_differ: false, ..place };
+    fn change(&mut self, body: &mut Body, context: Context) {
+        let inside = Context { may_differ: false, ..context };
         match self.random.below(5) {
             0..3 => {
                 body.versions = Versions::New;
@@ -298,30 +301,32 @@ impl Writer<'_> {
     }
 
     /// Chooses a step that may be called here. Returns the awaited call, and the index of the step.
-    fn call(&mut self, body: &mut Body, place: Place, wanted: impl Fn(&Step) -> bool) -> (String, usize) {
-        let at_hand = |body: &Body, takes: Takes| {
+    fn call(&mut self, body: &mut Body, context: Context, wanted: impl Fn(&Step) -> bool) -> (String, usize) {
+        let find_evidence = |body: &Body, takes: Takes| {
             (0..body.evidence.len()).rev().find(|&index| {
                 let Evidence { step, is_moved, .. } = body.evidence[index];
                 !is_moved
-                    && (takes == Takes::Lent(step) || takes == Takes::Consumed(step) && body.can_move(index, place))
+                    && (takes == Takes::Borrowed(step)
+                        || takes == Takes::Consumed(step) && body.can_move(index, context))
             })
         };
         let is_allowed = |step: &Step| {
-            let has_evidence = step.takes.is_none_or(|takes| !place.past_pivot || at_hand(body, takes).is_some());
-            has_evidence && !(place.can_lose && step.is_lasting) && (place.has_deadline || !step.needs_deadline)
+            let has_evidence =
+                step.takes.is_none_or(|takes| !context.past_pivot || find_evidence(body, takes).is_some());
+            has_evidence && !(context.can_lose && step.is_lasting) && (context.has_deadline || !step.needs_deadline)
         };
         let choices = (0..self.pool.len()).filter(|&index| wanted(&self.pool[index]) && is_allowed(&self.pool[index]));
         let index = self.random.pick(&choices.collect::<Vec<_>>());
         let step = &self.pool[index];
         let mut inputs = self.random.pick(&["600", "5_000"]).to_owned();
-        if let Some(takes @ (Takes::Lent(source) | Takes::Consumed(source))) = step.takes {
-            let found = at_hand(body, takes).unwrap_or_else(|| {
+        if let Some(takes @ (Takes::Borrowed(source) | Takes::Consumed(source))) = step.takes {
+            let found = find_evidence(body, takes).unwrap_or_else(|| {
                 self.bind(body, &format!("{}(cx, 600).await", self.pool[source].name), source);
                 body.evidence.len() - 1
             });
-            let (evidence, is_lent) = (&mut body.evidence[found], takes == Takes::Lent(source));
-            (evidence.was_lent, evidence.is_moved) = (evidence.was_lent || is_lent, !is_lent);
-            inputs += &format!(", {}{}", if is_lent { "&" } else { "" }, evidence.variable);
+            let (evidence, is_borrowed) = (&mut body.evidence[found], takes == Takes::Borrowed(source));
+            (evidence.was_borrowed, evidence.is_moved) = (evidence.was_borrowed || is_borrowed, !is_borrowed);
+            inputs += &format!(", {}{}", if is_borrowed { "&" } else { "" }, evidence.variable);
         }
         body.has_undo |= step.class == Class::Compensable;
         (format!("{}(cx, {inputs}).await", step.name), index)
@@ -330,43 +335,43 @@ impl Writer<'_> {
     fn bind(&mut self, body: &mut Body, call: &str, step: usize) {
         let variable = self.name("done");
         body.line(&format!("let {variable} = {call}?;"));
-        body.evidence.push(Evidence { variable, step, was_lent: false, is_moved: false });
+        body.evidence.push(Evidence { variable, step, was_borrowed: false, is_moved: false });
         body.has_undo = true;
     }
 
-    fn step(&mut self, body: &mut Body, place: Place) {
-        let (call, index) = self.call(body, place, |step| place.past_pivot || step.class != Class::Irreversible);
+    fn step(&mut self, body: &mut Body, context: Context) {
+        let (call, index) = self.call(body, context, |step| context.past_pivot || step.class != Class::Irreversible);
         let step = &self.pool[index];
-        if step.class == Class::Compensable && !place.past_pivot && !self.random.one_in(4) {
+        if step.class == Class::Compensable && !context.past_pivot && !self.random.one_in(4) {
             self.bind(body, &call, index);
         } else if step.is_retriable {
             body.line(&format!("{call}?;"));
         } else {
-            self.fallible(body, place, &call);
+            self.fallible(body, context, &call);
         }
     }
 
-    /// Writes the call of a step or a child. Its error means that no effect is left, so the body may go on.
-    fn fallible(&mut self, body: &mut Body, place: Place, call: &str) {
+    /// Writes the call of a step or a child. An error from it means that no effect remains, so the body may continue.
+    fn fallible(&mut self, body: &mut Body, context: Context, call: &str) {
         match self.random.below(6) {
-            0 if self.statements < STATEMENTS => {
+            0 if self.statements < STATEMENT_BUDGET => {
                 body.line(&format!("if {call}.is_err() {{"));
-                self.block(body, place);
+                self.block(body, context);
                 body.line("}");
             }
-            2.. if !place.past_pivot => body.line(&format!("{call}?;")),
+            2.. if !context.past_pivot => body.line(&format!("{call}?;")),
             _ => body.line(&format!("let _ = {call};")),
         }
     }
 
-    fn undo(&mut self, body: &mut Body, place: Place) {
-        // An effect that another one relies on must not be undone before that.
+    fn undo(&mut self, body: &mut Body, context: Context) {
+        // An effect must not be undone while a later effect relies on it.
         let is_free = |index: &usize| {
-            let Evidence { was_lent, is_moved, .. } = body.evidence[*index];
-            !was_lent && !is_moved && body.can_move(*index, place)
+            let Evidence { was_borrowed, is_moved, .. } = body.evidence[*index];
+            !was_borrowed && !is_moved && body.can_move(*index, context)
         };
         let index = (0..body.evidence.len()).find(is_free).unwrap_or_else(|| {
-            let (call, step) = self.call(body, place, |step| step.class == Class::Compensable);
+            let (call, step) = self.call(body, context, |step| step.class == Class::Compensable);
             self.bind(body, &call, step);
             body.evidence.len() - 1
         });
@@ -384,7 +389,7 @@ impl Writer<'_> {
         ])
     }
 
-    fn wait(&mut self, body: &mut Body, place: Place) {
+    fn wait(&mut self, body: &mut Body, context: Context) {
         let (signal, duration) = (self.signal(), self.duration());
         match self.random.below(8) {
             0 | 1 => body.line(&format!("sleep(cx, {duration}).await;")),
@@ -394,19 +399,19 @@ impl Writer<'_> {
                 body.line(&format!("sleep_until(cx, time.plus({duration})).await;"));
             }
             3 => body.line(&format!("let _ = {signal}.forever().await;")),
-            4 if !place.past_pivot => {
+            4 if !context.past_pivot => {
                 body.line(&format!("let _ = {signal}.within({duration}).await.ok_or(Refusal::No)?;"))
             }
             _ => body.line(&format!("let _ = {signal}.within({duration}).await;")),
         }
     }
 
-    fn request(&mut self, body: &mut Body, place: Place) {
+    fn request(&mut self, body: &mut Body, context: Context) {
         let duration = self.duration();
         body.line(&format!("if let Some((_, reply)) = request::<Quote>(cx).any().within({duration}).await {{"));
         body.scope(|body| {
-            let (call, _) = self.call(body, place, |step| {
-                let is_undone = place.can_lose && step.class == Class::Compensable;
+            let (call, _) = self.call(body, context, |step| {
+                let is_undone = context.can_lose && step.class == Class::Compensable;
                 step.class != Class::Irreversible && step.takes.is_none() && !step.is_retriable && !is_undone
             });
             body.line(&format!("let answer = {call}.is_ok();"));
@@ -415,37 +420,40 @@ impl Writer<'_> {
         body.line("}");
     }
 
-    fn branch(&mut self, body: &mut Body, place: Place) {
-        let (place, first) = (Place { owned_from: body.evidence.len(), ..place }, body.lines.len());
-        self.block(body, place);
+    fn branch(&mut self, body: &mut Body, context: Context) {
+        let (context, first) = (Context { owned_from: body.evidence.len(), ..context }, body.lines.len());
+        self.block(body, context);
         // `continues` refuses to add calls to a branch that had none.
-        if place.may_differ && body.lines[first..].iter().all(|(versions, _)| *versions == Versions::New) {
-            body.scope(|body| self.step(body, Place { may_differ: false, ..place }));
+        if context.may_differ && body.lines[first..].iter().all(|(versions, _)| *versions == Versions::New) {
+            body.scope(|body| self.step(body, Context { may_differ: false, ..context }));
         }
-        let fails = !place.past_pivot && self.random.one_in(20);
+        let fails = !context.past_pivot && self.random.one_in(20);
         body.line(if fails { "    Err::<(), _>(Refusal::No)" } else { "    Ok(())" });
     }
 
-    fn join(&mut self, body: &mut Body, place: Place) {
+    fn join(&mut self, body: &mut Body, context: Context) {
         body.line("join!(cx, {");
-        self.branch(body, place);
+        self.branch(body, context);
         body.line("}, {");
-        self.branch(body, place);
+        self.branch(body, context);
         body.line("}).await?;");
     }
 
-    fn all(&mut self, body: &mut Body, place: Place) {
+    fn all(&mut self, body: &mut Body, context: Context) {
         let items = self.random.pick(&["[1, 2]", "[1, 2]", "[1, 2, 3], at most 2", "[1, 2], at most 1"]);
         let fails_fast = self.random.one_in(2);
         body.line(&format!("all!(cx, _item in {items}{} => {{", if fails_fast { ", fail fast" } else { "" }));
-        self.branch(body, Place { can_lose: place.can_lose || fails_fast, in_loop: true, ..body.isolated(place) });
+        self.branch(
+            body,
+            Context { can_lose: context.can_lose || fails_fast, in_loop: true, ..body.isolated(context) },
+        );
         body.line("}).await?;");
     }
 
-    fn first(&mut self, body: &mut Body, place: Place) {
-        let inside = Place { can_lose: true, ..body.isolated(place) };
+    fn first(&mut self, body: &mut Body, context: Context) {
+        let inside = Context { can_lose: true, ..body.isolated(context) };
         // Calls before the outermost race are not undone when a branch loses.
-        let had_undo = place.can_lose && body.has_undo;
+        let had_undo = context.can_lose && body.has_undo;
         body.has_undo = had_undo;
         if self.random.one_in(5) {
             body.line("first!(cx, _item in [1, 2] => {");
@@ -466,31 +474,31 @@ impl Writer<'_> {
         body.has_undo = true;
     }
 
-    fn undo_on_error(&mut self, body: &mut Body, place: Place) {
-        let inside = Place { can_lose: true, may_differ: false, ..body.isolated(place) };
-        body.has_undo &= place.can_lose;
+    fn undo_on_error(&mut self, body: &mut Body, context: Context) {
+        let inside = Context { can_lose: true, may_differ: false, ..body.isolated(context) };
+        body.has_undo &= context.can_lose;
         body.line("if undo_on_error!(cx, {");
         self.block(body, inside);
         body.line(if self.random.one_in(2) { "    Err::<(), _>(Refusal::No)" } else { "    Ok(())" });
         body.line("}).await.is_err() {");
         body.has_undo = true;
-        self.block(body, place);
+        self.block(body, context);
         body.line("}");
     }
 
-    /// Writes branches with irreversible calls, of which any may come first. None of them can fail.
-    fn parallel_pivots(&mut self, body: &mut Body, place: Place) {
-        let inside = Place { past_pivot: true, may_differ: false, in_loop: true, ..body.isolated(place) };
-        let heads: &[&str] =
+    /// Writes branches with irreversible calls, any of which may run first. None of the branches can fail.
+    fn parallel_pivots(&mut self, body: &mut Body, context: Context) {
+        let inside = Context { past_pivot: true, may_differ: false, in_loop: true, ..body.isolated(context) };
+        let openings: &[&str] =
             if self.random.one_in(2) { &["all!(cx, _parcel in [1, 2] => {"] } else { &["join!(cx, {", "}, {"] };
-        for head in heads {
-            body.line(head);
+        for opening in openings {
+            body.line(opening);
             body.scope(|body| {
                 if self.random.one_in(3) {
                     self.step(body, inside);
                 }
-                let call = match place.generation < 2 && self.random.one_in(3) {
-                    true => format!("child(cx, {}).await", self.start(body, Role::Child, place, true)),
+                let call = match context.generation < 2 && self.random.one_in(3) {
+                    true => format!("child(cx, {}).await", self.start(body, Role::Child, context, true)),
                     false => self.call(body, inside, |step| step.class == Class::Irreversible).0,
                 };
                 body.line(&format!("let _ = {call};"));
@@ -500,14 +508,17 @@ impl Writer<'_> {
         body.line("}).await?;");
     }
 
-    fn part(&mut self, caller: &mut Body, place: Place, has_pivot: bool) {
+    fn part(&mut self, caller: &mut Body, context: Context, has_pivot: bool) {
         let name = self.name("part");
         let mut body = Body { has_undo: caller.has_undo, ..Body::new(false) };
-        let inside = Place { in_part: true, may_differ: false, ..body.isolated(place) };
+        let inside = Context { in_part: true, may_differ: false, ..body.isolated(context) };
         let count = 1 + self.random.below(2);
         self.sequence(&mut body, inside, count, has_pivot);
         let call = format!("{name}(cx, account, turn).await");
-        let output = match std::mem::take(&mut body.evidence).into_iter().find(|it| !it.is_moved && !it.was_lent) {
+        let output = match std::mem::take(&mut body.evidence)
+            .into_iter()
+            .find(|evidence| !evidence.is_moved && !evidence.was_borrowed)
+        {
             Some(evidence) => {
                 body.line(&format!("Ok({})", evidence.variable));
                 self.bind(caller, &call, evidence.step);

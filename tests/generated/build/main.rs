@@ -1,7 +1,8 @@
-//! Writes the random families of sagas that this crate compiles.
+//! Generates the random families of sagas that this crate compiles.
 //!
-//! A family is a root saga with its parts and the sagas that it starts. Its number decides its source, so a finding can
-//! be reproduced from that number alone. `SAGA_FIRST_FAMILY` and `SAGA_FAMILIES` choose the numbers.
+//! A family is a root saga with its parts and the sagas that it starts. Its number is the seed of its source, so a
+//! finding can be reproduced from that number alone. `SAGA_FIRST_FAMILY` and `SAGA_FAMILIES` select the range of
+//! numbers.
 #![allow(clippy::print_stdout, reason = "cargo reads the output of a build script")]
 
 mod grammar;
@@ -16,7 +17,8 @@ use std::error::Error;
 use std::fs;
 use std::path::PathBuf;
 
-/// The sample of an ordinary test run. A test checks that it contains every construct.
+/// The first number and the count of the families in an ordinary test run. A test checks that they contain every
+/// construct.
 const QUICK: (u64, u64) = (482, 14);
 
 /// This many consecutive families share their steps, which saves compile time.
@@ -55,6 +57,6 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         modules += &format!("mod steps_{group} {{\npub use crate::prelude::*;\n{}}}\n", String::from_iter(used));
     }
-    let list = format!("/// The families that this build has.\npub static FAMILIES: &[Family] = &[\n{list}];\n");
+    let list = format!("/// The families in this build.\npub static FAMILIES: &[Family] = &[\n{list}];\n");
     Ok(fs::write(folder.join("families.rs"), modules + &list)?)
 }

@@ -1,4 +1,4 @@
-//! Renders a generated family as Rust: its sagas in one or two versions, its parts, and the call of the simulator.
+//! Renders a generated family as Rust: its sagas in one or two versions, its parts, and the simulator's setup.
 
 use crate::steps::{Class, Step, Takes};
 
@@ -24,7 +24,7 @@ pub(crate) struct Function {
     pub(crate) body: Lines,
 }
 
-/// Each signal type as a body names it, and a message of that type.
+/// The path of each signal type in a body, and an expression for a value of that type.
 const MESSAGES: [(&str, &str); 7] = [
     ("Go", "Go"),
     ("Verdict", "Verdict(true)"),
@@ -35,7 +35,7 @@ const MESSAGES: [(&str, &str); 7] = [
     ("unasked::Consent", "unasked::Consent(true)"),
 ];
 
-/// The functions of one family. Each comes after those that it calls, so the root saga is the last.
+/// The functions of one family. Each comes after the functions that it calls, so the root saga is last.
 pub(crate) struct Family<'a> {
     pub(crate) functions: Vec<Function>,
     pub(crate) pool: &'a [Step],
@@ -60,12 +60,12 @@ impl Function {
 }
 
 impl Family<'_> {
-    /// The steps that the family calls, or whose evidence these take.
+    /// Returns the steps that the family calls, and the steps whose evidence those take.
     pub(crate) fn steps(&self) -> Vec<&Step> {
         let code: String = self.functions.iter().map(|function| function.code(Versions::New)).collect();
         let is_called = |step: &Step| calls(&code, &step.name);
         let is_named = |index: usize| {
-            let takes = [Some(Takes::Lent(index)), Some(Takes::Consumed(index))];
+            let takes = [Some(Takes::Borrowed(index)), Some(Takes::Consumed(index))];
             self.pool.iter().any(|step| takes.contains(&step.takes) && is_called(step))
         };
         let used = self.pool.iter().enumerate().filter(|(index, step)| is_called(step) || is_named(*index));
@@ -91,7 +91,7 @@ impl Family<'_> {
         self.functions.iter().filter(|other| matches!(other.kind, Kind::Part { .. }) && calls(code, &other.name))
     }
 
-    /// The code of a function, and of the parts that it calls.
+    /// Returns the code of a function and of the parts that it calls.
     fn with_parts(&self, function: &Function, version: Versions) -> String {
         let code = function.code(version);
         let parts: String = self.parts_called_by(&code).map(|part| self.with_parts(part, version)).collect();
@@ -127,13 +127,13 @@ impl Family<'_> {
         )
     }
 
-    /// How the root is started, and whether payloads go to a blob store. The number decides, so that any few consecutive
-    /// families have each variant.
-    fn surroundings(&self, number: u64) -> impl Iterator<Item = String> {
+    /// Returns the simulator options for how the root starts and whether payloads go to a blob store. They depend on
+    /// the family's number, so that a few consecutive families cover every variant.
+    fn options(&self, number: u64) -> impl Iterator<Item = String> {
         let overlap = ["Skip", "Wait", "SideBySide"][(number / 5 % 3) as usize];
         let start = match number % 5 {
             0 => Some([".in_a_transaction()", ".after(hours(1))"][(number / 5 % 2) as usize].to_owned()),
-            // The simulator plays no deploy for a schedule.
+            // The simulator does not combine a deploy with a schedule.
             2 if !self.functions.iter().any(Function::has_two_versions) => {
                 Some(format!(".on_a_schedule(schedule::Overlap::{overlap})"))
             }
@@ -144,7 +144,7 @@ impl Family<'_> {
 
     fn exploration(&self, number: u64) -> String {
         let mut setup = vec!["explore(|| root(7, 1))".to_owned(), ".environment(Services::new)".to_owned()];
-        setup.extend(self.surroundings(number));
+        setup.extend(self.options(number));
         let mut messages = MESSAGES.to_vec();
         for saga in self.functions.iter().filter(|function| matches!(function.kind, Kind::Saga { .. })) {
             let name = &saga.name;

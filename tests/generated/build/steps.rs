@@ -20,10 +20,10 @@ enum Idempotency {
     Transactional,
 }
 
-/// Evidence that a step takes, with the index of the step that gives it.
+/// The evidence that a step takes, with the index of the step that produces it.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Takes {
-    Lent(usize),
+    Borrowed(usize),
     Consumed(usize),
 }
 
@@ -39,11 +39,12 @@ pub(crate) struct Step {
     pub(crate) source: String,
 }
 
-/// The first steps of a pool give the evidence that others take. They can be called anywhere before a pivot.
+/// The number of steps at the start of a pool that produce evidence for the others. They can be called anywhere before
+/// a pivot.
 const SOURCES: usize = 2;
 
-/// The class of each step of a pool, and whether it is retriable. The list repeats, so that each place in a body has
-/// steps to choose from.
+/// The class of each step in a pool, and whether it is retriable. The pattern repeats, so that every point in a body
+/// has steps to choose from.
 const PATTERN: [(Class, bool); 12] = [
     (Class::Compensable, false),
     (Class::Compensable, false),
@@ -59,13 +60,13 @@ const PATTERN: [(Class, bool); 12] = [
     (Class::Kept, true),
 ];
 
-/// The steps that a group of families shares. A third of them take evidence.
+/// Generates the steps that a group of families shares. A third of them take evidence.
 pub(crate) fn pool(random: &mut Random) -> Vec<Step> {
     let mut pool = Vec::new();
     for index in 0..3 * PATTERN.len() {
         let (class, source) = (PATTERN[index % PATTERN.len()].0, random.below(SOURCES));
         let can_consume = !matches!(class, Class::MayStay | Class::ReadOnly);
-        let takes = if can_consume && random.below(3) > 0 { Takes::Consumed(source) } else { Takes::Lent(source) };
+        let takes = if can_consume && random.below(3) > 0 { Takes::Consumed(source) } else { Takes::Borrowed(source) };
         pool.push(step(random, &pool, (index >= 2 * PATTERN.len()).then_some(takes)));
     }
     pool
@@ -110,7 +111,8 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
         Class::ReadOnly => "read_only".to_owned(),
     }];
     if is_verifiable {
-        // Without a window, the simulator rightly reports that a lagging lookup doubles an effect that has no key.
+        // Without a settle window, the simulator correctly reports that a lagging lookup doubles an effect without a
+        // key.
         let window = when(idempotency == Idempotency::None || random.one_in(2), ", settle = \"10s\"");
         properties.push(format!("verifiable(check = find_{name}, retry(times = 2){window})"));
     }
@@ -135,7 +137,7 @@ fn step(random: &mut Random, earlier: &[Step], takes: Option<Takes>) -> Step {
 
     let inputs = match takes {
         None => "cents: u64".to_owned(),
-        Some(Takes::Lent(source)) => format!("cents: u64, evidence: &Done<{}>", earlier[source].name),
+        Some(Takes::Borrowed(source)) => format!("cents: u64, evidence: &Done<{}>", earlier[source].name),
         Some(Takes::Consumed(source)) => format!("cents: u64, evidence: Done<{}>", earlier[source].name),
     };
     let (context, effect, undo) = match idempotency {

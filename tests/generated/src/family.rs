@@ -9,26 +9,26 @@ use std::fmt;
 use std::sync::Arc;
 use tokio::runtime::Handle;
 
-type Played = Result<Summary, Box<Counterexample>>;
+type SearchResult = Result<Summary, Box<Counterexample>>;
 
 /// A root saga with its parts and the sagas that it starts.
 #[derive(Debug)]
 pub struct Family {
     /// The seed of its source.
     pub number: u64,
-    /// Its steps, its sagas, and the call of the simulator.
+    /// The source of its steps, its sagas and the simulator's setup.
     pub source: &'static str,
     /// The definition of the root saga.
     pub root: Definition,
-    pub(crate) play: fn(Request<'_>) -> Played,
+    pub(crate) play: fn(Request<'_>) -> SearchResult,
 }
 
-/// A store on which each schedule is played a second time, and must end as it does in memory.
+/// A store on which each schedule runs a second time, and must have the same outcome as in memory.
 #[derive(Clone)]
 pub struct SecondStore {
-    /// The runtime for the store's requests. It needs threads of its own.
+    /// The runtime for the store's requests. It needs its own threads.
     pub runtime: Handle,
-    /// Opens an empty store that follows the clock.
+    /// Opens an empty store that uses the given clock.
     pub open: Arc<dyn Fn(ManualClock) -> StoreFuture<'static, Arc<dyn OperatorStore>> + Send + Sync>,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Request<'a> {
 }
 
 impl Request<'_> {
-    pub(crate) fn play<S: RunsOn<Services>>(self, exploration: Explore<S, Services>) -> Played {
+    pub(crate) fn play<S: RunsOn<Services>>(self, exploration: Explore<S, Services>) -> SearchResult {
         let mut exploration = exploration.everything().only_walks();
         if let Some(SecondStore { runtime, open }) = self.store.cloned() {
             exploration = exploration.also_on(runtime, move |clock| open(clock));
@@ -75,36 +75,36 @@ impl fmt::Debug for Finding<'_> {
     }
 }
 
-/// A fault or an event adds at most about this many places to a schedule.
-const LONGEST_DETOUR: usize = 6;
+/// The approximate maximum number of choice points that one fault or event adds to a schedule.
+const MAX_SHIFT: usize = 6;
 
 impl Family {
-    /// Plays this many random schedules. They are the same each time.
+    /// Runs `walks` random schedules, which are the same on every call.
     ///
     /// # Errors
-    /// The first schedule that breaks an invariant, shrunk.
+    /// Returns the first schedule that breaks an invariant, after shrinking it.
     pub fn search(&self, walks: u64, store: Option<&SecondStore>) -> Result<Summary, Finding<'_>> {
         let schedules = Schedules::Random { count: walks, seed: self.number.rotate_left(32) };
-        let played = (self.play)(Request { schedules, store });
-        played.map_err(|found| Finding { family: self, found: self.shrink(found, store) })
+        let result = (self.play)(Request { schedules, store });
+        result.map_err(|found| Finding { family: self, found: self.shrink(found, store) })
     }
 
-    /// Plays one schedule.
+    /// Runs one schedule.
     ///
     /// # Errors
-    /// If it breaks an invariant, or cannot be played.
+    /// Returns an error if the schedule breaks an invariant or cannot be run.
     pub fn replay(&self, schedule: &str) -> Result<Summary, Finding<'_>> {
-        let played = (self.play)(Request { schedules: Schedules::One(schedule), store: None });
-        played.map_err(|found| Finding { family: self, found })
+        let result = (self.play)(Request { schedules: Schedules::One(schedule), store: None });
+        result.map_err(|found| Finding { family: self, found })
     }
 
-    /// Removes choices for as long as the same invariant breaks.
+    /// Removes choices from the schedule for as long as it breaks the same invariant.
     fn shrink(&self, mut found: Box<Counterexample>, store: Option<&SecondStore>) -> Box<Counterexample> {
         let without_numbers = |fault: &str| fault.replace(|character: char| character.is_ascii_digit(), "");
         let fault = without_numbers(&found.fault);
         for index in (0..found.schedule.split_whitespace().count()).rev() {
-            let shorter = (0..=LONGEST_DETOUR)
-                .filter_map(|shift| without(&found.schedule, index, shift))
+            let shorter = (0..=MAX_SHIFT)
+                .filter_map(|shift| without_choice(&found.schedule, index, shift))
                 .filter_map(|schedule| (self.play)(Request { schedules: Schedules::One(&schedule), store }).err())
                 .find(|other| without_numbers(&other.fault) == fault);
             found = shorter.unwrap_or(found);
@@ -113,13 +113,13 @@ impl Family {
     }
 }
 
-/// The schedule without the choice at `index`, and with the later ones `shift` places earlier.
-fn without(schedule: &str, index: usize, shift: usize) -> Option<String> {
+/// Returns the schedule without the choice at `index`, and with the later choices moved `shift` positions earlier.
+fn without_choice(schedule: &str, index: usize, shift: usize) -> Option<String> {
     let choices: Vec<&str> = schedule.split_whitespace().collect();
     let mut kept: Vec<String> = choices[..index].iter().map(|choice| (*choice).to_owned()).collect();
     for choice in &choices[index + 1..] {
-        let (place, name) = choice.split_once('=')?;
-        kept.push(format!("{}={name}", place.parse::<usize>().ok()?.checked_sub(shift)?));
+        let (position, name) = choice.split_once('=')?;
+        kept.push(format!("{}={name}", position.parse::<usize>().ok()?.checked_sub(shift)?));
     }
     Some(kept.join(" "))
 }

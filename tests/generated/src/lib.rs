@@ -1,4 +1,4 @@
-//! Random families of sagas, which the build script writes, and the search for schedules that break an invariant.
+//! Random families of sagas from the build script, and a search for schedules that break an invariant.
 
 mod family;
 mod prelude;

@@ -1,5 +1,5 @@
 //! Searches every family of this build, or replays one schedule. `cargo xtask bodies` runs it.
-#![allow(clippy::print_stdout, reason = "a program speaks through its output")]
+#![allow(clippy::print_stdout, reason = "the report is the program's output")]
 
 use saga_generated::FAMILIES;
 use std::collections::BTreeMap;

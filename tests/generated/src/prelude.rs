@@ -54,7 +54,7 @@ pub struct Vote {
 #[signal(answer = bool)]
 pub struct Quote;
 
-/// One version of a saga asks a person for this signal, and the other takes it from [`unasked`].
+/// One version of a saga opens a review to ask for this signal. The other version uses the plain one in [`unasked`].
 pub mod asked {
     #[derive(serde::Serialize, serde::Deserialize, saga_core::Signal)]
     #[signal(ask = "editors")]
@@ -87,13 +87,13 @@ impl Provides<SqliteStore> for Services {
     }
 }
 
-/// A request to a service that drops duplicates.
+/// Sends a request to a service that deduplicates by key.
 pub fn apply(world: &World, key: &str) -> Result<u64, Declined> {
     world.apply(key);
     Ok(1)
 }
 
-/// A request to a service that carries out duplicates, but refuses a request that arrives after its undo.
+/// Sends a request to a service that applies duplicates, but rejects a request that arrives after its undo.
 pub fn add(world: &World, key: &str) -> Result<u64, Declined> {
     if !world.holds(key) {
         return apply(world, key);

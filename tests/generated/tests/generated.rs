@@ -1,5 +1,6 @@
-//! The quick sample of generated sagas: it contains every construct, and no random schedule breaks an invariant.
-#![allow(clippy::unwrap_used, reason = "the helpers of tests may panic")]
+//! Tests of the quick sample of generated sagas: it contains every construct, and no random schedule breaks an
+//! invariant.
+#![allow(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use saga_cluster::Cluster;
 use saga_core::definition::Definition;
@@ -11,7 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The text by which each construct shows in the source of a family.
+/// For each construct, a text that occurs in the source of a family that uses it.
 #[rustfmt::skip]
 const CONSTRUCTS: &[&str] = &[
     // Steps.
@@ -43,7 +44,7 @@ fn the_sample_contains_every_construct() {
     assert!(FAMILIES.iter().any(|family| has_grandchild(&family.root)), "the sample has no grandchild");
 }
 
-/// Returns the names of the events that were played.
+/// Searches the families, and returns the names of the events that occurred.
 fn search<'a>(
     families: impl IntoIterator<Item = &'a Family>,
     walks: u64,
@@ -54,7 +55,7 @@ fn search<'a>(
 
 #[test]
 fn no_random_schedule_breaks_an_invariant() {
-    let played = search(FAMILIES, 25, None);
+    let events = search(FAMILIES, 25, None);
     let expected = [
         "report-failed",
         "report-missing",
@@ -67,30 +68,30 @@ fn no_random_schedule_breaks_an_invariant() {
         "deploy",
         "adopt",
     ];
-    assert!(expected.iter().all(|event| played.contains(event)), "only these events were played: {played:?}");
+    assert!(expected.iter().all(|event| events.contains(event)), "only these events occurred: {events:?}");
 }
 
-type Opening = StoreFuture<'static, Arc<dyn OperatorStore>>;
+type OpenFuture = StoreFuture<'static, Arc<dyn OperatorStore>>;
 
 fn compare<'a>(
     families: impl IntoIterator<Item = &'a Family>,
-    open: impl Fn(ManualClock) -> Opening + Send + Sync + 'static,
+    open: impl Fn(ManualClock) -> OpenFuture + Send + Sync + 'static,
 ) {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let store = SecondStore { runtime: runtime.handle().clone(), open: Arc::new(open) };
-    let played = search(families, 1, Some(&store));
-    assert!(played.len() >= 3, "only these events were played: {played:?}");
+    let events = search(families, 1, Some(&store));
+    assert!(events.len() >= 3, "only these events occurred: {events:?}");
 }
 
 #[test]
-fn random_schedules_end_on_sqlite_as_in_memory() {
+fn sqlite_matches_memory_on_random_schedules() {
     compare(FAMILIES, |clock| {
         Box::pin(async { Ok(Arc::new(SqliteOptions::in_memory().clock(clock).open()?) as Arc<dyn OperatorStore>) })
     });
 }
 
 #[test]
-fn random_schedules_end_on_postgres_as_in_memory() {
+fn postgres_matches_memory_on_random_schedules() {
     let server = Cluster::start().unwrap();
     let (url, schemas) = (server.url(), AtomicU64::new(0));
     compare(FAMILIES.iter().step_by(3), move |clock| {

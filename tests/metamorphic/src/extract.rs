@@ -37,7 +37,7 @@ pub(crate) fn all(source: &str, file: &File) -> Vec<String> {
     programs
 }
 
-/// The property `parts(..)` of a saga.
+/// The `parts(..)` property of a saga.
 struct Parts {
     paths: Vec<String>,
     /// The range of the list in parentheses. If the property is missing, an empty range where it can be inserted.
@@ -58,7 +58,8 @@ impl Parts {
         Some(Parts { paths: paths.map(str::to_owned).collect(), range })
     }
 
-    /// Returns the edit of the saga's attribute, and the attribute of the new part. Each names the parts that its body calls.
+    /// Returns the edit to the saga's attribute, and the attribute of the new part. Each lists the parts that its body
+    /// calls.
     fn split(&self, region: &Region<'_>) -> (Edit, String) {
         let is_called = |path: &str, inside: bool| {
             region.outline.calls.iter().any(|(at, callee)| callee == path && region.range.contains(at) == inside)
@@ -77,7 +78,7 @@ struct Region<'a> {
     outline: &'a Outline,
     block: &'a [Statement],
     range: Range<usize>,
-    /// The region ends with the saga's last expression, so the part returns the saga's result.
+    /// Whether the region ends with the saga's last expression, so that the part returns the saga's result.
     ends_saga: bool,
     is_top_level: bool,
 }
@@ -88,7 +89,7 @@ struct Interface<'a> {
     parameters: Vec<String>,
     arguments: Vec<String>,
     results: Vec<&'a Variable>,
-    /// Adapts the uses of the variables that become references.
+    /// Edits that adapt the uses of variables which become references.
     edits: Vec<Edit>,
 }
 
@@ -170,14 +171,14 @@ impl<'a> Region<'a> {
     }
 }
 
-/// A tuple, or its only element.
+/// Formats a tuple, or its only element if there is just one.
 fn tuple(elements: Vec<String>) -> String {
     if elements.len() == 1 { elements.concat() } else { format!("({})", elements.join(", ")) }
 }
 
 #[cfg(test)]
 mod tests {
-    /// The rewrites of a saga with this body, each on one line.
+    /// Returns the rewrites of a saga with this body, each on one line.
     fn extracted(body: &str) -> Vec<String> {
         let source =
             format!("#[saga(version = 1)] async fn order(cx: &mut Saga, id: u64) -> Result<(), E> {{ {body} }}");

@@ -1,12 +1,12 @@
-//! The changes of a verdict that are limits of the checks, each with its reason. `book/src/parts.md` lists them for users.
+//! Verdict changes that are known limits of the checks, each with its reason. The book lists them for users.
 
 use crate::verdict::Verdict;
 
-/// A change that extracting a part may cause.
+/// A verdict change that extracting a part may cause.
 struct Limit {
     /// The compile-fail cases in which it occurs. If there are none, it may occur in any program.
     cases: &'static [&'static str],
-    /// A text in the verdict on the rewritten program.
+    /// A substring of the verdict on the rewritten program.
     after: &'static str,
     reason: &'static str,
 }
@@ -25,7 +25,7 @@ const LIMITS: &[Limit] = &[
     Limit {
         cases: &["since_a_later_version", "since_without_continues"],
         after: "accept",
-        reason: "sagas of different versions may share a part, so any number may be right",
+        reason: "sagas of different versions may share a part, so any version number may be valid",
     },
     Limit {
         cases: &[
@@ -53,16 +53,17 @@ const LIMITS: &[Limit] = &[
     Limit {
         cases: &["gives_up_in_an_answer"],
         after: "this exits before the request is answered",
-        reason: "a part returns a `Result`, so the `?` after its call is a way out between a request and its answer",
+        reason: "a part returns a `Result`, so the `?` after its call can exit between a request and its answer",
     },
     Limit {
         cases: &[],
         after: "and the saga also gets here if that is refused",
-        reason: "a step's `Result` that enters or leaves a part is not followed, so `requires(..)` counts as unmet",
+        reason: "a step's `Result` is not tracked into or out of a part, so `requires(..)` counts as unmet",
     },
 ];
 
-/// Returns the reason if extracting a part from the program at this path may lead to this verdict.
+/// Returns the reason of the known limit, if any, that explains this verdict after extracting a part from the program
+/// at `path`.
 pub(crate) fn reason(path: &str, after: &Verdict) -> Option<&'static str> {
     let is_listed =
         |cases: &[&str]| cases.is_empty() || cases.iter().any(|case| path.ends_with(&format!("/{case}.rs")));

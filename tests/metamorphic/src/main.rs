@@ -27,8 +27,8 @@ const REGIONS_PER_CASE: usize = 3;
 const REGIONS_PER_BODY: usize = 2;
 
 /// Fewer comparisons than these mean that a rewrite is broken, or that the programs no longer compile.
-const FEWEST_EXTRACTIONS: usize = 900;
-const FEWEST_RESPELLINGS: usize = 150;
+const MIN_EXTRACTIONS: usize = 900;
+const MIN_RESPELLINGS: usize = 150;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rewrite {
@@ -66,7 +66,8 @@ fn run(root: &Path, folder: &Path, target: &Path, seed: &str) -> Outcome<()> {
     let sources: Vec<&str> = programs.iter().map(|program| program.source.as_str()).collect();
     let mut originals: Vec<(&Program, Verdict)> =
         programs.iter().zip(package.verdicts("original", &sources)?).collect();
-    // The generator also writes bodies with type errors. In a case, such an error may be the expected verdict.
+    // The generator also writes bodies with type errors. In a compile-fail case, such an error may be the expected
+    // verdict.
     originals.retain(|(program, verdict)| !program.is_generated || verdict.rustc_errors.is_empty());
     println!(
         "  seed {seed}: {} of {total} programs compared; {} have no rewrite, and {} generated bodies are invalid Rust",
@@ -102,15 +103,15 @@ fn compare(package: &Package, originals: &[(&Program, Verdict)]) -> Outcome<()> 
     }
     let total: usize = compared.values().sum();
     println!("  {total} mutants compared: {compared:?}");
-    println!("  {} mutants skipped for a new error of rustc: {skipped:?}", skipped.values().sum::<usize>());
+    println!("  {} mutants skipped because of a new rustc error: {skipped:?}", skipped.values().sum::<usize>());
     for (reason, count) in excused {
-        println!("  {count} verdicts differ by a known limit: {reason}");
+        println!("  {count} verdicts differ because of a known limit: {reason}");
     }
     let extractions = compared.get(&Rewrite::Extract).copied().unwrap_or(0);
     if findings > 0 {
         Err(format!("{findings} rewrites changed the verdict; they are printed above").into())
-    } else if extractions < FEWEST_EXTRACTIONS || total - extractions < FEWEST_RESPELLINGS {
-        Err(format!("expected at least {FEWEST_EXTRACTIONS} extractions and {FEWEST_RESPELLINGS} respellings").into())
+    } else if extractions < MIN_EXTRACTIONS || total - extractions < MIN_RESPELLINGS {
+        Err(format!("expected at least {MIN_EXTRACTIONS} extractions and {MIN_RESPELLINGS} respellings").into())
     } else {
         Ok(())
     }
@@ -132,7 +133,7 @@ fn read(folder: &Path, is_generated: bool, seed: &str) -> Outcome<Vec<Program>> 
     Ok(programs)
 }
 
-/// All respellings, and a random sample of the extractions. The sample does not depend on the other programs.
+/// Returns all respellings and a random sample of the extractions. The sample does not depend on the other programs.
 fn mutants(source: &str, regions: usize, seed: &str) -> Vec<(Rewrite, String)> {
     let Ok(file) = syn::parse_file(source) else { return Vec::new() };
     let mut extractions = extract::all(source, &file);

@@ -48,7 +48,7 @@ pub(crate) enum Constraint {
     Jump(usize),
     /// A `return` that may be `Ok`: the region must contain the branch that starts here, or else end the saga.
     Return(Option<usize>),
-    /// It must stay in the saga.
+    /// Code that must stay in the saga.
     Pinned,
 }
 
@@ -268,7 +268,7 @@ impl Visit<'_> for Walker<'_> {
             Expr::Path(path) => match last_name(&path.path).as_str() {
                 // Only a saga has turns and a state type.
                 "again" | "show_state" => self.constrain(range(expr), Constraint::Pinned),
-                // A saga that is its own child through a part is a cycle of constants, which rustc refuses by aborting.
+                // A saga that is its own child through a part is a cycle of constants, on which rustc aborts.
                 name if self.saga == name => self.constrain(range(expr), Constraint::Pinned),
                 _ => variable(expr).into_iter().for_each(|name| self.record(&name, range(expr), Access::Move)),
             },
@@ -360,7 +360,7 @@ impl Visit<'_> for Walker<'_> {
     }
 }
 
-/// Whether the statement may have a value other than `()` at the end of a block.
+/// Returns whether the statement may have a value other than `()` at the end of a block.
 fn has_value(statement: &Stmt) -> bool {
     match statement {
         Stmt::Expr(Expr::ForLoop(_) | Expr::While(_), _) => false,

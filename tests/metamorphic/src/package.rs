@@ -8,8 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The last modules of the crate. If rustc reports the flow error, the flow warning and the borrow error in them, it has
-/// also run these phases on all other modules.
+/// The last modules of the crate, which contain a flow error, a flow warning and a borrow error. If rustc reports all
+/// three, it has also run those phases on the other modules.
 const CANARIES: [&str; 3] = [
     "use saga_tests::prelude::*;
     #[saga(version = 1, owner = \"me\")]
@@ -54,7 +54,8 @@ impl Package {
         }
         let mut verdicts = vec![Verdict::default(); programs.len()];
         let mut pending: BTreeSet<usize> = (0..programs.len()).collect();
-        // Some errors, such as an unresolved import, stop rustc. The check is then repeated without the refused programs.
+        // Some errors, such as an unresolved import, stop rustc. The check is then repeated without the refused
+        // programs.
         loop {
             let canaries = programs.len()..programs.len() + CANARIES.len();
             verdicts.resize(canaries.end, Verdict::default());
@@ -79,7 +80,7 @@ impl Package {
             pending.retain(|index| !verdicts[*index].is_refused());
             if pending.len() == before {
                 return Err(
-                    format!("the check fails outside of the programs, or accepts a canary:\n{stray}{output}").into()
+                    format!("the check failed outside the programs, or accepted a canary:\n{stray}{output}").into()
                 );
             }
         }
@@ -97,13 +98,14 @@ impl Package {
     }
 }
 
-/// The index of the program that a diagnostic is about. If it points into the library, one of its notes may name the program.
+/// Returns the index of the program that a diagnostic is about. If it points into the library, one of its notes may
+/// name the program.
 fn culprit(diagnostic: &Value, prefix: &str) -> Option<usize> {
     let own = diagnostic["spans"].as_array()?.iter().find_map(|span| module(span, prefix));
     own.or_else(|| diagnostic["children"].as_array()?.iter().find_map(|note| culprit(note, prefix)))
 }
 
-/// The index of the program that contains the span, or the macro invocation that it comes from.
+/// Returns the index of the program that contains the span, or the macro invocation that produced it.
 fn module(span: &Value, prefix: &str) -> Option<usize> {
     let file = Path::new(span["file_name"].as_str()?).file_stem()?.to_str()?;
     let index = file.strip_prefix(prefix).and_then(|index| index.parse().ok());

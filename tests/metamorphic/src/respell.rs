@@ -71,7 +71,7 @@ impl<'a> Finder<'a> {
         }
     }
 
-    /// The text of a pattern, with `_` for a binding that its name marks as unused.
+    /// Returns the text of a pattern, with `_` in place of a binding whose name starts with an underscore.
     fn pattern(&self, pattern: &Pat) -> String {
         match pattern {
             Pat::TupleStruct(variant) if self.text(&variant.elems).starts_with('_') => {

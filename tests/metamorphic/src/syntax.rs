@@ -19,23 +19,23 @@ pub(crate) fn apply(source: &str, mut edits: Vec<Edit>) -> String {
     text
 }
 
-/// The byte range of a node in its source.
+/// Returns the byte range of a node in its source.
 pub(crate) fn range(node: &impl Spanned) -> Range<usize> {
     node.span().byte_range()
 }
 
-/// The last segment of a path.
+/// Returns the last segment of a path.
 pub(crate) fn last_name(path: &Path) -> String {
     path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default()
 }
 
-/// The name of the variable, if the expression is a single identifier.
+/// Returns the variable's name if the expression is a single identifier.
 pub(crate) fn variable(expr: &Expr) -> Option<String> {
     let Expr::Path(path) = expr else { return None };
     path.path.get_ident().map(ToString::to_string)
 }
 
-/// The functions with `#[saga(..)]`, including those in inline modules, each with that attribute.
+/// Returns each function with `#[saga(..)]` together with that attribute, including those in inline modules.
 pub(crate) fn sagas(items: &[Item]) -> Vec<(&ItemFn, &Attribute)> {
     let mut found = Vec::new();
     for item in items {
@@ -53,7 +53,7 @@ pub(crate) fn sagas(items: &[Item]) -> Vec<(&ItemFn, &Attribute)> {
 
 /// The arguments of `join!`, `all!`, `first!` or `undo_on_error!`.
 pub(crate) struct Compound {
-    /// `item in items`.
+    /// The pattern and the expression of `item in items`, if present.
     pub(crate) each: Option<(Pat, Expr)>,
     pub(crate) blocks: Vec<Block>,
 }

@@ -6,7 +6,7 @@ use syn::{Block, Expr, ExprCall, Lit, PathArguments, Stmt, UnOp};
 /// The error of the steps in both preludes.
 const STEP_ERROR: &str = "StepError<Refused>";
 
-/// The type arguments of `name<..>`, or the elements of a tuple if `name` is empty.
+/// Returns the type arguments of `name<..>`, or the elements of a tuple if `name` is empty.
 pub(crate) fn arguments<'a>(ty: &'a str, name: &str) -> Option<Vec<&'a str>> {
     let (open, close) = if name.is_empty() { ('(', ')') } else { ('<', '>') };
     let inner = ty.strip_prefix(name)?.strip_prefix(open)?.strip_suffix(close)?;
@@ -18,7 +18,7 @@ pub(crate) fn arguments<'a>(ty: &'a str, name: &str) -> Option<Vec<&'a str>> {
     Some(inner.split(is_separator).map(str::trim).collect())
 }
 
-/// The type argument at `index` of `name<..>`.
+/// Returns the type argument at `index` of `name<..>`.
 pub(crate) fn argument(ty: &str, name: &str, index: usize) -> Option<String> {
     arguments(ty, name)?.get(index).map(|argument| (*argument).to_owned())
 }
@@ -61,7 +61,7 @@ impl Types<'_> {
         }
     }
 
-    /// The type of the items that a loop over the expression yields.
+    /// Returns the type of the items that a loop over the expression yields.
     pub(crate) fn item(&self, items: &Expr) -> Option<String> {
         match items {
             Expr::Array(array) => self.of(array.elems.first()?),
@@ -106,7 +106,7 @@ impl Types<'_> {
             .then(|| format!("Result<Done<{name}>, {STEP_ERROR}>"))
     }
 
-    /// The `T` of `signal::<T>(cx)`, which methods may follow.
+    /// Returns the `T` of `signal::<T>(cx)`, skipping any method calls that follow it.
     fn signal(&self, wait: &Expr) -> Option<String> {
         match wait {
             Expr::MethodCall(call) => self.signal(&call.receiver),
@@ -121,7 +121,8 @@ impl Types<'_> {
     }
 }
 
-/// The output in a `Done`. Of the steps in the preludes, the cases use only that of `reserve` as a value.
+/// Returns the output type of a `Done`. Only `reserve` is handled, because the cases use no other step's output as a
+/// value.
 fn output(evidence: &str) -> Option<String> {
     (evidence == "Done<reserve>").then(|| "u64".to_owned())
 }

@@ -1,11 +1,12 @@
-//! The compiler's verdict on a program, and when two verdicts count as the same.
+//! The compiler's verdict on a program, and the comparison of two verdicts.
 
 use crate::Rewrite;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The code of a failed constant evaluation, by which the flow analysis reports. The macros' errors have no code.
+/// The code of a failed constant evaluation, which is how the flow analysis reports errors. Errors from the macros have
+/// no code.
 const FLOW_ERROR: &str = "E0080";
 
 #[derive(Debug, Default, Clone)]
@@ -39,10 +40,11 @@ impl Verdict {
         !self.is_refused() && self.warnings.is_empty()
     }
 
-    /// Whether `self`, the verdict on an original, still holds after the rewrite.
+    /// Returns whether `self`, the verdict on the original, still holds after the rewrite.
     pub(crate) fn agrees_with(&self, rewritten: &Verdict, rewrite: Rewrite) -> bool {
-        // A mistake that earlier releases refused in one spelling only is a warning in the other spellings, so that released
-        // programs keep compiling. The refused spelling is the original, except for the rewrite that reverses another.
+        // If a release refused a mistake in only one spelling, the other spellings get a warning, so that existing
+        // programs keep compiling. The refused spelling is the original, except in the one rewrite that reverses
+        // another.
         let (strict, lenient) = if rewrite == Rewrite::AddAssignAsSum { (rewritten, self) } else { (self, rewritten) };
         match (strict.is_refused(), lenient.is_refused()) {
             (true, true) => true,
@@ -91,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn diagnostics_of_rustc_are_told_from_those_of_the_library() {
+    fn rustc_diagnostics_are_distinguished_from_the_library_ones() {
         assert_eq!(verdict("warning", "unused_mut", "variable does not need to be mutable").to_string(), "accept");
         assert!(verdict("error", "E0080", "evaluation panicked").rustc_errors.is_empty());
         assert!(verdict("error", "E0308", "mismatched types").rustc_errors.contains("E0308"));

@@ -1,14 +1,14 @@
-//! Correct sagas in which features meet. Only an exploration with `.everything()` shows the faults that they are for.
-#![allow(missing_docs, unreachable_pub, reason = "a step's name and its properties say all there is")]
+//! Correct sagas that combine several features. They expose their mutants only in an exploration with `.everything()`.
+#![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
-use crate::sagas::{Decision, Gone, Unhappy, announce, board, pack, payment, publish, reserve};
+use crate::sagas::{Decision, SagaError, ServiceError, announce, board, pack, payment, publish, reserve};
 use saga_core::simulate::World;
 use saga_core::time::{days, hours, minutes};
 use saga_core::{Limit, Saga, StepCx, child, first, join, saga, signal, sleep, start_detached, step, undo};
 
 /// Its pivot relies on an effect of its child.
 #[saga(version = 1, owner = "shop")]
-pub async fn prepaid(cx: &mut Saga) -> Result<(), Unhappy> {
+pub async fn prepaid(cx: &mut Saga) -> Result<(), SagaError> {
     child(cx, payment()).await?;
     sleep(cx, days(1)).await;
     announce(cx).await?;
@@ -18,13 +18,13 @@ pub async fn prepaid(cx: &mut Saga) -> Result<(), Unhappy> {
 const HOURLY: Limit = Limit::named("hourly").rate(1, hours(1));
 
 #[step(read_only, idempotent, limit = HOURLY)]
-pub async fn quote(_cx: &StepCx<World>) -> Result<u64, Gone> {
+pub async fn quote(_cx: &StepCx<World>) -> Result<u64, ServiceError> {
     Ok(1)
 }
 
-/// One branch waits at a limit while the timer of the other runs out.
+/// One branch waits for a rate limit while the other branch's timer expires.
 #[saga(version = 1, owner = "shop")]
-pub async fn throttled(cx: &mut Saga) -> Result<u64, Unhappy> {
+pub async fn throttled(cx: &mut Saga) -> Result<u64, SagaError> {
     quote(cx).await?;
     first!(cx, { Ok(*quote(cx).await?) }, {
         sleep(cx, minutes(10)).await;
@@ -34,22 +34,22 @@ pub async fn throttled(cx: &mut Saga) -> Result<u64, Unhappy> {
 }
 
 #[step(irreversible, not_idempotent, unknown = review, retry(times = 2, base = "20s"))]
-pub async fn transfer(cx: &StepCx<World>) -> Result<u64, Gone> {
+pub async fn transfer(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());
     Ok(1)
 }
 
 /// A report about its first attempt can arrive during the second.
 #[saga(version = 1, owner = "shop")]
-pub async fn payout(cx: &mut Saga) -> Result<u64, Unhappy> {
+pub async fn payout(cx: &mut Saga) -> Result<u64, SagaError> {
     Ok(*transfer(cx).await?)
 }
 
-/// A signal that arrives while the branches begin makes the store refuse the first write of the transfer's attempt.
+/// A signal that arrives while the branches start makes the store reject the first write of the transfer's attempt.
 #[saga(version = 1, owner = "shop", allow(dropped_answer))]
-pub async fn timed_payout(cx: &mut Saga) -> Result<u64, Unhappy> {
+pub async fn timed_payout(cx: &mut Saga) -> Result<u64, SagaError> {
     sleep(cx, hours(1)).await;
-    let (paid, _) = join!(cx, { Ok::<_, Unhappy>(*transfer(cx).await?) }, {
+    let (paid, _) = join!(cx, { Ok::<_, SagaError>(*transfer(cx).await?) }, {
         Ok(signal::<Decision>(cx).within(days(1)).await.is_some())
     })
     .await?;
@@ -58,7 +58,7 @@ pub async fn timed_payout(cx: &mut Saga) -> Result<u64, Unhappy> {
 
 /// After a rewind to `pack`, the body could use a reservation that it has released.
 #[saga(version = 1, owner = "shop", allow(dropped_answer))]
-pub async fn released(cx: &mut Saga) -> Result<u64, Unhappy> {
+pub async fn released(cx: &mut Saga) -> Result<u64, SagaError> {
     let slot = reserve(cx).await?;
     pack(cx).await?;
     if signal::<Decision>(cx).within(days(1)).await.is_some() {
@@ -66,14 +66,14 @@ pub async fn released(cx: &mut Saga) -> Result<u64, Unhappy> {
     }
     undo(cx, slot).await?;
     sleep(cx, days(1)).await;
-    Err(Unhappy::No)
+    Err(SagaError::Declined)
 }
 
 pub mod v1 {
     use super::*;
 
     #[saga(version = 1, owner = "shop")]
-    pub async fn expiring(cx: &mut Saga) -> Result<(), Unhappy> {
+    pub async fn expiring(cx: &mut Saga) -> Result<(), SagaError> {
         sleep(cx, hours(1)).await;
         board(cx).await?;
         let _ = signal::<Decision>(cx).forever().await;
@@ -83,7 +83,7 @@ pub mod v1 {
 
 /// Adds a deadline, which open runs of the first version get too.
 #[saga(version = 2, owner = "shop", deadline = "7d", continues = v1::expiring)]
-pub async fn expiring(cx: &mut Saga) -> Result<(), Unhappy> {
+pub async fn expiring(cx: &mut Saga) -> Result<(), SagaError> {
     sleep(cx, hours(1)).await;
     board(cx).await?;
     let _ = signal::<Decision>(cx).forever().await;
@@ -91,14 +91,14 @@ pub async fn expiring(cx: &mut Saga) -> Result<(), Unhappy> {
 }
 
 #[saga(version = 1, owner = "shop", alone(account))]
-pub async fn deposit(cx: &mut Saga, account: u64) -> Result<u64, Unhappy> {
+pub async fn deposit(cx: &mut Saga, account: u64) -> Result<u64, SagaError> {
     sleep(cx, hours(1)).await;
     Ok(account)
 }
 
-/// Two deposits queue up while the first has their key.
+/// Two deposits queue while the first one holds their `alone` key.
 #[saga(version = 1, owner = "shop")]
-pub async fn deposits(cx: &mut Saga) -> Result<(), Unhappy> {
+pub async fn deposits(cx: &mut Saga) -> Result<(), SagaError> {
     for _ in 0..3 {
         start_detached(cx, deposit(7)).await;
         sleep(cx, minutes(1)).await;

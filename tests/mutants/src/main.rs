@@ -1,34 +1,37 @@
-//! Walks every saga of this crate with the simulator, until one of the walks finds something that must not be.
+//! Explores each saga of this crate with the simulator, and stops at the first broken invariant.
 //!
-//! Says in one line, its parts parted by tabs, what it found: for a program. Decides nothing about what is broken.
-#![allow(clippy::print_stdout, reason = "a program speaks through its output")]
+//! `cargo xtask mutants` parses the output, which is one line of tab-separated fields: either `found`, the saga, the
+//! number of choices, the message and the schedule; or `nothing`, the number of sagas and the number of schedules.
+#![allow(clippy::print_stdout, reason = "the result is the program's output")]
 
 mod combined;
 mod sagas;
 
 use combined::{deposit, deposits, expiring, payout, prepaid, released, throttled, timed_payout, v1};
 use saga_core::simulate::{Counterexample, Summary, World, explore};
-use sagas::{Decision, approval, held, moved, pair, patience, payment, race, told, trip, twice, undone, waiting};
+use sagas::{
+    Decision, approval, held, moved, pair, past_pivot, payment, race, trip, twice, undone, waiting, waiting_payment,
+};
 use std::process::ExitCode;
 
-type Walked = Result<Summary, Box<Counterexample>>;
+type ExploreResult = Result<Summary, Box<Counterexample>>;
 
-/// A walk, by the name of its saga.
-type Walk = (&'static str, fn() -> Walked);
+/// The name of a saga, and the function that explores it.
+type Exploration = (&'static str, fn() -> ExploreResult);
 
-const WALKS: &[Walk] = &[
+const EXPLORATIONS: &[Exploration] = &[
     ("undone", || explore(undone).environment(World::clone).run()),
     ("moved", || explore(moved).environment(World::clone).run()),
     ("held", || explore(held).environment(World::clone).faults(1).run()),
     ("approval", || explore(approval).environment(World::clone).signal(Decision(true)).run()),
     ("twice", || explore(twice).environment(World::clone).signal(Decision(true)).faults(1).run()),
-    ("told", || explore(told).environment(World::clone).run()),
+    ("past_pivot", || explore(past_pivot).environment(World::clone).run()),
     ("pair", || explore(pair).environment(World::clone).faults(1).run()),
     ("race", || explore(race).environment(World::clone).faults(1).run()),
     ("trip", || explore(trip).environment(World::clone).child::<payment>().run()),
     ("waiting", || {
-        let setup = explore(waiting).environment(World::clone).child::<patience>();
-        setup.signal_of::<patience, _>(Decision(true)).faults(1).run()
+        let setup = explore(waiting).environment(World::clone).child::<waiting_payment>();
+        setup.signal_of::<waiting_payment, _>(Decision(true)).faults(1).run()
     }),
     ("prepaid", || explore(prepaid).environment(World::clone).child::<payment>().everything().faults(0).run()),
     ("throttled", || explore(throttled).environment(World::clone).everything().faults(0).run()),
@@ -44,21 +47,21 @@ const WALKS: &[Walk] = &[
 
 fn main() -> ExitCode {
     let mut schedules = 0;
-    // The argument names the saga to begin with. All others still follow.
+    // The argument names the saga to explore first. The others still follow.
     let first = std::env::args().nth(1);
-    let mut walks = WALKS.to_vec();
-    walks.sort_by_key(|(name, _)| first.as_deref() != Some(name));
-    for (name, walk) in walks {
-        match walk() {
+    let mut explorations = EXPLORATIONS.to_vec();
+    explorations.sort_by_key(|(name, _)| first.as_deref() != Some(name));
+    for (name, exploration) in explorations {
+        match exploration() {
             Ok(summary) => schedules += summary.schedules,
             Err(found) => {
-                let faults = found.schedule.split_whitespace().count();
-                let words = found.fault.lines().next().unwrap_or_default().replace('\t', " ");
-                println!("found\t{name}\t{faults}\t{words}\t{}", found.schedule);
+                let choices = found.schedule.split_whitespace().count();
+                let message = found.fault.lines().next().unwrap_or_default().replace('\t', " ");
+                println!("found\t{name}\t{choices}\t{message}\t{}", found.schedule);
                 return ExitCode::FAILURE;
             }
         }
     }
-    println!("nothing\t{}\t{schedules}", WALKS.len());
+    println!("nothing\t{}\t{schedules}", EXPLORATIONS.len());
     ExitCode::SUCCESS
 }

@@ -1,7 +1,7 @@
-//! The sagas that are walked: between them every class of step, waits, a pivot and what may follow it, branches and children.
+//! Sagas that together cover every class of step, waits, a pivot with the steps after it, branches and children.
 //!
-//! They are right. Whatever a walk finds is the core's fault.
-#![allow(missing_docs, unreachable_pub, reason = "a step's name and its properties say all there is")]
+//! They are correct, so any finding of the simulator is a bug in the engine.
+#![allow(missing_docs, unreachable_pub, reason = "the names and attributes of these items describe them")]
 
 use saga_core::simulate::World;
 use saga_core::{Done, Failure, Found, Saga, Signal, StepCx, StepError, child, join, saga, signal, step};
@@ -9,46 +9,46 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
-pub enum Gone {
+pub enum ServiceError {
     #[failure(refused)]
     #[error("refused")]
     Refused,
 }
 
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
-pub enum Unhappy {
+pub enum SagaError {
     #[error(transparent)]
-    Step(#[from] StepError<Gone>),
+    Step(#[from] StepError<ServiceError>),
     #[error("{0}")]
-    Child(#[from] StepError<StepError<Gone>>),
-    #[error("no")]
-    No,
+    Child(#[from] StepError<StepError<ServiceError>>),
+    #[error("declined")]
+    Declined,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, Signal)]
 pub struct Decision(pub bool);
 
-fn apply(cx: &StepCx<World>) -> Result<u64, Gone> {
+fn apply(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().apply(cx.key());
     Ok(1)
 }
 
-fn revert(cx: &StepCx<World>) -> Result<(), Gone> {
+fn revert(cx: &StepCx<World>) -> Result<(), ServiceError> {
     cx.env().revert(cx.effect_key());
     Ok(())
 }
 
-fn look(cx: &StepCx<World>) -> Result<Found<u64>, Gone> {
+fn look_up(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
     Ok(if cx.env().holds(cx.effect_key()) { Found::Applied(1) } else { Found::NotApplied })
 }
 
 macro_rules! step_with_undo {
     ($name:ident, $undo:ident, [$($class:tt)*]) => {
         #[step(compensable(undo = $undo, retry(times = 1)), $($class)*)]
-        pub async fn $name(cx: &StepCx<World>) -> Result<u64, Gone> {
+        pub async fn $name(cx: &StepCx<World>) -> Result<u64, ServiceError> {
             apply(cx)
         }
-        pub async fn $undo(cx: &StepCx<World>, _made: Option<&u64>) -> Result<(), Gone> {
+        pub async fn $undo(cx: &StepCx<World>, _output: Option<&u64>) -> Result<(), ServiceError> {
             revert(cx)
         }
     };
@@ -59,48 +59,48 @@ step_with_undo!(pack, unpack, [idempotent(key), retry(times = 2)]);
 step_with_undo!(pay, give_back, [idempotent(key), retry(times = 2)]);
 step_with_undo!(board, get_off, [idempotent(key), retry(times = 2)]);
 
-/// Sent once only, and looked up where its outcome is not known.
+/// Is not idempotent, so an unknown outcome is resolved by its check.
 #[step(
     compensable(undo = take_back, retry(times = 2)),
     verifiable(check = find_sent, settle = "10s"),
     not_idempotent,
     retry(times = 2)
 )]
-pub async fn send(cx: &StepCx<World>) -> Result<u64, Gone> {
+pub async fn send(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     cx.env().add(cx.key());
     Ok(1)
 }
 
-pub async fn take_back(cx: &StepCx<World>, _made: Option<&u64>) -> Result<(), Gone> {
+pub async fn take_back(cx: &StepCx<World>, _output: Option<&u64>) -> Result<(), ServiceError> {
     revert(cx)
 }
 
-pub async fn find_sent(cx: &StepCx<World>) -> Result<Found<u64>, Gone> {
-    look(cx)
+pub async fn find_sent(cx: &StepCx<World>) -> Result<Found<u64>, ServiceError> {
+    look_up(cx)
 }
 
-/// Takes over what was reserved. It may stay, and so the reservation stays too.
+/// Consumes the reservation. Its effect may stay, and then the reservation stays too.
 #[step(verifiable(check = find_moved), may_stay, idempotent(key))]
-pub async fn take_over(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Gone> {
+pub async fn take_over(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-pub async fn find_moved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, Gone> {
-    look(cx)
+pub async fn find_moved(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, ServiceError> {
+    look_up(cx)
 }
 
-/// Takes over what was reserved, and can be undone.
+/// Consumes the reservation, and can be undone.
 #[step(compensable(undo = hand_back, retry(times = 2)), idempotent(key), retry(times = 2))]
-pub async fn hold(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Gone> {
+pub async fn hold(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-pub async fn hand_back(cx: &StepCx<World>, _slot: Done<reserve>, _made: Option<&u64>) -> Result<(), Gone> {
+pub async fn hand_back(cx: &StepCx<World>, _slot: Done<reserve>, _output: Option<&u64>) -> Result<(), ServiceError> {
     revert(cx)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn held(cx: &mut Saga) -> Result<(), StepError<Gone>> {
+#[saga(version = 1, owner = "support")]
+pub async fn held(cx: &mut Saga) -> Result<(), StepError<ServiceError>> {
     let slot = reserve(cx).await?;
     hold(cx, slot).await?;
     board(cx).await?;
@@ -108,59 +108,59 @@ pub async fn held(cx: &mut Saga) -> Result<(), StepError<Gone>> {
 }
 
 #[step(irreversible, verifiable(check = find_published, settle = "10s"), idempotent(key))]
-pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, Gone> {
+pub async fn publish(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-pub async fn find_published(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, Gone> {
-    look(cx)
+pub async fn find_published(cx: &StepCx<World>, _slot: Done<reserve>) -> Result<Found<u64>, ServiceError> {
+    look_up(cx)
 }
 
 #[step(irreversible, idempotent(key))]
-pub async fn announce(cx: &StepCx<World>) -> Result<u64, Gone> {
+pub async fn announce(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-/// Follows a pivot: it goes on until it is done.
+/// Follows a pivot, so it is retried until it succeeds.
 #[step(compensable(undo = forget), idempotent(key), retriable)]
-pub async fn remember(cx: &StepCx<World>) -> Result<u64, Gone> {
+pub async fn remember(cx: &StepCx<World>) -> Result<u64, ServiceError> {
     apply(cx)
 }
 
-pub async fn forget(cx: &StepCx<World>, _made: Option<&u64>) -> Result<(), Gone> {
+pub async fn forget(cx: &StepCx<World>, _output: Option<&u64>) -> Result<(), ServiceError> {
     revert(cx)
 }
 
-/// Always undone.
-#[saga(version = 1, owner = "desk")]
-pub async fn undone(cx: &mut Saga) -> Result<u64, Unhappy> {
+/// Always unwinds.
+#[saga(version = 1, owner = "support")]
+pub async fn undone(cx: &mut Saga) -> Result<u64, SagaError> {
     reserve(cx).await?;
     send(cx).await?;
     pack(cx).await?;
-    Err(Unhappy::No)
+    Err(SagaError::Declined)
 }
 
-/// Always undone, after one step has taken over what another made.
-#[saga(version = 1, owner = "desk")]
-pub async fn moved(cx: &mut Saga) -> Result<u64, Unhappy> {
+/// Always unwinds, after one step has consumed another step's evidence.
+#[saga(version = 1, owner = "support")]
+pub async fn moved(cx: &mut Saga) -> Result<u64, SagaError> {
     let slot = reserve(cx).await?;
     take_over(cx, slot).await?;
-    Err(Unhappy::No)
+    Err(SagaError::Declined)
 }
 
-#[saga(version = 1, owner = "desk", deadline = "7d")]
-pub async fn approval(cx: &mut Saga) -> Result<u64, Unhappy> {
+#[saga(version = 1, owner = "support", deadline = "7d")]
+pub async fn approval(cx: &mut Saga) -> Result<u64, SagaError> {
     let slot = reserve(cx).await?;
     match signal::<Decision>(cx).within(Duration::from_secs(3 * 86_400)).await {
         Some(Decision(true)) => {}
-        _ => return Err(Unhappy::No),
+        _ => return Err(SagaError::Declined),
     }
     Ok(publish(cx, slot).await?.into_inner())
 }
 
-/// Two waits for the same message.
-#[saga(version = 1, owner = "desk")]
-pub async fn twice(cx: &mut Saga) -> Result<u64, Unhappy> {
+/// Waits twice for the same signal type.
+#[saga(version = 1, owner = "support")]
+pub async fn twice(cx: &mut Saga) -> Result<u64, SagaError> {
     reserve(cx).await?;
     for _ in 0..2 {
         let _ = signal::<Decision>(cx).within(Duration::from_secs(86_400)).await;
@@ -168,17 +168,17 @@ pub async fn twice(cx: &mut Saga) -> Result<u64, Unhappy> {
     Ok(pack(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "desk", deadline = "7d")]
-pub async fn told(cx: &mut Saga) -> Result<u64, Unhappy> {
+#[saga(version = 1, owner = "support", deadline = "7d")]
+pub async fn past_pivot(cx: &mut Saga) -> Result<u64, SagaError> {
     reserve(cx).await?;
     announce(cx).await?;
     let remembered = remember(cx).await?;
     Ok(remembered.into_inner())
 }
 
-/// Two branches of two steps each, and one that needs both.
-#[saga(version = 1, owner = "desk")]
-pub async fn pair(cx: &mut Saga) -> Result<u64, Unhappy> {
+/// Two branches of two steps each, followed by a pivot.
+#[saga(version = 1, owner = "support")]
+pub async fn pair(cx: &mut Saga) -> Result<u64, SagaError> {
     let (slot, _) = join!(
         cx,
         {
@@ -196,30 +196,30 @@ pub async fn pair(cx: &mut Saga) -> Result<u64, Unhappy> {
 }
 
 #[saga(version = 1, owner = "cashiers")]
-pub async fn payment(cx: &mut Saga) -> Result<u64, StepError<Gone>> {
+pub async fn payment(cx: &mut Saga) -> Result<u64, StepError<ServiceError>> {
     Ok(pay(cx).await?.into_inner())
 }
 
 #[saga(version = 1, owner = "cashiers")]
-pub async fn patience(cx: &mut Saga) -> Result<u64, StepError<Gone>> {
+pub async fn waiting_payment(cx: &mut Saga) -> Result<u64, StepError<ServiceError>> {
     let _ = signal::<Decision>(cx).within(Duration::from_secs(86_400)).await;
     Ok(pay(cx).await?.into_inner())
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn trip(cx: &mut Saga) -> Result<u64, Unhappy> {
+#[saga(version = 1, owner = "support")]
+pub async fn trip(cx: &mut Saga) -> Result<u64, SagaError> {
     let paid = child(cx, payment()).await?;
     board(cx).await?;
     Ok(paid)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn waiting(cx: &mut Saga) -> Result<u64, Unhappy> {
+#[saga(version = 1, owner = "support")]
+pub async fn waiting(cx: &mut Saga) -> Result<u64, SagaError> {
     board(cx).await?;
-    Ok(child(cx, patience()).await?)
+    Ok(child(cx, waiting_payment()).await?)
 }
 
-#[saga(version = 1, owner = "desk")]
-pub async fn race(cx: &mut Saga) -> Result<u64, Unhappy> {
+#[saga(version = 1, owner = "support")]
+pub async fn race(cx: &mut Saga) -> Result<u64, SagaError> {
     saga_core::first!(cx, { Ok(*pay(cx).await?) }, { Ok(*board(cx).await?) }).await
 }
