@@ -1,4 +1,4 @@
-//! An SVG bar chart of ratios, with their ranges and goals.
+//! An SVG bar chart of ratios, with their ranges.
 
 use crate::report::Spread;
 use std::fmt::Write as _;
@@ -8,7 +8,6 @@ use std::fmt::Write as _;
 pub(crate) struct Bar {
     pub(crate) name: String,
     pub(crate) ratio: Spread,
-    pub(crate) goal: f64,
 }
 
 const WIDTH: f64 = 720.0;
@@ -22,7 +21,7 @@ pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
     let x_of = |ratio: f64| LEFT + (WIDTH - LEFT - 60.0) * ratio.clamp(0.0, 1.2) / 1.2;
     let mut svg = format!(
         r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="13" role="img" aria-label="{title}">
-<style>text {{ fill: #444 }} .bar {{ fill: #3b5bdb }} .line {{ stroke: #888 }} .goal {{ stroke: #c92a2a; stroke-width: 2 }}
+<style>text {{ fill: #444 }} .bar {{ fill: #3b5bdb }} .line {{ stroke: #888 }}
 @media (prefers-color-scheme: dark) {{ text {{ fill: #ccc }} .bar {{ fill: #748ffc }} }}</style>
 <text x="8" y="20" font-weight="bold">{title}</text>
 "#
@@ -36,7 +35,7 @@ pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
         );
         let _ = writeln!(svg, r#"<text x="{x}" y="{}" text-anchor="middle">{tick}</text>"#, height - 8.0);
     }
-    for (row, Bar { name, ratio, goal }) in bars.iter().enumerate() {
+    for (row, Bar { name, ratio }) in bars.iter().enumerate() {
         let (top, middle) = (TOP + ROW * row as f64, TOP + ROW * row as f64 + 9.0);
         let _ = writeln!(svg, r#"<text x="{}" y="{}" text-anchor="end">{name}</text>"#, LEFT - 10.0, middle + 5.0);
         let _ = writeln!(
@@ -49,13 +48,6 @@ pub(crate) fn svg(title: &str, bars: &[Bar]) -> String {
             r#"<line class="line" x1="{}" y1="{middle}" x2="{}" y2="{middle}"/>"#,
             x_of(ratio.least),
             x_of(ratio.most)
-        );
-        let _ = writeln!(
-            svg,
-            r#"<line class="goal" x1="{0}" y1="{1}" x2="{0}" y2="{2}"/>"#,
-            x_of(*goal),
-            top - 3.0,
-            top + 21.0
         );
         let _ = writeln!(
             svg,

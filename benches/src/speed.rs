@@ -128,7 +128,7 @@ pub(crate) async fn measure(options: &Options) -> Result<bool> {
         let bar = |figure: &Figure| {
             let database = if figure.database == "sqlite" { "SQLite" } else { "PostgreSQL" };
             let name = format!("{database}, {} at a time", figure.at_once);
-            Some(plot::Bar { name, ratio: figure.compared.ratio, goal: figure.goal? })
+            figure.goal.map(|_| plot::Bar { name, ratio: figure.compared.ratio })
         };
         let bars: Vec<plot::Bar> = figures.iter().filter_map(bar).collect();
         std::fs::write(file, plot::svg("Sagas per second, as a fraction of the bare database's", &bars))?;

@@ -24,6 +24,7 @@ impl Hash for RunId {
 
 impl RunId {
     /// A new identity; later ones sort after earlier ones, so that new runs lie together in an index.
+    #[allow(clippy::disallowed_methods, reason = "a constructor for other crates; the model never calls it")]
     pub fn fresh() -> RunId {
         RunId(Uuid::now_v7())
     }

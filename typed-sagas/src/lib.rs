@@ -154,9 +154,6 @@ pub use saga_sqlite::{SqliteOptions, SqliteTransaction};
 #[allow(deprecated, reason = "released names")]
 pub use saga_core::{NotAStep, Site, SiteOn, StartHere, StepTable, fallback};
 
-#[doc(hidden)]
-pub use __private::block_on;
-
 // `#[saga]` identifies each built-in function by a marker type of the same name, so one `use` must import both. A glob
 // is the only way to export just the types: the documented functions above shadow the functions in it.
 #[doc(hidden)]

@@ -308,7 +308,7 @@ pub use saga_macros::typed_saga as saga;
 /// # #[saga(version = 1, owner = "travel desk", parts(look))]
 /// # async fn trip(cx: &mut Saga) -> Result<(), PlainFailure> { look(cx).await }
 /// # let run: Option<Handle<trip>> = None;
-/// # typed_sagas::block_on(async { if let Some(run) = run {
+/// # typed_sagas::__private::block_on(async { if let Some(run) = run {
 /// run.send(Paid).await;
 /// # } });
 /// ```

@@ -24,7 +24,7 @@ pub(crate) fn expand(library: Library, arguments: TokenStream, tokens: TokenStre
         #(#shown)*
         #visibility fn #name() #result {
             #item
-            ::#library::block_on(#name())
+            ::#library::__private::block_on(#name())
         }
     })
 }

@@ -406,7 +406,7 @@ fn the_book_lists_the_rights_of_each_role() {
         format!("| {} |{cells}\n", right.description())
     });
     let names = Role::ALL.map(|role| format!(" {role} |")).concat();
-    let page = format!("# Who may do what\n\n| may |{names}\n| --- | --- | --- | --- | --- |\n{}", rows.concat());
+    let page = format!("# Roles\n\n| may |{names}\n| --- | --- | --- | --- | --- |\n{}", rows.concat());
     assert_eq!(include_str!("../../../book/src/roles.md"), page);
 }
 

@@ -64,7 +64,9 @@ fn visit_pages(
 ) -> Result<Vec<String>> {
     let book = workspace.root.join("book/src");
     let mut pages = chapters(&book)?;
-    pages.extend(["README.md", "CONTRIBUTING.md", "saga-sqlite/SCHEMA.md"].map(|page| workspace.root.join(page)));
+    pages.extend(
+        ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "saga-sqlite/SCHEMA.md"].map(|page| workspace.root.join(page)),
+    );
     let mut problems = Vec::new();
     for path in pages {
         let name = path.strip_prefix(&workspace.root).unwrap_or(&path).display().to_string();

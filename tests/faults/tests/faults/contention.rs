@@ -86,7 +86,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A step cannot write a message that its target would always reject. The error says what was \
                     expected.",
         tests: &[elsewhere![
-            "saga-nats/tests/delivery.rs": what_a_server_never_takes_is_refused_when_a_step_writes_it,
+            "saga-nats/tests/delivery.rs": an_undeliverable_message_is_rejected_when_it_is_written,
             "saga-sqlite/tests/dead_letters.rs": a_step_cannot_write_what_the_target_of_its_relay_never_takes
         ]],
         needs: None,
@@ -100,7 +100,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[elsewhere![
             "saga-sqlite/tests/dead_letters.rs": a_message_that_is_refused_for_good_waits_for_an_operator_and_its_key_with_it,
             "saga-sqlite/tests/dead_letters.rs": the_author_decides_when_to_give_up_and_whether_the_key_goes_on,
-            "saga-nats/tests/delivery.rs": what_its_stream_refuses_for_good_waits_for_an_operator_and_then_goes_first,
+            "saga-nats/tests/delivery.rs": a_dead_letter_blocks_its_key_until_it_is_retried,
             "saga-postgres/tests/outbox.rs": it_keeps_the_contract
         ]],
         needs: None,

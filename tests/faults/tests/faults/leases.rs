@@ -24,7 +24,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     it is stale.",
         tests: &[
             here![worker_frozen_past_its_lease_writes_nothing],
-            elsewhere!["saga-core/tests/store_conformance.rs": the_memory_store_keeps_the_contract],
+            elsewhere!["saga-core/tests/store_conformance.rs": the_memory_store_passes_the_conformance_suite],
             elsewhere!["saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract],
         ],
         needs: None,
@@ -36,7 +36,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "The run is claimed again within one lease and one poll interval.",
         tests: &[
             here![run_of_killed_worker_is_reclaimed_after_its_lease],
-            elsewhere!["tests/tests/takeover.rs": a_run_is_taken_over_within_a_lease_and_a_poll],
+            elsewhere!["tests/tests/workers/takeover.rs": a_run_is_taken_over_within_a_lease_and_a_poll],
             elsewhere!["tests/crash/tests/storm.rs": two_workers_on_sqlite_survive_the_storm],
         ],
         needs: None,
@@ -76,7 +76,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                 store_outage_starts_no_step_and_doubles_no_effect,
                 lease_of_a_dropped_run_is_not_renewed_forever
             ],
-            elsewhere!["tests/tests/stalls.rs": an_attempt_does_not_go_on_behind_a_lease_that_has_ended],
+            elsewhere!["tests/tests/workers/stalls.rs": an_attempt_does_not_continue_after_its_lease_expires],
             elsewhere![
                 "saga-postgres/tests/failures.rs": with_a_full_pool_runs_are_still_written_claimed_and_renewed
             ],

@@ -20,8 +20,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A batch acts on the list that the operator saw, reports the result for each run, and requires \
                     permission.",
         tests: &[elsewhere![
-            "tests/tests/operators.rs": a_batch_is_about_what_was_frozen_and_does_each_run_once_also_when_it_is_worked_off_again,
-            "tests/tests/operators.rs": a_viewer_sees_and_may_do_nothing_and_to_try_is_written_down,
+            "tests/tests/operators/client.rs": a_batch_processes_its_snapshot_exactly_once_across_interruptions,
+            "tests/tests/operators/client.rs": a_viewer_can_only_read_and_refused_actions_are_audited,
         ]],
         needs: None,
     },
@@ -34,7 +34,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     records the operator, the time and the reason.",
         tests: &[
             here![second_decision_is_refused_and_names_the_first_operator],
-            elsewhere!["tests/tests/operators.rs": of_two_operators_the_second_is_told_who_was_first_and_both_are_on_record],
+            elsewhere!["tests/tests/operators/client.rs": the_first_of_two_decisions_wins_and_both_are_audited],
         ],
         needs: None,
     },
@@ -44,7 +44,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "The in-memory store never raised a conflict, so tests passed while the real store lost updates.",
         behaviour: "All stores pass one conformance suite, with identical results line by line.",
         tests: &[elsewhere![
-            "saga-core/tests/store_conformance.rs": the_memory_store_keeps_the_contract,
+            "saga-core/tests/store_conformance.rs": the_memory_store_passes_the_conformance_suite,
             "saga-sqlite/tests/conformance.rs": a_file_keeps_the_contract,
             "saga-sqlite/tests/conformance.rs": a_database_in_memory_keeps_the_contract,
             "saga-postgres/tests/conformance.rs": it_gives_the_answers_of_the_memory_store,
@@ -119,8 +119,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A receiver that is gone gets no more requests, a requested pause is honoured, and no notice is \
                     lost.",
         tests: &[elsewhere![
-            "saga-webhook/tests/patience.rs": a_receiver_that_is_gone_gets_nothing_more,
-            "saga-webhook/tests/patience.rs": a_receiver_that_asks_for_time_gets_it
+            "saga-webhook/tests/backoff.rs": nothing_is_sent_after_410_gone,
+            "saga-webhook/tests/backoff.rs": retry_after_is_honoured
         ]],
         needs: None,
     },
@@ -158,7 +158,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         tests: &[elsewhere![
             "saga-console/tests/once.rs": a_run_is_started_again_once_however_often_and_by_whom_the_form_is_sent,
             "saga-console/tests/once.rs": of_two_who_start_a_run_again_at_once_at_two_servers_one_does,
-            "tests/tests/operators.rs": of_two_who_start_a_run_again_at_once_one_does,
+            "tests/tests/operators/client.rs": concurrent_start_again_requests_start_one_run,
             "saga-console/tests/once.rs": a_note_that_comes_twice_is_written_once_and_a_refusal_is_recorded_once,
             "saga-console/tests/once.rs": every_form_that_does_something_has_its_own_key,
         ]],
@@ -187,7 +187,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Search finds a run by all of these. With many runs, it reports how far back it searched.",
         tests: &[elsewhere![
             "saga-console/tests/search.rs": a_run_that_ended_is_found_by_all_that_names_it,
-            "tests/tests/operators.rs": a_search_says_how_far_back_it_looked,
+            "tests/tests/operators/client.rs": a_truncated_search_reports_how_far_back_it_looked,
         ]],
         needs: None,
     },
@@ -216,8 +216,8 @@ pub(crate) const FAULTS: &[Fault] = &[
             "saga-model/src/shape/tests.rs": a_shape_never_refuses_what_the_type_reads,
             "saga-model/src/shape/tests.rs": what_is_wrong_is_named_with_what_to_type,
             "saga-cli/tests/command/typed.rs": what_the_saga_cannot_read_is_refused_where_it_is_typed,
-            "tests/tests/operators.rs": an_output_that_the_step_could_not_have_given_is_refused_before_anybody_agrees,
-            "tests/tests/operators.rs": a_changed_input_is_a_new_run_and_one_of_the_wrong_type_is_refused,
+            "tests/tests/operators/client.rs": an_output_of_the_wrong_type_is_rejected_before_approval,
+            "tests/tests/operators/client.rs": start_again_validates_the_input_and_creates_a_new_run,
         ]],
         needs: None,
     },

@@ -40,8 +40,8 @@ pub(crate) const FAULTS: &[Fault] = &[
         symptom: "A console rounds a 64-bit number, so a run that is started from it addresses the wrong entity.",
         behaviour: "Numbers keep all their digits wherever an operator views, copies or resubmits them.",
         tests: &[elsewhere![
-            "tests/tests/redaction.rs": what_is_redacted_is_masked_for_people_and_numbers_keep_their_digits,
-            "tests/tests/operators.rs": the_page_of_a_run_says_what_each_step_promised_and_did_and_masks_what_is_secret,
+            "tests/tests/payloads/redaction.rs": redacted_values_are_masked_and_integers_keep_their_precision,
+            "tests/tests/operators/client.rs": the_run_page_shows_contracts_and_attempts_and_masks_secrets,
             "saga-cli/tests/command.rs": a_morning_on_a_file,
         ]],
         needs: None,

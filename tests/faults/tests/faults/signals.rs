@@ -66,7 +66,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "A wait can match on a field of the signal. Without such a match, the compiler warns.",
         tests: &[
             here![each_branch_gets_its_matching_signal],
-            elsewhere!["tests/tests/compile.rs": what_is_wrong_does_not_compile_and_says_why],
+            elsewhere!["tests/tests/compile.rs": invalid_programs_fail_with_the_expected_errors],
         ],
         needs: None,
     },

@@ -53,7 +53,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         behaviour: "Only runs that need no further action can be purged, and each is purged as a whole.",
         tests: &[elsewhere![
             "saga-sqlite/tests/incident.rs": forgetting_a_run_forgets_all_of_it,
-            "tests/tests/operators.rs": what_ended_long_ago_is_purged_and_what_was_done_about_it_is_not,
+            "tests/tests/operators/client.rs": a_purge_removes_old_runs_and_keeps_their_audit_records,
         ]],
         needs: None,
     },

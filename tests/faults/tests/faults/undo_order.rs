@@ -38,7 +38,7 @@ pub(crate) const FAULTS: &[Fault] = &[
                     cannot be forged.",
         tests: &[
             here![failure_at_any_step_undoes_the_earlier_steps],
-            elsewhere!["tests/tests/compile.rs": what_is_wrong_does_not_compile_and_says_why],
+            elsewhere!["tests/tests/compile.rs": invalid_programs_fail_with_the_expected_errors],
         ],
         needs: None,
     },
