@@ -4,10 +4,11 @@ use crate::payload::{Payload, PayloadError};
 use crate::shape::JsonShape;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// Something that can be written to the journal and read back: it has serde's `Serialize` and `Deserialize`, and owns what it
-/// holds. Implemented for every such type; there is nothing to do by hand.
+/// Something that can be written to the journal and read back: it has serde's `Serialize` and `Deserialize`, and owns
+/// what it holds. Implemented for every such type; there is nothing to do by hand.
 ///
-/// It has no supertraits on purpose: with them the compiler would report each of serde's traits by itself, in its own words.
+/// It has no supertraits on purpose: with them the compiler would report each of serde's traits by itself, in its own
+/// words.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be journaled",
     label = "this is kept in the journal and read back from it",
@@ -68,7 +69,8 @@ impl<T: Serialize + DeserializeOwned> Journaled for T {
     }
 }
 
-/// Whether the type itself proves that each of its values is read back. If a compiler names one of these otherwise, its values are read back too.
+/// Whether the type itself proves that each of its values is read back. If a compiler names one of these otherwise, its
+/// values are read back too.
 fn always_reads_back<T>() -> bool {
     matches!(std::any::type_name::<T>(), "()" | "bool" | "u32" | "u64" | "i32" | "i64" | "alloc::string::String")
 }
@@ -82,7 +84,8 @@ impl Payload {
         value.journal()
     }
 
-    /// Writes a value and reads it back: what would be lost only after a crash (a NaN is written as `null`) is refused now.
+    /// Writes a value and reads it back: what would be lost only after a crash (a NaN is written as `null`) is refused
+    /// now.
     ///
     /// # Errors
     /// As [`Payload::of`] and [`Payload::read`].

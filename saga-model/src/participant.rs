@@ -1,6 +1,7 @@
 //! For services that sagas call. A request can come twice, or after its own undo: this says what to do then.
 //!
-//! `saga_postgres::Participant` and `saga_sqlite::Participant` remember the requests in the service's own database, in the service's own transaction.
+//! `saga_postgres::Participant` and `saga_sqlite::Participant` remember the requests in the service's own database, in
+//! the service's own transaction.
 
 /// What to do with a request to act. The request has the key of the call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,7 +19,7 @@ pub enum Action {
 pub enum Undo {
     /// The action was done: take it back, in the same transaction.
     Undo,
-    /// There is nothing to take back: the action never came, or it was taken back before. Answer that it is undone. If the action comes later, it
-    /// will be refused.
+    /// There is nothing to take back: the action never came, or it was taken back before. Answer that it is undone. If
+    /// the action comes later, it will be refused.
     Nothing,
 }

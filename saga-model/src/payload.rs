@@ -1,7 +1,8 @@
 //! Bytes that are kept exactly: what was written is what is read.
 //!
-//! Decides the form of inputs, outputs and errors in the journal: JSON text, so that a person can read it in the database, or
-//! what the user's codec made of it. Decides that no error about a value quotes it. Knows nothing of what values mean.
+//! Decides the form of inputs, outputs and errors in the journal: JSON text, so that a person can read it in the
+//! database, or what the user's codec made of it. Decides that no error about a value quotes it. Knows nothing of what
+//! values mean.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -10,13 +11,15 @@ use sha2::{Digest, Sha256};
 use std::fmt;
 use std::sync::Arc;
 
-/// The largest payload a store must take: 1 MiB, counted as it is stored. A larger one is refused before anything is stored.
+/// The largest payload a store must take: 1 MiB, counted as it is stored. A larger one is refused before anything is
+/// stored.
 pub const LARGEST_PAYLOAD: usize = 1 << 20;
 
-/// A journaled value: JSON text as it was written, never reformatted. `Debug` shows only its size: payloads stay out of logs.
+/// A journaled value: JSON text as it was written, never reformatted. `Debug` shows only its size: payloads stay out of
+/// logs.
 ///
-/// Where a codec is set, it also holds what is stored in place of the text. A payload that was read from a store and not yet
-/// decoded holds only that, and one that was left in a blob store holds neither.
+/// Where a codec is set, it also holds what is stored in place of the text. A payload that was read from a store and
+/// not yet decoded holds only that, and one that was left in a blob store holds neither.
 #[derive(Clone)]
 pub struct Payload {
     plain: Option<Arc<[u8]>>,
@@ -84,12 +87,12 @@ pub enum PayloadError {
 /// Why a codec failed. Logs and people get its text, so it must not contain a payload.
 pub type CodecError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values. Pass the same codec to
-/// `EngineBuilder::codec` and `Client::with_codec` in every process that uses the
-/// store.
+/// Encrypts, compresses or signs payloads before they are stored: inputs, outputs, errors, signals and drawn values.
+/// Pass the same codec to `EngineBuilder::codec` and `Client::with_codec` in every process that uses the store.
 ///
 /// - The engine calls both functions on its own threads, between commits: they should not block.
-/// - `decode` must return exactly the bytes that `encode` got. `encode` may return other bytes each time, as a cipher with a random nonce does.
+/// - `decode` must return exactly the bytes that `encode` got. `encode` may return other bytes each time, as a cipher
+///   with a random nonce does.
 /// - After a change of the key, the codec must still decode old payloads. It can mark its keys with a first byte.
 /// - Payloads that were stored before there was a codec are read as they are.
 pub trait PayloadCodec: Send + Sync + 'static {
@@ -102,7 +105,8 @@ pub trait PayloadCodec: Send + Sync + 'static {
     /// Decodes a payload.
     ///
     /// # Errors
-    /// When the payload cannot be decoded: the key is wrong, or the bytes were changed. A run that needs the payload is quarantined.
+    /// When the payload cannot be decoded: the key is wrong, or the bytes were changed. A run that needs the payload is
+    /// quarantined.
     fn decode(&self, coded: &[u8]) -> Result<Vec<u8>, CodecError>;
 }
 
@@ -158,8 +162,8 @@ impl Payload {
         String::from_utf8_lossy(self.bytes()).into_owned()
     }
 
-    /// A digest that is the same for the same value written with its keys in another order. Numbers compare by their digits:
-    /// `10` and `10.0` differ.
+    /// A digest that is the same for the same value written with its keys in another order. Numbers compare by their
+    /// digits: `10` and `10.0` differ.
     pub fn digest(&self) -> String {
         let canonical = crate::canonical::canonical(self.bytes());
         let bytes = canonical.as_deref().unwrap_or(self.bytes());
@@ -190,7 +194,8 @@ pub fn decoded<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, PayloadError> {
     serde_json::from_slice(bytes).map_err(unreadable)
 }
 
-/// What is wrong with a text, and where. serde's own words quote what stands there, and these reach logs, lists and people.
+/// What is wrong with a text, and where. serde's own words quote what stands there, and these reach logs, lists and
+/// people.
 pub fn unreadable(error: &serde_json::Error) -> String {
     use serde_json::error::Category;
     let what = match error.classify() {
@@ -262,7 +267,8 @@ const CODED: &str = "coded";
 pub const LARGE: &str = "large";
 
 impl Serialize for Payload {
-    /// As a JSON string of its text: an entry that holds payloads stays readable and exact. Coded, as an object with Base64.
+    /// As a JSON string of its text: an entry that holds payloads stays readable and exact. Coded, as an object with
+    /// Base64.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if let Some(coded) = &self.coded {
             return serializer.collect_map([(CODED, BASE64.encode(coded))]);

@@ -5,7 +5,8 @@
 
 use core::time::Duration;
 
-/// The longest accepted span: 36,500 days. Beyond it instants overflow in stores (camunda#2108), so it is refused at the door.
+/// The longest accepted span: 36,500 days. Beyond it instants overflow in stores (camunda#2108), so it is refused at
+/// the door.
 pub const LONGEST: Duration = Duration::from_secs(36_500 * 86_400);
 
 /// `n` days.

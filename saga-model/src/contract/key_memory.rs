@@ -19,7 +19,8 @@ impl KeyMemory {
         by_key.then(|| KeyMemory { remembered: contract.remembered(), timeout: contract.timeout })
     }
 
-    /// For how long after the step has begun a request may still begin. `always`: steps that say nothing count as remembered for ever.
+    /// For how long after the step has begun a request may still begin. `always`: steps that say nothing count as
+    /// remembered for ever.
     pub(crate) fn lasts(self, always: bool) -> Option<Duration> {
         let memory = self.remembered.or((!always).then_some(DEFAULT_MEMORY))?;
         Some(memory.saturating_sub(self.timeout))

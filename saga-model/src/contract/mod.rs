@@ -1,7 +1,7 @@
 //! What a step promises: its declared reversibility, idempotency and limits.
 //!
-//! Decides the vocabulary of a promise and whether its numbers are sane. Knows no journal, no store, no clock: a contract
-//! is a constant that the macro writes beside the step, and every other room reads.
+//! Decides the vocabulary of a promise and whether its numbers are sane. Knows no journal, no store, no clock: a
+//! contract is a constant that the macro writes beside the step, and every other room reads.
 
 mod class;
 pub mod duration;
@@ -27,8 +27,8 @@ pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 pub const DEFAULT_CHECKS: Retry =
     Retry { times: 20, base: Duration::from_millis(500), factor: 2.0, cap: Duration::from_secs(60), jitter: true };
 
-/// How long the other side is counted on to remember the key of a request, when the author of the step declares nothing: 24 hours, as long as the
-/// services for payments do that say it.
+/// How long the other side is counted on to remember the key of a request, when the author of the step declares
+/// nothing: 24 hours, as long as the services for payments do that say it.
 pub const DEFAULT_MEMORY: Duration = Duration::from_secs(24 * 3_600);
 
 /// The promise of one step, as its author declared it. The `#[step]` macro writes it as a constant.
@@ -105,8 +105,9 @@ impl StepContract {
         }
     }
 
-    /// What a saga promises its parent when it runs as a child. Until the parent has ended, a child that completed is kept ready to
-    /// be undone, unless it is irreversible; what became of one that a person gave up, only a person can say.
+    /// What a saga promises its parent when it runs as a child. Until the parent has ended, a child that completed is
+    /// kept ready to be undone, unless it is irreversible; what became of one that a person gave up, only a person can
+    /// say.
     pub const fn child(name: &'static str, irreversible: bool) -> StepContract {
         let reversibility = if irreversible {
             Reversibility::Irreversible
@@ -138,8 +139,8 @@ impl StepContract {
         !matches!(self.idempotency, Idempotency::NotIdempotent)
     }
 
-    /// How long the other side is sure to remember the key of a request, if the step says so. After that, a request with the same key may be carried
-    /// out once more.
+    /// How long the other side is sure to remember the key of a request, if the step says so. After that, a request
+    /// with the same key may be carried out once more.
     pub const fn remembered(&self) -> Option<Duration> {
         self.inputs.0.remembered
     }

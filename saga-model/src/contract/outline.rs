@@ -1,15 +1,16 @@
 //! How `#[step]` writes down what every step declares: one short text, read where a contract is asked for.
 //!
-//! Decides that form and nothing else. It exists for the compiler's sake: a contract spelled out as a nested struct costs
-//! `cargo check` more than the step's own body does, and most checks need two letters of it. Generated code only.
+//! Decides that form and nothing else. It exists for the compiler's sake: a contract spelled out as a nested struct
+//! costs `cargo check` more than the step's own body does, and most checks need two letters of it. Generated code only.
 //!
-//! Columns: the classes in 5, a space, the length of the name in 3, a space, that of all inputs in 4, a space; then the name, the inputs with a space
-//! between them, and the module, with a space before each. Nothing has to be looked for: the compiler takes its time over each letter.
+//! Columns: the classes in 5, a space, the length of the name in 3, a space, that of all inputs in 4, a space; then the
+//! name, the inputs with a space between them, and the module, with a space before each. Nothing has to be looked for:
+//! the compiler takes its time over each letter.
 //!
-//! The classes are a letter for the reversibility (`c` compensable, `o` compensable with the output, `k` kept, `i` irreversible, `r` read-only), a
-//! letter for the idempotency (`i` idempotent, `k` by key, `n` not, `t` transactional), `!` if it requires other steps, `u` if it can be undone only for a time and
-//! `-` if neither, and two
-//! letters that most steps of other names have otherwise, so that comparing names costs little.
+//! The classes are a letter for the reversibility (`c` compensable, `o` compensable with the output, `k` kept, `i`
+//! irreversible, `r` read-only), a letter for the idempotency (`i` idempotent, `k` by key, `n` not, `t` transactional),
+//! `!` if it requires other steps, `u` if it can be undone only for a time and `-` if neither, and two letters that
+//! most steps of other names have otherwise, so that comparing names costs little.
 
 use super::{Idempotency, Needs, Reversibility, StepContract};
 use core::time::Duration;

@@ -1,6 +1,7 @@
 //! How often, and how far apart: retry policies and their arithmetic.
 //!
-//! Decides delays from attempt numbers. Knows no clock; the jitter is given, not drawn, so that a decision can be repeated.
+//! Decides delays from attempt numbers. Knows no clock; the jitter is given, not drawn, so that a decision can be
+//! repeated.
 
 use core::time::Duration;
 
@@ -64,8 +65,8 @@ impl Retry {
 
     /// The delay after attempt `made` (1 for the first), for `luck` in `0.0..=1.0`.
     ///
-    /// Saturates at the cap for every attempt number; is never zero unless base and cap are, never negative, never panics
-    /// (the overflow that turned backoff into a busy loop in aws-sdk-java#874 and its like).
+    /// Saturates at the cap for every attempt number; is never zero unless base and cap are, never negative, never
+    /// panics (the overflow that turned backoff into a busy loop in aws-sdk-java#874 and its like).
     pub fn delay(&self, made: u32, luck: f64) -> Duration {
         let exponent = f64::from(made.saturating_sub(1));
         let grown = self.base.as_secs_f64() * self.factor.max(1.0).powf(exponent);
@@ -78,7 +79,8 @@ impl Retry {
         if !self.jitter {
             return full;
         }
-        // A float holds 53 bits of a duration: the product of a very long one can be a little longer, or no duration at all.
+        // A float holds 53 bits of a duration: the product of a very long one can be a little longer, or no duration at
+        // all.
         let shortened = full.as_secs_f64() * (1.0 - 0.5 * luck.clamp(0.0, 1.0));
         Duration::try_from_secs_f64(shortened).unwrap_or(full).clamp(full / 2, full)
     }

@@ -1,20 +1,19 @@
-//! Which decisions are offered for a review: they follow from the step's class. There is no "retry everything".
+//! The actions that a review offers. They follow from the step's contract, so an unsafe retry is never offered.
 
 use crate::contract::{Needs, Reversibility, StepContract};
 use crate::journal::{Action, Reason, Run, RunPhase};
 use crate::run::CallNumber;
 
-/// The decisions that may be taken about a quarantined run. None of them needs its journal to be readable, or its
-/// definition to be known.
+/// Returns the actions for a quarantined run. None of them needs a readable journal or a known definition.
 pub fn actions_aside(reason: Reason) -> Vec<Action> {
     match reason {
         Reason::CrashLoop => vec![Action::Retry, Action::Escalate, Action::Abandon],
-        // The run is tried again by itself; what is broken or missing does not mend because a person asks once more.
+        // The engine already retries these runs, and a manual retry would not fix the cause.
         _ => vec![Action::Escalate, Action::Abandon],
     }
 }
 
-/// The decisions that may be taken, in the order in which they should be considered.
+/// Returns the actions for a review, in the order in which an operator should consider them.
 pub fn legal_actions(
     reason: Reason,
     run: &Run,
@@ -24,19 +23,19 @@ pub fn legal_actions(
     available_actions(reason, run, call, contract, false)
 }
 
-/// The same at one moment: whether the other side may have forgotten the key of the step by then. Nothing is sent on a guess, whoever asks for it.
+/// Like [`legal_actions`], but offers no retry of a step in doubt if its idempotency key may have expired.
 pub(super) fn available_actions(
     reason: Reason,
     run: &Run,
     call: Option<CallNumber>,
     contract: Option<&StepContract>,
-    forgotten: bool,
+    key_expired: bool,
 ) -> Vec<Action> {
     let mut actions = Vec::new();
     let forward = call.map_or(run.phase == RunPhase::Forward, |call| run.goes_forward(call));
     let step = call.and_then(|call| run.step(call));
     let (Some(step), Some(contract)) = (step, contract) else {
-        // An unwind that could not take its key is about no step.
+        // An unwind that could not acquire its `alone` key has no step to refer to.
         if forward || call.is_none() && reason == Reason::UndoFailed {
             actions.push(Action::Retry);
         }
@@ -49,17 +48,17 @@ pub(super) fn available_actions(
     let undoing =
         matches!(reason, Reason::UndoFailed | Reason::UndoRefused) || step.neutralise || step.undo.started > 0;
     if undoing {
-        // A child that a person gave up says nothing more: there is nobody to ask again.
+        // An abandoned child has ended, so its undo cannot be retried.
         if !contract.is_irreversible() && step.child.is_none() {
             actions.push(Action::Retry);
         }
         actions.push(Action::MarkUndone);
     } else {
-        // A child is never checked: it says itself how it ended.
+        // A child reports its own outcome, so it is never checked.
         if contract.verification.is_some() && step.doubt.is_some() && step.child.is_none() {
             actions.push(Action::Verify);
         }
-        if forward && step.child.is_none() && (contract.may_be_sent_again() && !forgotten || step.doubt.is_none()) {
+        if forward && step.child.is_none() && (contract.may_be_sent_again() && !key_expired || step.doubt.is_none()) {
             actions.push(Action::Retry);
         }
         let can_be_undone = match contract.reversibility {
@@ -67,12 +66,12 @@ pub(super) fn available_actions(
             Reversibility::Compensable { needs: Needs::Output } => step.output().is_some(),
             _ => false,
         };
-        // What did not commit is not there: there is nothing to undo, and nothing that somebody could have found.
-        let is_nowhere = step.transactional && step.output().is_none();
-        if can_be_undone && !is_nowhere && step.child.is_none() && !run.past_pivot() {
+        // A transactional step that did not commit has no effect to undo or to mark as applied.
+        let is_uncommitted = step.transactional && step.output().is_none();
+        if can_be_undone && !is_uncommitted && step.child.is_none() && !run.past_pivot() {
             actions.push(Action::Compensate);
         }
-        actions.extend((!is_nowhere).then_some(Action::MarkApplied));
+        actions.extend((!is_uncommitted).then_some(Action::MarkApplied));
         actions.push(Action::MarkNotApplied);
     }
     actions.extend([Action::Escalate, Action::Abandon]);

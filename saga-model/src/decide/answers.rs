@@ -1,10 +1,10 @@
-//! A person's answer to a wait that asks for one. An answer counts like a signal that arrived at the same time.
+//! Operators' answers to waits that ask for one. An answer is treated like a signal with the same arrival time.
 
 use super::{Command, Item, Situation};
 use crate::journal::{Decision, Entry, ReviewKind, RunPhase};
 use crate::run::CallNumber;
 
-/// The wait that an inbox item answers, if it is an answer.
+/// Returns the wait that `item` answers, if it is an answer.
 pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
     match &item.command {
         Command::Decide { review, decision: Decision::MarkApplied { .. }, .. } => ReviewKind::of(*review).wait(),
@@ -12,13 +12,13 @@ pub(super) fn wait_of(item: &Item) -> Option<CallNumber> {
     }
 }
 
-/// Whether an item is an answer that its wait will take, in order with the signals and timers of all branches.
+/// Returns whether `item` is an answer that its wait consumes, in order with the signals and timers of all branches.
 pub(super) fn is_left_to_its_wait(at: &Situation<'_>, item: &Item) -> bool {
-    let goes_on = || at.run.paused().is_none() && at.stop_cause().is_none();
-    wait_of(item).is_some_and(|call| at.definition.has_races() && goes_on() && refusal(at, call, item).is_none())
+    let is_advancing = || at.run.paused().is_none() && at.stop_cause().is_none();
+    wait_of(item).is_some_and(|call| at.definition.has_races() && is_advancing() && refusal(at, call, item).is_none())
 }
 
-/// The entries that carry out a decision about the review of the wait `call`.
+/// Returns the entries that apply a decision to the review of the wait `call`.
 pub(super) fn accept(call: CallNumber, item: &Item) -> Vec<Entry> {
     let Command::Decide { review, decision, by, note } = item.command.clone() else { return Vec::new() };
     let received = match &decision {
@@ -30,14 +30,14 @@ pub(super) fn accept(call: CallNumber, item: &Item) -> Vec<Entry> {
     std::iter::once(Entry::ReviewSettled { review, request: item.number, decision, by, note }).chain(received).collect()
 }
 
-/// The reason why the wait cannot take a decision any more.
+/// Returns the reason why the wait cannot accept a decision, if there is one.
 pub(super) fn refusal(at: &Situation<'_>, call: CallNumber, item: &Item) -> Option<&'static str> {
     let Some((_, wait)) = at.run.open_waits().find(|(open, _)| *open == call && at.run.phase == RunPhase::Forward)
     else {
-        return Some("the run does not wait for it any more");
+        return Some("the run is no longer waiting for this answer");
     };
     if at.arrival_of(item.number).zip(wait.until).is_some_and(|(arrived, until)| arrived >= until) {
-        return Some("the time of the wait was over");
+        return Some("the wait had already timed out");
     }
-    at.run.open_review().map(|_| "another review stops the run: settle that first")
+    at.run.open_review().map(|_| "another review blocks the run: settle that first")
 }

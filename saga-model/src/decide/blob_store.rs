@@ -6,22 +6,22 @@ use crate::exchange::{BLOB_STORE_FAILED, FailureReport};
 use crate::journal::{Phase, StepState};
 use std::time::Duration;
 
-/// Among a step's first attempts, these failures do not count against its retry policy. That many take about 35 minutes.
-/// A time limit would be used up while no worker runs.
+/// Blob store failures in this many first attempts (about 35 minutes) do not count against the retry policy. This is a
+/// count because a time limit would also run out while no worker is running.
 const UNCOUNTED_ATTEMPTS: u32 = 100;
 
 pub(super) fn is_cause_of(report: &FailureReport) -> bool {
     report.code.as_deref() == Some(BLOB_STORE_FAILED)
 }
 
-/// The class of a failed attempt. A step may have made its effect before it used the blob store.
+/// Returns the class of a failed attempt. The step may have applied its effect before it used the blob store.
 pub(super) fn class(report: &FailureReport, contract: &StepContract, phase: Phase) -> Class {
     let may_have_an_effect = is_cause_of(report) && phase != Phase::Check && !contract.is_read_only();
     if may_have_an_effect { Class::Unknown } else { report.class }
 }
 
-/// The delay before the next attempt, if this failed one is not to be counted.
-pub(super) fn uncounted_delay(step: &StepState, report: &FailureReport, luck: f64) -> Option<Duration> {
+/// Returns the backoff before the next attempt, if this failure does not count against the retry policy.
+pub(super) fn uncounted_delay(step: &StepState, report: &FailureReport, jitter: f64) -> Option<Duration> {
     let is_uncounted = is_cause_of(report) && step.forward.started <= UNCOUNTED_ATTEMPTS;
-    is_uncounted.then(|| Retry::DEFAULT.delay(step.forward.started, luck))
+    is_uncounted.then(|| Retry::DEFAULT.delay(step.forward.started, jitter))
 }

@@ -1,16 +1,16 @@
-//! Children: what a parent does about one, and what it and its parent have to be told, in the same commit.
+//! Decisions about child runs, and the messages between a parent and its children.
 //!
-//! Decides who is told what by an entry. A child begins, is recalled, is released and reports only together with the entry that
-//! says so, so that neither side can know of something that is not durable.
+//! Starting, recalling or releasing a child, and reporting to a parent, are committed together with the entry that
+//! causes them. Neither run can therefore observe something that is not durable.
 
 use super::{ChildEffect, Command, Next, Situation};
 use crate::journal::{ChildReport, ChildState, End, Entry, Parent, Reason, RetryCause, Run, StepState, StepStatus};
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
-/// A child that has not reported, while its parent goes forward.
+/// Decides about a child that has not reported yet, while its parent goes forward.
 pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Next {
-    if let Some(next) = heard(at, call, step) {
+    if let Some(next) = consume_report(at, call, step) {
         return next;
     }
     match step.forward.last.as_deref() {
@@ -21,14 +21,16 @@ pub(super) fn forward(at: &Situation<'_>, call: CallNumber, step: &StepState) ->
     }
 }
 
-/// A child that an unwind comes to. None with a pivot is among them: its beginning is past the pivot of its parent.
+/// Decides about a child during an unwind. The child has no pivot: starting such a child is the parent's own pivot.
 pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, child: ChildState) -> Option<Next> {
     if matches!(step.status, StepStatus::Failed { .. }) || !step.is_unsettled() {
         return None;
     }
-    // Children that have completed are heard in the order of their calls, so that they are undone in the reverse order.
+    // Consume the reports of completed children in call order, so that they are undone in reverse order.
     let mut earlier = at.run.open_steps().filter(|(other, _)| *other < call && step.status == StepStatus::Open);
-    if let Some(next) = earlier.find_map(|(other, step)| heard(at, other, step)).or_else(|| heard(at, call, step)) {
+    if let Some(next) =
+        earlier.find_map(|(other, step)| consume_report(at, other, step)).or_else(|| consume_report(at, call, step))
+    {
         return Some(next);
     }
     let open = step.status == StepStatus::Open;
@@ -43,8 +45,8 @@ pub(super) fn unwind(at: &Situation<'_>, call: CallNumber, step: &StepState, chi
     })
 }
 
-/// The word of a child that waits in the inbox. What says nothing new is left there.
-fn heard(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
+/// Consumes the child's report from the inbox. A redundant report stays there.
+fn consume_report(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next> {
     let gone = step.child.is_none_or(|child| child.gone);
     let open = step.status == StepStatus::Open;
     let is_new = |report: &ChildReport| !gone && (open || !matches!(report, ChildReport::Completed { .. }));
@@ -56,7 +58,7 @@ fn heard(at: &Situation<'_>, call: CallNumber, step: &StepState) -> Option<Next>
     })
 }
 
-/// What belongs to an entry that was just folded into `run`.
+/// Returns the writes to other runs that must be committed with `entry`, which was just folded into `run`.
 pub fn child_effects(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let mut effects = super::pauses::spread(run, entry);
     effects.extend(starts_and_ends(run, entry));
@@ -73,30 +75,30 @@ fn starts_and_ends(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
             parent: Some(Parent { run: run.id, call: *call, holds: !pivot }),
         }],
         Entry::Detached { call, saga, run: child, inputs } => {
-            let place = call.map_or_else(|| "after_undo".to_owned(), |call| call.to_string());
-            let key = format!("{}:{place}:{saga}", run.id);
+            let origin = call.map_or_else(|| "after_undo".to_owned(), |call| call.to_string());
+            let key = format!("{}:{origin}:{saga}", run.id);
             vec![ChildEffect::Begin { child: *child, key, saga: saga.clone(), inputs: inputs.clone(), parent: None }]
         }
         Entry::ChildRecalled { call } => {
-            let lost = if run.is_rewound(*call) {
+            let fallback = if run.is_rewound(*call) {
                 "it goes back to an earlier step"
             } else {
                 "another branch was first, or its block failed"
             };
-            let why = run.cause.as_deref().map_or_else(|| lost.to_owned(), super::summary::describe_cause);
-            let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason: why };
+            let reason = run.cause.as_deref().map_or_else(|| fallback.to_owned(), super::summary::describe_cause);
+            let recall = Command::Cancel { by: format!("its parent (run {})", run.id), reason };
             child_of(run, *call).map(|child| ChildEffect::SendToChild(child.run, recall)).into_iter().collect()
         }
-        Entry::Held { output } => tell_parent(run, ChildReport::Completed { output: output.clone() }),
+        Entry::Held { output } => report_to_parent(run, ChildReport::Completed { output: output.clone() }),
         Entry::BeganAgain { .. } => {
-            released(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect()
+            children_to_release(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect()
         }
         Entry::Ended { end } => {
             let mut effects: Vec<ChildEffect> =
-                released(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect();
-            // A completed child that was held has said so already.
+                children_to_release(run).map(|child| ChildEffect::SendToChild(child, Command::Release)).collect();
+            // A held child has already reported its completion.
             if run.held.is_none() || !matches!(end, End::Completed { .. }) {
-                effects.extend(tell_parent(run, report(run, end)));
+                effects.extend(report_to_parent(run, report(run, end)));
             }
             effects
         }
@@ -108,8 +110,8 @@ fn child_of(run: &Run, call: CallNumber) -> Option<ChildState> {
     run.step(call)?.child
 }
 
-/// The children that wait for the end of their parent, or would. They go on by themselves.
-fn released(run: &Run) -> impl Iterator<Item = RunId> {
+/// Returns the children to release when `run` ends: those that are held, or would be on completion.
+fn children_to_release(run: &Run) -> impl Iterator<Item = RunId> {
     let needed = |step: &&StepState| !step.pivot && step.undone.is_none();
     run.steps()
         .map(|(_, step)| step)
@@ -119,10 +121,10 @@ fn released(run: &Run) -> impl Iterator<Item = RunId> {
         .map(|child| child.run)
 }
 
-fn tell_parent(run: &Run, report: ChildReport) -> Vec<ChildEffect> {
-    let tell =
+fn report_to_parent(run: &Run, report: ChildReport) -> Vec<ChildEffect> {
+    let send =
         |parent: Parent| ChildEffect::SendToParent(parent.run, Command::ChildReported { call: parent.call, report });
-    run.parent.map(tell).into_iter().collect()
+    run.parent.map(send).into_iter().collect()
 }
 
 fn report(run: &Run, end: &End) -> ChildReport {
@@ -136,16 +138,16 @@ fn report(run: &Run, end: &End) -> ChildReport {
     }
 }
 
-/// How a body's output is recorded: the run has ended, or it is a child that its parent may still want undone.
-pub(super) fn returned(run: &Run, output: &Payload) -> Entry {
+/// Returns the entry for a body's output: `Held` if the parent may still undo this run, otherwise `Ended`.
+pub(super) fn output_entry(run: &Run, output: &Payload) -> Entry {
     match run.parent {
-        // What cannot be undone need not be kept for it.
+        // A run past its pivot cannot be undone, so holding it would be pointless.
         Some(parent) if parent.holds && !run.released && !run.past_pivot() => Entry::Held { output: output.clone() },
         _ => Entry::Ended { end: End::Completed { output: output.clone() } },
     }
 }
 
-/// A body that returned in a child: it rests until it is recalled or released.
+/// Decides about a held child, which is suspended until it is recalled or released.
 pub(super) fn held(run: &Run, output: &Payload) -> Next {
     if run.released {
         Next::Write(vec![Entry::Ended { end: End::Completed { output: output.clone() } }])

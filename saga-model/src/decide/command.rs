@@ -1,4 +1,4 @@
-//! The messages that a run receives from outside, and those that it sends to its relatives.
+//! The messages in a run's inbox, and those that a run sends to its parent and children.
 
 use crate::journal::{ChildReport, Decision, Parent};
 use crate::payload::Payload;
@@ -8,56 +8,56 @@ use serde::{Deserialize, Serialize};
 /// One item of a run's inbox.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Item {
-    /// Its number in the inbox.
+    /// The item's sequence number in the inbox.
     pub number: u64,
-    /// What it is.
+    /// The content of the item.
     pub command: Command,
 }
 
-/// What is asked of a run.
+/// A message to a run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Command {
     /// A signal for the body.
     Signal {
-        /// Its name.
+        /// The name of the signal.
         name: String,
-        /// The message.
+        /// The serialized signal.
         payload: Payload,
     },
-    /// Stop and undo.
+    /// Stops forward work and undoes all effects.
     Cancel {
-        /// Who asks.
+        /// The caller who cancels.
         by: String,
-        /// Why.
+        /// The caller's reason.
         reason: String,
     },
-    /// From a child: what became of it.
+    /// A child's report of its outcome.
     ChildReported {
-        /// The call that it is of.
+        /// The call that started the child.
         call: CallNumber,
-        /// What it says.
+        /// The child's outcome.
         report: ChildReport,
     },
-    /// From the parent: the run is needed no more, and ends by itself.
+    /// The parent will no longer undo this run, so the run may end.
     Release,
     /// A decision about a review.
     Decide {
-        /// The review's number.
+        /// The number of the review within the run.
         review: u32,
-        /// The decision.
+        /// The chosen action and its arguments.
         decision: Decision,
-        /// Who decides.
+        /// The operator who decides.
         by: String,
-        /// Why; for marks, the evidence.
+        /// The operator's reason. For a mark, this is the evidence.
         note: String,
     },
 }
 
-/// What belongs to an entry beyond the run's own journal.
+/// A write to another run that is committed together with an entry.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ChildEffect {
-    /// This run begins: as a child, or without a parent if it is detached.
+    /// Starts a child or a detached run.
     Begin {
         /// The ID of the new run.
         child: RunId,
@@ -65,19 +65,19 @@ pub enum ChildEffect {
         key: String,
         /// The name of its saga.
         saga: String,
-        /// Its parameters.
+        /// Its serialized parameters.
         inputs: Payload,
         /// Its parent; `None` for a detached run.
         parent: Option<Parent>,
     },
-    /// A child is told something.
+    /// Adds a message to a child's inbox.
     SendToChild(RunId, Command),
-    /// The parent is told something.
+    /// Adds a message to the parent's inbox.
     SendToParent(RunId, Command),
 }
 
 impl Command {
-    /// The payload in it.
+    /// Returns the command's payload, if it has one.
     #[doc(hidden)]
     pub fn payload_mut(&mut self) -> Option<&mut Payload> {
         match self {

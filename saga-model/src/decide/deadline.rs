@@ -1,4 +1,4 @@
-//! Gives an open run the deadline of the code that runs it now, if that code needs an earlier one.
+//! Shortens the deadline of an open run if the current code declares an earlier one.
 //!
 //! This applies to a version that continues the run's own, and to any code with a step that can be undone only for a
 //! time (`until`), whose safety depends on the deadline. The new deadline counts from now, so that a deploy does not

@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 pub enum Directive {
     /// Pauses the run and its descendants.
     Pause {
-        /// The operator who asks.
+        /// The operator who requests the pause.
         by: String,
         /// The operator's reason.
         why: String,
     },
-    /// Ends the pauses that operators requested for this very run.
+    /// Ends the pauses that operators requested for this run itself.
     Resume {
-        /// The operator who asks.
+        /// The operator who resumes the run.
         by: String,
     },
     /// Applies a pause that a related run already has.
@@ -55,7 +55,7 @@ pub enum Directive {
         to: CallNumber,
         /// The number of calls in the preview. The rewind is dismissed if the run has made more.
         calls: u32,
-        /// The operator who asks.
+        /// The operator who requests the rewind.
         by: String,
         /// The operator's reason.
         why: String,
@@ -69,20 +69,20 @@ pub enum Directive {
     },
     /// The key of `alone` may be free.
     Wake,
-    /// A worker has a permit of the limit at which the run waits.
+    /// A worker has obtained a permit for the limit that the run is waiting on.
     PermitGranted,
 }
 
-/// The other side's report of an effect.
+/// A remote service's report about an effect.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EffectReport {
     /// The step whose effect is reported.
     pub call: CallNumber,
-    /// The output of the step, if the effect is there. A list, because an output may be `null`.
+    /// The step's output, if the effect was applied. The array distinguishes a `null` output from `None` in JSON.
     pub applied: Option<[Payload; 1]>,
-    /// When the other side made the effect, or gave up: the earliest instant.
+    /// The earliest time at which the service can have applied the effect, or failed.
     pub at: Option<Timestamp>,
-    /// The latest instant, if the provider's time is less exact than ours.
+    /// The latest such time, if the service's timestamps are coarser than ours.
     #[serde(default)]
     pub at_latest: Option<Timestamp>,
     /// Identifies the report at the service, for example by an event ID. May be empty.
@@ -93,7 +93,7 @@ pub struct EffectReport {
 }
 
 impl Directive {
-    /// Whether it only makes the run due, so that no work has to wait until it is taken up.
+    /// Returns whether the directive only wakes the run, so that no work has to wait until it is consumed.
     pub(super) fn only_wakes(&self) -> bool {
         matches!(self, Directive::Wake | Directive::PermitGranted)
     }

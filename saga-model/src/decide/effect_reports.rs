@@ -1,8 +1,8 @@
-//! Decides what the other side's report of an effect means for a run: it agrees with the journal, settles a doubt, or
-//! contradicts the journal.
+//! Interprets a remote service's report about an effect: it confirms the journal, settles a doubt, or contradicts the
+//! journal.
 //!
-//! All attempts of a step share one key, so a report does not name its attempt. It speaks only for the attempts that
-//! began before its time. If that cannot be told, it settles nothing, and a person decides.
+//! All attempts of a step share one key, so a report does not identify its attempt. It covers only the attempts that
+//! started before its timestamp. If that order is unknown, the report settles nothing and a person decides.
 
 use super::directive::EffectReport;
 use super::{Situation, pauses};
@@ -12,7 +12,7 @@ use crate::journal::{Action, By, Decision, Discrepancy, End, Entry, PauseCause, 
 use crate::run::{CallNumber, Timestamp};
 
 impl EffectReport {
-    /// Whether the reported event came after `instant`; `None` if that cannot be told.
+    /// Returns whether the reported event happened after `instant`, or `None` if the order is unknown.
     pub fn is_after(&self, instant: Timestamp) -> Option<bool> {
         let earliest = self.at?;
         let is_before = self.at_latest.unwrap_or(earliest) < instant;
@@ -45,7 +45,7 @@ enum Scope {
 
 fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     let Some(retried) = run.last_retry(report.call) else { return Scope::Latest };
-    // A repetition is recognised without comparing two clocks.
+    // Recognise a duplicate report without comparing two clocks.
     if report.applied.is_none() && run.has_taken_failure(report.call, report.at, &report.evidence) {
         return Scope::Earlier;
     }
@@ -57,7 +57,7 @@ fn scope(run: &Run, step: &StepState, report: &EffectReport) -> Scope {
     }
 }
 
-/// `is_idempotent` says whether the other side makes at most one effect of all attempts of the step.
+/// Compares a report with the journal. `is_idempotent` is true if all attempts of the step cause at most one effect.
 pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: bool) -> Verdict {
     let scope = scope(run, step, report);
     let is_open = step.status == StepStatus::Open && !step.is_being_neutralised() && run.ended().is_none();
@@ -76,11 +76,11 @@ pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: 
     }
     let is_only_there = match run.undo_began(report.call).and_then(|undo| report.is_after(undo)) {
         Some(is_after_undo) if is_undone => is_after_undo,
-        // The undo may have taken effect without an answer. If the effect is in doubt too, the running attempt comes first.
+        // The undo may have succeeded without replying. If the effect is in doubt too, wait for the running attempt.
         Some(true) if is_confirmed || !step.undo.running => true,
-        // Reports come late. One of an effect that the journal knew before its undo says nothing new.
+        // Reports can be late. One that confirms an effect known before its undo adds nothing.
         None if is_undone => !is_confirmed,
-        // All its attempts failed, and a person gave the run up.
+        // Every attempt failed, and an operator abandoned the run.
         _ if step.status == StepStatus::Open => {
             matches!(run.ended(), Some(End::Abandoned { .. })) && step.doubt.is_none()
         }
@@ -100,30 +100,30 @@ pub fn judge(run: &Run, step: &StepState, report: &EffectReport, is_idempotent: 
     }
 }
 
-/// Whether the run was abandoned while this call was in doubt.
+/// Returns whether the run was abandoned while this call was in doubt.
 pub fn is_abandoned_in_doubt(run: &Run, call: CallNumber) -> bool {
     matches!(run.ended(), Some(End::Abandoned { left, .. }) if left.contains(&call))
         && run.step(call).is_some_and(|step| step.status == StepStatus::Open)
 }
 
-/// Judges a report about such a call. Nothing in the run can take it any more, so a person sees it unless it confirms
-/// what they have decided. `in_parent` is the parent's call of the run.
+/// Judges a report about a call that was abandoned in doubt. The run cannot consume it, so it needs a review unless it
+/// confirms an operator's decision. `in_parent` is the parent's call that started the run.
 pub fn judge_abandoned(report: &EffectReport, in_parent: Option<&StepState>) -> Verdict {
-    let is_marked_there = in_parent.and_then(|step| match step.status {
+    let marked_applied = in_parent.and_then(|step| match step.status {
         _ if step.undone.is_some() => Some(false),
         StepStatus::Open => None,
         StepStatus::Done { .. } => Some(true),
         StepStatus::Failed { .. } => Some(false),
     });
     match report.applied.is_some() {
-        is_there if is_marked_there == Some(is_there) => Verdict::Agrees,
+        is_applied if marked_applied == Some(is_applied) => Verdict::Agrees,
         true => Verdict::Contradicts(Discrepancy::OnlyThere),
         false if in_parent.is_some() => Verdict::Contradicts(Discrepancy::OnlyHere),
         false => Verdict::Agrees,
     }
 }
 
-/// The message of the review about it.
+/// Returns the message for the review that follows from [`judge_abandoned`].
 pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
     let state = if kind == Discrepancy::OnlyHere { "is not there" } else { "is there" };
     let message =
@@ -131,7 +131,7 @@ pub fn abandoned_report(step: &str, kind: Discrepancy, by: &str) -> FailureRepor
     FailureReport::internal(Class::Unknown, kind.name(), message)
 }
 
-/// The message of the review about a contradiction.
+/// Returns the message for the review of a contradiction.
 pub fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
     let claim = match kind {
         Discrepancy::OnlyThere => "is there, and the journal says that it is undone or never took place",
@@ -143,7 +143,7 @@ pub fn contradiction(step: &str, kind: Discrepancy, by: &str) -> FailureReport {
     FailureReport::internal(Class::Unknown, kind.name(), format!("{by} reports that the effect of `{step}` {claim}"))
 }
 
-/// The reason for a pause with the cause [`PauseCause::MissingEffect`].
+/// Returns the reason for a pause with the cause [`PauseCause::MissingEffect`].
 pub fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String {
     let step = run.step(call).map_or("", |step| &step.step);
     let id = run.id;
@@ -153,8 +153,8 @@ pub fn missing_effect(run: &Run, call: CallNumber, review: u32) -> String {
     )
 }
 
-/// The entries that take a report in a run that is about to be abandoned. It settles nothing any more, so a person sees
-/// an effect that it reports for an open step.
+/// Returns the entries that consume a report just before the run is abandoned. It can no longer settle an open step, so
+/// a reported effect of such a step becomes a discrepancy.
 pub(super) fn take_before_abandoning(at: &Situation<'_>, item: u64, report: EffectReport) -> Option<Vec<Entry>> {
     let is_open = |step: &StepState| step.status == StepStatus::Open && step.child.is_none() && step.undone.is_none();
     if !at.run.step(report.call).is_some_and(is_open) {
@@ -169,12 +169,12 @@ pub(super) fn take_before_abandoning(at: &Situation<'_>, item: u64, report: Effe
     }])
 }
 
-/// The entries that take a report; `None` while a review about another call keeps the run from going on.
+/// Returns the entries that consume a report, or `None` while a review about another call blocks the run.
 pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> Option<Vec<Entry>> {
     let (run, call) = (at.run, report.call);
     let dismissed = |why: String| Some(vec![Entry::Dismissed { item, why }]);
     let Some(step) = run.step(call).filter(|step| step.child.is_none()) else {
-        return dismissed(format!("a report is about call {call}, which is no step"));
+        return dismissed(format!("a report refers to call {call}, which is not a step"));
     };
     let contract = at.definition.step(&step.step);
     let is_idempotent = contract.is_some_and(|contract| contract.may_be_sent_again());
@@ -182,10 +182,10 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
     // The effect of an earlier attempt exists, and the latest attempt may have made another one.
     let is_doubled = !is_idempotent && step.doubt.is_some() && scope(run, step, &report) == Scope::Earlier;
     let (output, by) = (report.applied.take().map(|[output]| output), &report.by);
-    let heard =
+    let report_entry =
         |contradicts| Entry::EffectReported { call, item, applied: output.is_some(), by: by.clone(), contradicts };
     match verdict {
-        Verdict::Agrees => return Some(vec![heard(None)]),
+        Verdict::Agrees => return Some(vec![report_entry(None)]),
         Verdict::Outdated => {
             return dismissed(format!("{by} reports that an earlier attempt of `{}` failed", step.step));
         }
@@ -201,7 +201,7 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
             let is_relied_on = kind == Discrepancy::OnlyHere && run.goes_forward(call);
             let pause =
                 is_relied_on.then(|| pauses::join(run, item, cause, by, &missing_effect(run, call, review), None));
-            return Some([heard(Some(kind))].into_iter().chain(pause.flatten()).collect());
+            return Some([report_entry(Some(kind))].into_iter().chain(pause.flatten()).collect());
         }
         Verdict::Settles => {}
     }
@@ -211,20 +211,20 @@ pub(super) fn take(at: &Situation<'_>, item: u64, mut report: EffectReport) -> O
         if review.call != Some(call) || !review.actions.contains(&decision.action()) {
             return None;
         }
-        // Without a doubt, the review is about a step that keeps failing, and stays open.
+        // If the step is not in doubt, the review is about its repeated failures and stays open.
         if decision.action() == Action::MarkApplied || step.doubt.is_some() {
-            let note = "the other side reported it".to_owned();
+            let note = "the remote service reported it".to_owned();
             entries.push(Entry::ReviewSettled { review: review.number, request: item, decision, by: by.clone(), note });
         }
     }
-    entries.push(heard((is_doubled && output.is_some()).then_some(Discrepancy::AmountDiffers)));
+    entries.push(report_entry((is_doubled && output.is_some()).then_some(Discrepancy::AmountDiffers)));
     if output.is_none() && (report.at.is_some() || !report.evidence.is_empty()) {
         entries.push(Entry::FailureIdentified { call, at: report.at, evidence: report.evidence.clone() });
     }
-    let must_go_on = run.goes_forward(call) && contract.is_none_or(|contract| contract.retriable);
+    let must_succeed = run.goes_forward(call) && contract.is_none_or(|contract| contract.retriable);
     entries.extend(match output {
         Some(output) => Some(Entry::StepDone { call, output, by: By::Check }),
-        None if must_go_on || step.doubt.is_none() => None,
+        None if must_succeed || step.doubt.is_none() => None,
         None => {
             let error = StepErrorRecord::Unanswered(format!("{by} reported that the step was not applied"));
             Some(Entry::StepFailed { call, error })

@@ -1,4 +1,4 @@
-//! What is told of a step that did not come about, or of which nobody knows: to people, and to the body.
+//! Failure reports for reviews, and the error that a body receives for a failed step.
 
 use super::Situation;
 use crate::contract::Class;
@@ -10,32 +10,32 @@ pub(super) fn last_failure(step: &StepState) -> FailureReport {
     step.forward.last.as_deref().map_or_else(crate::journal::lost, |(report, _)| report.clone())
 }
 
-/// What a person is told of such an effect.
-pub(super) fn forgotten(last: &FailureReport) -> FailureReport {
-    let words = "the other side may have forgotten the key of the request, and would carry it out once more";
-    FailureReport::internal(
-        Class::Unknown,
-        "key_forgotten",
-        format!("{words}: look there whether it took effect ({})", last.message),
-    )
+/// Returns the report for a step in doubt whose idempotency key may have expired.
+pub(super) fn key_expired(last: &FailureReport) -> FailureReport {
+    let message = format!(
+        "the remote service may have forgotten the key of the request and would apply it again: check there whether \
+         it took effect ({})",
+        last.message
+    );
+    FailureReport::internal(Class::Unknown, "key_forgotten", message)
 }
 
-/// What a person is told of an attempt whose worker was lost each time: how often, and when.
+/// Returns the report for a call whose worker was lost in several consecutive attempts.
 pub(super) fn crash_loop(at: &Situation<'_>, step: &StepState, phase: Phase) -> FailureReport {
     let (lost, last) = (step.attempts(phase).lost, at.run.updated);
-    let what = match phase {
+    let subject = match phase {
         Phase::Forward => "it",
         Phase::Check => "its check",
         Phase::Undo => "its undo",
     };
-    let words = format!(
-        "{lost} times in a row a worker was lost while {what} was under way, since {} and the last time before {last}: does `{}` end the process?",
+    let message = format!(
+        "{lost} times in a row a worker was lost while {subject} was running, between {} and {last}: does `{}` end the process?",
         step.intended, step.step
     );
-    FailureReport::internal(Class::Unknown, "worker_lost", words)
+    FailureReport::internal(Class::Unknown, "worker_lost", message)
 }
 
-/// What the body is told of a step that did not come about.
+/// Returns the error that the body receives for a step that was not applied.
 pub(super) fn step_error(step: &StepState) -> StepErrorRecord {
     match step.forward.last.as_deref() {
         Some((_, Some(error))) => StepErrorRecord::Failed(error.clone()),
@@ -44,11 +44,11 @@ pub(super) fn step_error(step: &StepState) -> StepErrorRecord {
     }
 }
 
-/// What a person is told of an effect whose time for an undo is over: an undo may find nothing to undo, and say that all is well.
-pub(super) fn too_late(step: &StepState, over: Timestamp) -> FailureReport {
-    let words = format!(
-        "`{}` could be undone until {over}, and that is over: look at the other side what became of its effect",
+/// Returns the report for an effect whose undo window has closed. A late undo could find nothing and report success.
+pub(super) fn undo_expired(step: &StepState, expiry: Timestamp) -> FailureReport {
+    let message = format!(
+        "`{}` could be undone until {expiry}, which has passed: check the state of its effect at the remote service",
         step.step
     );
-    FailureReport::internal(Class::Refused, "undo_too_late", words)
+    FailureReport::internal(Class::Refused, "undo_too_late", message)
 }

@@ -1,12 +1,12 @@
-//! Forward work: what a body asks for, and what happens to a step until its outcome is known.
+//! Forward execution: serves the body's requests and drives each step until its outcome is known.
 //!
-//! A body asks for one thing after the other, or, where branches go on side by side, for several. Each of these is decided for
-//! itself; what concerns the whole run, a stop or a review, waits until nothing is under way.
+//! Concurrent branches can have several open calls, and each is decided independently. A stop or a review affects the
+//! whole run, so it waits until no attempt is in flight.
 
-use super::failures::{crash_loop, forgotten, last_failure, step_error};
+use super::failures::{crash_loop, key_expired, last_failure, step_error};
 use super::requests::{self, journal_limit};
 use super::undo::undo;
-use super::unknown_outcome::{exhausted, is_forgotten, resolve_doubt};
+use super::unknown_outcome::{exhausted, has_key_expired, resolve_doubt};
 use super::{
     Blocker, BodyState, CRASH_LIMIT, LimitedCall, Next, Situation, blob_store, permits, races, start, unwind, waits,
 };
@@ -18,7 +18,7 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn next(at: &Situation<'_>) -> Next {
     let attempting = at.run.is_attempting();
     if let Some(cause) = at.stop_cause() {
-        // What is under way is settled first.
+        // Let the attempts in flight finish first.
         return if attempting { SUSPEND } else { Next::Write(vec![Entry::UnwindStarted { cause }]) };
     }
     if attempting && at.has_pending_command() {
@@ -31,14 +31,14 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
         return super::children::held(at.run, output);
     }
     if at.run.is_rewinding() {
-        return back(at);
+        return next_rewind_undo(at);
     }
     let has_races = at.definition.has_races();
-    let unless_too_early = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
-    // Branches that this definition lacks may be those of a later version. A replay finds out before anything is decided.
+    let defer_review = |next: Next| if attempting && opens_review(&next) { SUSPEND } else { next };
+    // The branches in the journal may come from a later version. Replay first, to find out before deciding anything.
     let replays_first = has_races || at.run.has_branched() && !at.definition.has_branches();
     if replays_first && let Some(next) = races::before_steps(at) {
-        return unless_too_early(next);
+        return defer_review(next);
     }
     // Otherwise older code could complete or park a run that newer code has taken further.
     if let BodyState::Returned(_, next) = at.body
@@ -54,42 +54,44 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
             Err(diverged) => return diverged,
         }
     }
-    // What the body wants undone is undone as in an unwind.
+    // Undos that the body requested use the same logic as an unwind.
     for (call, step) in at.run.open_undos().filter(|(_, step)| step.running().is_none()) {
         match at.contract(step) {
-            // What was only looked at, and then consumed, is settled with the step that consumed it.
+            // A consumed read-only step has nothing to undo, so it is recorded as kept.
             Ok(contract) => {
-                branches.add(unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])));
+                branches.add(
+                    unwind::next_for_step(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])),
+                );
             }
             Err(diverged) => return diverged,
         }
     }
-    // A review stops the whole run: nothing begins any more, and it is asked when nothing is under way.
+    // A review blocks the whole run: start nothing new, and open it once no attempt is in flight.
     if let Some(review) = branches.review {
         return if attempting { races::while_attempts_end(at) } else { review };
     }
     if has_races && let Some(next) = races::before_retries(at) {
-        return unless_too_early(next);
+        return defer_review(next);
     }
     at.run.open_waits().for_each(|(call, wait)| branches.add(waits::open(at, call, wait)));
     if let Some(next) = branches.next {
         return next;
     }
-    let rest = permits::wait(at, branches.blocked, branches.soonest);
+    let suspend = permits::wait(at, branches.blocked, branches.soonest);
     let idle = !attempting && branches.suspended == 0;
     match at.body {
-        // A body that can only wait for what rests need not be there.
+        // Without branches, a body can only be waiting for the open call, so it need not be built.
         BodyState::Unknown if idle || at.definition.has_branches() => Next::Poll,
-        BodyState::Unknown => rest,
+        BodyState::Unknown => suspend,
         BodyState::Pending(requests) => {
-            match requests::recorded_answer(at.run, requests).or_else(|| requests::new(at, requests)) {
+            match requests::recorded_answer(at.run, requests).or_else(|| requests::start_new(at, requests)) {
                 Some(next) if !(attempting && opens_review(&next)) => next,
-                _ => rest,
+                _ => suspend,
             }
         }
-        _ if !idle => rest,
-        BodyState::Incompatible(why) => Next::Diverged(why.clone()),
-        BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::returned(at.run, output)]),
+        _ if !idle => suspend,
+        BodyState::Incompatible(reason) => Next::Diverged(reason.clone()),
+        BodyState::Returned(Ok(output), _) => Next::Write(vec![super::children::output_entry(at.run, output)]),
         BodyState::Returned(Err((error, message)), _) if !at.run.past_pivot() => {
             Next::Write(vec![Entry::UnwindStarted {
                 cause: Cause::Refused { error: error.clone(), message: message.clone() },
@@ -104,35 +106,38 @@ pub(super) fn next(at: &Situation<'_>) -> Next {
                 format!("the body returned an error after its pivot: {message}"),
             ),
         ),
-        BodyState::Stuck(why) => {
-            at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", why))
+        BodyState::Stuck(reason) => {
+            at.review(None, Reason::ForwardExhausted, FailureReport::internal(Class::Unknown, "body_stuck", reason))
         }
     }
 }
-/// The next undo on the way back to a step. The body is not asked before all of them are done.
-fn back(at: &Situation<'_>) -> Next {
+
+/// Decides the next undo of a rewind. The body is not polled until all of them are done.
+fn next_rewind_undo(at: &Situation<'_>) -> Next {
     match at.run.open_undos().next().filter(|_| !at.run.is_attempting()) {
         Some((call, step)) => match at.contract(step) {
-            Ok(contract) => unwind::one(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }])),
+            Ok(contract) => {
+                unwind::next_for_step(at, call, step, contract).unwrap_or(Next::Write(vec![Entry::Kept { call }]))
+            }
             Err(diverged) => diverged,
         },
         None => SUSPEND,
     }
 }
 
-/// Nothing to do until an attempt that is under way has ended.
+/// Suspends the run until an attempt in flight ends.
 const SUSPEND: Next = Next::Suspend { until: None };
 
-/// What follows from all that is open, one beside the other.
+/// The combined decisions for all open calls.
 #[derive(Default)]
 struct Branches {
     /// The first that can go on.
-    next: Option<Next>,
+    /// The first decision that makes progress.
     /// The first that a person must decide about.
-    review: Option<Next>,
+    /// The first decision that opens a review.
     suspended: usize,
     soonest: Option<Timestamp>,
-    /// The attempts that wait at their limits.
+    /// The attempts that wait for permits.
     blocked: Vec<LimitedCall>,
 }
 
@@ -157,7 +162,7 @@ fn opens_review(next: &Next) -> bool {
     matches!(next, Next::Write(entries) if entries.iter().any(|entry| matches!(entry, Entry::ReviewOpened { .. })))
 }
 
-/// A step whose effect is not known, and no attempt of it is running.
+/// Decides about an open step that has no attempt in flight.
 fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Next {
     if step.child.is_some() {
         return super::children::forward(at, call, step);
@@ -175,40 +180,40 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
         return resolve_doubt(at, call, step, contract);
     }
     let forward = &step.forward;
-    // What has no effect can be asked again however it went, and leaves nothing to find out.
-    let harmless = contract.is_read_only();
-    let is_gone = is_forgotten(at, step, contract);
+    // A read-only step is always safe to retry, and has no effect to verify.
+    let is_read_only = contract.is_read_only();
+    let is_expired = has_key_expired(at, step, contract);
     let may_be_sent_again =
-        harmless || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_gone;
-    let again = || start(at, call, Phase::Forward, step);
+        is_read_only || contract.may_be_sent_again() && contract.unknown == OnUnknown::Resolve && !is_expired;
+    let retry = || start(at, call, Phase::Forward, step);
     match forward.urge {
-        // A person had asked for it while the key was remembered.
-        RetryCause::Asked if is_gone => {
-            return at.review(Some(call), Reason::UnknownOutcome, forgotten(&last_failure(step)));
+        // An operator requested the retry while the key was still valid.
+        RetryCause::Asked if is_expired => {
+            return at.review(Some(call), Reason::UnknownOutcome, key_expired(&last_failure(step)));
         }
-        RetryCause::Asked => return again(),
+        RetryCause::Asked => return retry(),
         RetryCause::Repeat if forward.lost >= CRASH_LIMIT => {
             return at.review(Some(call), Reason::CrashLoop, crash_loop(at, step, Phase::Forward));
         }
-        RetryCause::Repeat if may_be_sent_again => return again(),
+        RetryCause::Repeat if may_be_sent_again => return retry(),
         RetryCause::Repeat => return resolve_doubt(at, call, step, contract),
-        RetryCause::Resend if budget_left(at, step, contract) => return again(),
+        RetryCause::Resend if has_retry_budget(at, step, contract) => return retry(),
         RetryCause::Resend => return exhausted(at, call, step, contract),
         RetryCause::None => {}
     }
-    let tries_again = match last_failure(step).class {
-        // Nothing is known of an earlier attempt because a later one was turned away.
-        Class::Transient => (may_be_sent_again || step.doubt.is_none()) && budget_left(at, step, contract),
-        Class::Unknown => may_be_sent_again && budget_left(at, step, contract),
+    let should_retry = match last_failure(step).class {
+        // A transient failure of this attempt does not resolve the doubt about an earlier one.
+        Class::Transient => (may_be_sent_again || step.doubt.is_none()) && has_retry_budget(at, step, contract),
+        Class::Unknown => may_be_sent_again && has_retry_budget(at, step, contract),
         Class::Refused => false,
     };
-    if tries_again {
+    if should_retry {
         if let Some(report) = journal_limit(at) {
             let reason = if step.doubt.is_some() { Reason::UnknownOutcome } else { Reason::ForwardExhausted };
             return at.review(Some(call), reason, report);
         }
-        at.not_before(forward.again, again)
-    } else if step.doubt.is_some() && !harmless {
+        at.not_before(forward.again, retry)
+    } else if step.doubt.is_some() && !is_read_only {
         resolve_doubt(at, call, step, contract)
     } else if blob_store::is_cause_of(&last_failure(step)) {
         at.review(Some(call), Reason::ForwardExhausted, last_failure(step))
@@ -217,10 +222,10 @@ fn open_step(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &
     }
 }
 
-fn budget_left(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
+fn has_retry_budget(at: &Situation<'_>, step: &StepState, contract: &StepContract) -> bool {
     let in_time = contract.within.is_none_or(|within| {
-        let next = step.forward.again.map_or(at.now, |again| again.max(at.now));
-        next < step.intended.plus(within)
+        let retry_at = step.forward.again.map_or(at.now, |due| due.max(at.now));
+        retry_at < step.intended.plus(within)
     });
     contract.retry.allows_another(step.forward.failed) && in_time
 }

@@ -1,4 +1,4 @@
-//! Takes requests out of a run's inbox: cancels, directives, and the decisions of reviews.
+//! Consumes cancels, directives and review decisions from a run's inbox.
 
 use super::directive::Directive;
 use super::rewind::{self, UndoRules};
@@ -9,8 +9,10 @@ use crate::journal::{
 };
 use crate::run::CallNumber;
 
-/// Takes up the first cancel, decision, directive or release that waits. Signals wait for the body, and what a child
-/// says for its call.
+const NOT_OFFERED: &str = "this review does not allow that action";
+
+/// Consumes the first pending cancel, decision, directive or release. Signals and child reports are left to their
+/// calls.
 pub(super) fn take(at: &Situation<'_>) -> Option<Next> {
     at.inbox.iter().find_map(|item| match &item.command {
         _ if item.is_directive() => take_directive(at, item.number, item.directive()).map(Next::Write),
@@ -63,20 +65,21 @@ fn take_directive(at: &Situation<'_>, item: u64, directive: Option<Directive>) -
     }])
 }
 
-/// The entries that take a decision about the review of the wait `call`.
+/// Returns the entries that consume a decision about the review of the wait `call`.
 fn take_answer(at: &Situation<'_>, call: CallNumber, item: &Item) -> Vec<Entry> {
     let Command::Decide { review, decision, by, .. } = &item.command else { return Vec::new() };
     let is_overtaken = || answers::wait_of(item).is_some() && another_wait_ended_before(at, call, item.number);
-    let why = match (answers::refusal(at, call, item), decision) {
-        (Some(why), _) => why,
+    let reason = match (answers::refusal(at, call, item), decision) {
+        (Some(reason), _) => reason,
         (None, _) if is_overtaken() => "another branch was first, while the run was paused or about to stop",
         (None, Decision::MarkApplied { .. } | Decision::Escalate { .. }) => return answers::accept(call, item),
-        (None, _) => "that is not among the actions that this review offers",
+        (None, _) => NOT_OFFERED,
     };
-    vec![Entry::DecisionRefused { review: *review, request: item.number, by: by.clone(), why: why.to_owned() }]
+    vec![Entry::DecisionRefused { review: *review, request: item.number, by: by.clone(), why: reason.to_owned() }]
 }
 
-/// Whether the time or the signal of another wait than `call` came before the inbox item `item`, in a saga with races.
+/// Returns whether, in a saga with races, another wait timed out or got its signal before the inbox item `item`
+/// arrived.
 fn another_wait_ended_before(at: &Situation<'_>, call: CallNumber, item: u64) -> bool {
     let arrived = at.arrival_of(item).unwrap_or(at.now);
     let has_signal = |wait: &str| {
@@ -99,14 +102,14 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
         return refused("the review is not open");
     };
     if !open.actions.contains(&decision.action()) {
-        return refused("that is not among the actions that this review offers");
+        return refused(NOT_OFFERED);
     }
     let needs_evidence = matches!(
         decision.action(),
         Action::MarkApplied | Action::MarkNotApplied | Action::MarkUndone | Action::Abandon
     );
     if needs_evidence && note.trim().is_empty() {
-        return refused("say on what evidence: the note is empty");
+        return refused("a note with the evidence is required");
     }
     if let Some(entries) = (*decision == Decision::Abandon).then(|| take_before_abandoning(at)).flatten() {
         return entries;
@@ -118,8 +121,8 @@ fn decide(at: &Situation<'_>, request: u64, review: u32, decision: &Decision, by
     entries
 }
 
-/// Takes the next item that must not stay in the inbox of an abandoned run: a report that nobody would judge, a pause
-/// that its descendants have already and that nobody would end, or the end of a pause that it has to pass on.
+/// Consumes the next item that must not be stranded in an abandoned run's inbox: a report that would never be judged, a
+/// pause that has reached the descendants and would never end, or the end of a pause that must be forwarded.
 fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     at.inbox.iter().find_map(|item| match item.directive()? {
         Directive::Report(report) => effect_reports::take_before_abandoning(at, item.number, report),
@@ -130,12 +133,13 @@ fn take_before_abandoning(at: &Situation<'_>) -> Option<Vec<Entry>> {
     })
 }
 
-/// The calls whose effects, certain or possible, are left when the run is given up.
+/// Returns the calls whose confirmed or possible effects would remain if the run were abandoned.
 pub fn left(run: &Run) -> Vec<CallNumber> {
     run.steps().filter(|(_, step)| step.may_have_an_effect()).map(|(call, _)| call).collect()
 }
 
-/// What a decision writes besides itself. Attempts that it makes due follow from the fold.
+/// Returns the entry that follows `ReviewSettled`, if any. Retries, checks and undos need none: the fold schedules
+/// them.
 fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &str) -> Option<Entry> {
     match (decision, review.call) {
         (Decision::Abandon, _) => Some(Entry::Ended { end: End::Abandoned { by: by.to_owned(), left: left(at.run) } }),
@@ -146,9 +150,9 @@ fn consequence(at: &Situation<'_>, review: &Review, decision: &Decision, by: &st
         (Decision::MarkUndone, Some(call)) => Some(Entry::Undone { call, by: By::Person }),
         (Decision::MarkNotApplied, Some(call)) => {
             let step = at.run.step(call).and_then(|step| at.definition.step(&step.step));
-            let must_go_on = at.run.past_pivot_besides(call) && step.is_none_or(|step| step.retriable);
-            let goes_on = must_go_on && at.run.goes_forward(call);
-            (!goes_on).then(|| Entry::StepFailed {
+            let must_succeed = at.run.past_pivot_besides(call) && step.is_none_or(|step| step.retriable);
+            let is_retried = must_succeed && at.run.goes_forward(call);
+            (!is_retried).then(|| Entry::StepFailed {
                 call,
                 error: StepErrorRecord::Unanswered(format!("{by} found that the step was not applied")),
             })

@@ -1,10 +1,10 @@
-//! The core decision function: what follows from a journal.
+//! The decision function: given a run's state, what happens next.
 //!
-//! Pure. No clock, no I/O, no randomness, no store, no tokio: the time, the luck of the jitter and a fresh identity are
-//! arguments. The engine, the simulator and the operator's console ask the same function, so they cannot disagree.
+//! Everything here is pure. The time, the jitter and fresh IDs are arguments, so the engine, the simulator and the
+//! operator tools always reach the same decision.
 //!
-//! `next` says what to do now; [`outcome`] turns what an attempt brought into entries. Whoever drives a run repeats:
-//! ask it, do that, fold what it wrote, ask again.
+//! A driver calls [`next`], acts on the result, folds the entries that it wrote, and repeats. [`outcome`] turns the
+//! result of an attempt into entries.
 
 mod actions;
 mod answers;
@@ -55,94 +55,94 @@ use crate::run::{CallNumber, Timestamp};
 use std::sync::Arc;
 use uuid::Uuid;
 
-/// A worker that is lost this often at the same place is not lost by chance: a person is asked.
+/// The number of consecutive lost workers at one call that opens a crash-loop review.
 pub const CRASH_LIMIT: u32 = 5;
 
-/// The most entries that forward work may write; beyond it a person is asked while there is still room to undo.
+/// The journal length at which forward work stops and a review opens. Undos may still add entries.
 pub const JOURNAL_LIMIT: u64 = 10_000;
 
-/// The entry with which a journal is said to be nearly full: eighty in a hundred of the limit.
+/// The journal length that triggers a warning: 80% of the limit.
 pub const JOURNAL_WARNING: u64 = JOURNAL_LIMIT / 5 * 4;
 
-/// From this entry on, the log and the status of a run say how full its journal is: a quarter of the limit.
+/// The journal length from which logs and the run's status show how full the journal is: 25% of the limit.
 pub const JOURNAL_NOTICE: u64 = JOURNAL_LIMIT / 4;
 
-/// All that a decision may depend on.
+/// The inputs of a decision.
 #[derive(Debug)]
 pub struct Situation<'a> {
     /// The run, folded from its journal.
     pub run: &'a Run,
-    /// The machine it follows.
+    /// The definition that the run follows.
     pub definition: &'a Definition,
-    /// Where the body is.
+    /// The result of the last poll of the body.
     #[doc(hidden)]
     pub body: &'a BodyState,
-    /// What arrived for the run and was not taken up, in order.
+    /// The unconsumed inbox items, oldest first.
     pub inbox: &'a [Item],
-    /// When each of them arrived, in the same order.
+    /// The arrival time of each item in `inbox`.
     #[doc(hidden)]
     pub arrived: &'a [Timestamp],
-    /// The time by the store's clock.
+    /// The current time by the store's clock.
     pub now: Timestamp,
-    /// The calls whose attempts, which the journal shows as running, are running here: in ascending order.
+    /// The calls whose attempts are in flight on this worker, sorted. Any other running attempt in the journal is lost.
     pub under_way: &'a [CallNumber],
-    /// A fresh identity, for `new_uuid`.
+    /// An unused ID, for `new_uuid` or a new run.
     pub fresh: Uuid,
-    /// The worker that asks, and will make the attempts.
+    /// The name of the worker that will perform the attempts.
     pub worker: &'a str,
     /// The permits of limits, and the exclusive key.
     #[doc(hidden)]
     pub permits: Permits<'a>,
 }
 
-/// Where a body is, as whoever polls it sees.
+/// The state of a saga's body after a poll.
 #[derive(Debug, Clone, PartialEq)]
 pub enum BodyState {
-    /// Not polled since the last answer, or not built at all.
+    /// The body was not built yet, or not polled since the last answer.
     Unknown,
-    /// It asks, and was not answered: for one thing, or for several where branches go on side by side.
+    /// The body waits for answers to these requests. Concurrent branches can have one each.
     Pending(Arc<[Request]>),
-    /// It returned. The second value is the number that its next call would have had.
+    /// The body returned. The second value is the number that its next call would have had.
     Returned(Result<Payload, (Payload, String)>, CallNumber),
-    /// It cannot go on: it panicked, or asked for something that cannot be journaled.
+    /// The body panicked, or requested something that cannot be journaled.
     Stuck(String),
-    /// It cannot read what the journal answers: its code is not the code that wrote it.
+    /// The body cannot deserialize an answer from the journal, because different code wrote it.
     Incompatible(String),
 }
 
-/// What to do now.
+/// The next action of a run's driver.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Next {
-    /// Write these entries, fold them, and ask again. They may share a commit with what follows.
+    /// Write these entries, fold them, and decide again. They may share a commit with later entries.
     Write(Vec<Entry>),
     /// Build or poll the body.
     Poll,
     /// Give the body this answer, then poll it.
     Answer(CallNumber, Answer),
-    /// Nothing to do before `until`, or before something arrives or an attempt that is under way ends.
+    /// Wait until `until`, until an inbox item arrives, or until an attempt in flight ends.
     Suspend {
         /// The time at which to decide again; `None` if only an event can wake the run.
         until: Option<Timestamp>,
     },
-    /// The same, and work is due as soon as the run gets a permit or its key.
+    /// Like `Suspend`, but work is also due as soon as the run gets a permit or its key.
     Blocked {
         /// The permits or the key that the run lacks.
         on: Blocker,
         /// The time at which to decide again even without them.
         until: Option<Timestamp>,
     },
-    /// The body asks for something else than the journal has: its code changed, or it is not deterministic.
+    /// The body's requests do not match the journal: its code changed, or it is not deterministic.
     Diverged(String),
-    /// The run is over.
+    /// The run has ended.
     Ended,
 }
 
-/// What follows from the situation.
+/// Decides what the run does next.
 pub fn next(at: &Situation<'_>) -> Next {
     permits::require_key(at, next_with_key(at))
 }
 
-/// What follows if the run holds its key, or needs none.
+/// Decides as if the run held its `alone` key.
 fn next_with_key(at: &Situation<'_>) -> Next {
     let run = at.run;
     if run.ended().is_some() {
@@ -151,7 +151,7 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     if let Some((call, phase)) = run.running().find(|(call, _)| at.under_way.binary_search(call).is_err()) {
         return Next::Write(vec![Entry::AttemptLost { call, phase }]);
     }
-    // Whoever asks for a cancel, or answers a review, is heard when every attempt has ended: until then none begins.
+    // Cancels and decisions are consumed only when no attempt is in flight. No new attempt starts while they wait.
     if !run.is_attempting()
         && let Some(next) = inbox::take(at)
     {
@@ -171,13 +171,13 @@ fn next_with_key(at: &Situation<'_>) -> Next {
     }
 }
 
-/// Writes the start of an attempt; whoever writes it performs it: see [`to_perform`].
+/// Writes the start of an attempt, unless it needs a permit. The writer performs it: see [`to_perform`].
 fn start(at: &Situation<'_>, call: CallNumber, phase: Phase, step: &StepState) -> Next {
     if let Some(attempt) = at.permits.missing(call, &step.step, phase) {
         return permits::blocked(at, Blocker::Limits(vec![attempt]), None);
     }
     let attempt = step.attempts(phase).started + 1;
-    Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.other_worker() }])
+    Next::Write(vec![Entry::AttemptStarted { call, phase, attempt, worker: at.worker_if_changed() }])
 }
 
 /// An attempt that is to be performed.
@@ -191,8 +191,8 @@ pub struct AttemptStart {
     pub attempt: u32,
 }
 
-/// The attempt that an entry makes due for whoever wrote it, once it and everything before it is durable. To anybody else
-/// who finds that entry at the end of a journal it says that the attempt may have been made.
+/// Returns the attempt that the writer of `entry` must perform once the journal is durable up to that entry. Any other
+/// worker that finds the entry must assume that the attempt may have been made.
 pub fn to_perform(entry: &Entry) -> Option<AttemptStart> {
     match entry {
         Entry::StepIntended { call, child: None, .. } => {
@@ -206,12 +206,12 @@ pub fn to_perform(entry: &Entry) -> Option<AttemptStart> {
 }
 
 impl Situation<'_> {
-    /// The worker's name, unless it made the attempt before as well: most runs stay with one.
-    fn other_worker(&self) -> Option<String> {
+    /// Returns the worker's name, unless it also made the previous attempt, as is usual.
+    fn worker_if_changed(&self) -> Option<String> {
         (self.run.worker.as_deref() != Some(self.worker)).then(|| self.worker.to_owned())
     }
 
-    /// Whether something waits until no attempt is under way: a cancel that would be heeded, a person's answer, or a directive.
+    /// Returns whether an effective cancel, a decision or a directive is waiting for the attempts in flight to end.
     fn has_pending_command(&self) -> bool {
         self.inbox.iter().any(|item| match item.command {
             Command::Cancel { .. } => !self.run.past_pivot(),
@@ -220,12 +220,11 @@ impl Situation<'_> {
         })
     }
 
-    /// When the inbox item with this number arrived.
     fn arrival_of(&self, item: u64) -> Option<Timestamp> {
         self.inbox.iter().zip(self.arrived).find(|(known, _)| known.number == item).map(|(_, at)| *at)
     }
 
-    /// Whether forward work must not go on: a cancel was accepted or the deadline passed, and no pivot stands in the way.
+    /// Returns the reason to stop forward work: an accepted cancel or the deadline. Neither applies past the pivot.
     fn stop_cause(&self) -> Option<Cause> {
         if self.run.past_pivot() {
             return None;
@@ -233,7 +232,7 @@ impl Situation<'_> {
         if let Some((by, reason)) = self.run.cancel.as_deref() {
             return Some(Cause::Cancelled { by: by.clone(), reason: reason.clone() });
         }
-        // A deadline is for forward work: a child that has completed and waits for its parent has none left.
+        // The deadline limits forward work, and a held child has none left.
         let deadline = self.run.deadline.filter(|_| self.run.held.is_none());
         deadline.is_some_and(|deadline| deadline <= self.now).then_some(Cause::DeadlineExceeded)
     }
@@ -247,30 +246,31 @@ impl Situation<'_> {
         })
     }
 
-    /// Waits until `instant`, or goes on at once if it has come.
-    fn not_before(&self, instant: Option<Timestamp>, go_on: impl FnOnce() -> Next) -> Next {
+    /// Suspends the run until `instant` or an earlier deadline, or calls `proceed` if `instant` has passed.
+    fn not_before(&self, instant: Option<Timestamp>, proceed: impl FnOnce() -> Next) -> Next {
         match instant {
             Some(instant) if instant > self.now => {
                 let deadline =
                     self.run.deadline.filter(|_| self.run.phase == RunPhase::Forward && !self.run.past_pivot());
                 Next::Suspend { until: Some(deadline.map_or(instant, |deadline| deadline.min(instant))) }
             }
-            _ => go_on(),
+            _ => proceed(),
         }
     }
 
-    /// Of the effects that can be undone only for a time, the one whose time ends next.
+    /// Returns the time at which the next undo window closes, and the name of its step.
     fn next_undo_expiry(&self) -> Option<(Timestamp, &str)> {
         let steps = self.run.unsettled_steps().filter(|_| !self.run.past_pivot());
         let times = steps.filter_map(|(_, step)| {
             Some((undo::undo_expiry(step, self.definition.step(&step.step)?)?, step.step.as_str()))
         });
-        times.filter(|(over, _)| *over > self.now).min()
+        times.filter(|(expiry, _)| *expiry > self.now).min()
     }
 
     fn review(&self, call: Option<CallNumber>, reason: Reason, mut last: FailureReport) -> Next {
-        if let Some((over, step)) = self.next_undo_expiry() {
-            last.message = cut(&format!("{} (decide before {over}: `{step}` can be undone until then)", last.message));
+        if let Some((expiry, step)) = self.next_undo_expiry() {
+            last.message =
+                cut(&format!("{} (decide before {expiry}: `{step}` can be undone until then)", last.message));
         }
         let step = call.and_then(|call| self.run.step(call));
         let contract = step.and_then(|step| self.definition.step(&step.step));
@@ -279,8 +279,8 @@ impl Situation<'_> {
             RunPhase::Unwinding(cause) => Some(report_of(cause)),
             _ => step.and_then(|step| step.first_unknown.as_deref().cloned()).filter(|first| *first != last),
         };
-        let forgotten =
-            step.zip(contract).is_some_and(|(step, contract)| unknown_outcome::is_forgotten(self, step, contract));
+        let key_expired =
+            step.zip(contract).is_some_and(|(step, contract)| unknown_outcome::has_key_expired(self, step, contract));
         Next::Write(vec![Entry::ReviewOpened {
             review: u32::try_from(self.run.reviews.len()).unwrap_or(u32::MAX - 1) + 1,
             call,
@@ -288,12 +288,12 @@ impl Situation<'_> {
             owner: owner.to_owned(),
             last,
             first,
-            actions: actions::available_actions(reason, self.run, call, contract, forgotten),
+            actions: actions::available_actions(reason, self.run, call, contract, key_expired),
         }])
     }
 }
 
-/// A cause in the words of a failure, for the review that must hold both.
+/// Converts the cause of an unwind into a failure report, so that a review can show it next to the undo's failure.
 fn report_of(cause: &Cause) -> FailureReport {
     use crate::contract::Class;
     match cause {
@@ -306,7 +306,7 @@ fn report_of(cause: &Cause) -> FailureReport {
     }
 }
 
-/// How a run ends when everything is undone.
+/// Returns how a run ends once its unwind is complete.
 fn end_of(cause: &Cause) -> End {
     match cause {
         Cause::Refused { error, .. } => End::Refused { error: error.clone() },

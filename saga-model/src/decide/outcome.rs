@@ -1,4 +1,4 @@
-//! Turns what an attempt brought into entries. Decides delays and whether "not found" is believed.
+//! Turns the result of an attempt into entries, including the backoff and whether to trust a check's "not found".
 
 use super::blob_store;
 use crate::contract::{Class, Retry, StepContract};
@@ -8,29 +8,29 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, Timestamp};
 use std::time::Duration;
 
-/// The longest wait that an error can ask for: one that makes no sense would have a run stand still, and nobody told.
-const LONGEST_CLOSED: Duration = Duration::from_secs(24 * 3_600);
+/// The cap on a delay that an error requests. An absurd value would otherwise stall a run without anyone noticing.
+const MAX_REQUESTED_DELAY: Duration = Duration::from_secs(24 * 3_600);
 
-/// What an attempt brought.
+/// The result of an attempt.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// A forward attempt: the output.
+    /// The step returned this output.
     Done(Payload),
-    /// A check: the answer.
+    /// The check returned this answer.
     Found(Found<Payload>),
-    /// An undo: the effect is neutralised.
+    /// The undo succeeded.
     Undone,
-    /// A failure, with the step's own error where it returned one.
+    /// The attempt failed. The payload is the step's own error, if it returned one.
     Failed(FailureReport, Option<Payload>),
-    /// The same where the other side said for how long it wants no further attempt.
+    /// Like `Failed`, but the remote service asked for this delay before the next attempt.
     Deferred(FailureReport, Option<Payload>, Duration),
-    /// The worker was asked to stop and gave the attempt up.
+    /// The worker dropped the attempt because it is shutting down.
     Interrupted,
 }
 
 impl Outcome {
-    /// The value of the label `outcome` in metrics.
+    /// Returns the value of the `outcome` label in metrics.
     #[doc(hidden)]
     pub fn label(&self) -> &'static str {
         match self {
@@ -44,7 +44,7 @@ impl Outcome {
         }
     }
 
-    /// The value of `error.type` in spans, unless the attempt succeeded.
+    /// Returns the value of `error.type` in spans, or `None` if the attempt succeeded.
     #[doc(hidden)]
     pub fn error_type(&self) -> Option<&str> {
         match self {
@@ -55,50 +55,51 @@ impl Outcome {
     }
 }
 
-/// The entries that an outcome makes. `asked` is when the attempt began, by the store's clock; `luck` is between 0 and 1.
+/// Returns the entries that record an outcome. `started` is the start of the attempt by the store's clock, and `jitter`
+/// is a random number between 0 and 1.
 pub fn outcome(
     run: &Run,
     contract: &StepContract,
     call: CallNumber,
     phase: Phase,
     outcome: Outcome,
-    asked: Timestamp,
-    luck: f64,
+    started: Timestamp,
+    jitter: f64,
 ) -> Vec<Entry> {
     let Some(step) = run.step(call) else { return Vec::new() };
-    let known = |report: FailureReport| match blob_store::class(&report, contract, phase) {
-        // What did not commit is not there, whatever the step's own code knows.
+    let classify = |report: FailureReport| match blob_store::class(&report, contract, phase) {
+        // A transactional step that did not commit has no effect, whatever its error claims.
         Class::Unknown if step.transactional => FailureReport { class: Class::Transient, ..report },
         class => FailureReport { class, ..report },
     };
     vec![match outcome {
         Outcome::Done(output) => Entry::StepDone { call, output, by: By::Reply },
         Outcome::Found(Found::Applied(output)) => Entry::StepDone { call, output, by: By::Check },
-        Outcome::Found(Found::NotApplied) => not_found(step, contract, call, asked, luck),
+        Outcome::Found(Found::NotApplied) => not_found(step, contract, call, started, jitter),
         Outcome::Found(Found::Pending) => {
-            let again_in = look_again(step, contract, luck);
+            let again_in = next_check_delay(step, contract, jitter);
             Entry::Looked { call, found: Look::Pending, again_in }
         }
         Outcome::Found(Found::CannotTell) => Entry::Looked { call, found: Look::CannotTell, again_in: None },
         Outcome::Undone => Entry::Undone { call, by: By::Reply },
         Outcome::Interrupted => Entry::AttemptInterrupted { call, phase },
         Outcome::Deferred(report, error, wait) => {
-            // Never at once, and later each time, whatever it says; and a closed service is asked once a day whether it is open.
-            let delay = policy(contract, phase).delay(step.attempts(phase).started, luck);
-            let again_in = wait.min(LONGEST_CLOSED).max(delay);
-            Entry::AttemptDeferred { call, phase, report: known(report), error, again_in }
+            // Keep the normal backoff as a minimum, and retry at least once a day.
+            let delay = policy(contract, phase).delay(step.attempts(phase).started, jitter);
+            let again_in = wait.min(MAX_REQUESTED_DELAY).max(delay);
+            Entry::AttemptDeferred { call, phase, report: classify(report), error, again_in }
         }
         Outcome::Failed(report, error)
             if phase == Phase::Forward
-                && let Some(again_in) = blob_store::uncounted_delay(step, &report, luck) =>
+                && let Some(again_in) = blob_store::uncounted_delay(step, &report, jitter) =>
         {
-            Entry::AttemptDeferred { call, phase, report: known(report), error, again_in }
+            Entry::AttemptDeferred { call, phase, report: classify(report), error, again_in }
         }
         Outcome::Failed(report, error) => {
-            let (report, policy) = (known(report), policy(contract, phase));
-            let made = step.attempts(phase).failed + 1;
-            let tries_again = report.class != Class::Refused && policy.allows_another(made);
-            let again_in = tries_again.then(|| policy.delay(made, luck));
+            let (report, policy) = (classify(report), policy(contract, phase));
+            let failures = step.attempts(phase).failed + 1;
+            let should_retry = report.class != Class::Refused && policy.allows_another(failures);
+            let again_in = should_retry.then(|| policy.delay(failures, jitter));
             Entry::AttemptFailed { call, phase, report, error, again_in }
         }
     }]
@@ -112,20 +113,20 @@ fn policy(contract: &StepContract, phase: Phase) -> Retry {
     }
 }
 
-/// "Not found" right after a lost reply proves nothing: the request may still land, or the lookup may lag.
-fn not_found(step: &StepState, contract: &StepContract, call: CallNumber, asked: Timestamp, luck: f64) -> Entry {
+/// "Not found" right after a lost reply proves nothing: the request may still arrive, or the lookup may lag.
+fn not_found(step: &StepState, contract: &StepContract, call: CallNumber, started: Timestamp, jitter: f64) -> Entry {
     let settle = contract.verification.map_or(Duration::ZERO, |verification| verification.settle);
-    let settled_at = step.doubt.map_or(asked, |doubt| doubt.plus(settle));
-    if asked >= settled_at {
+    let settled_at = step.doubt.map_or(started, |doubt| doubt.plus(settle));
+    if started >= settled_at {
         return Entry::Looked { call, found: Look::NotApplied, again_in: None };
     }
-    let remaining = settled_at.since(asked);
-    let again_in = Some(look_again(step, contract, luck).map_or(remaining, |delay| delay.min(remaining)));
+    let remaining = settled_at.since(started);
+    let again_in = Some(next_check_delay(step, contract, jitter).map_or(remaining, |delay| delay.min(remaining)));
     Entry::Looked { call, found: Look::NotYet, again_in }
 }
 
-fn look_again(step: &StepState, contract: &StepContract, luck: f64) -> Option<Duration> {
+fn next_check_delay(step: &StepState, contract: &StepContract, jitter: f64) -> Option<Duration> {
     let policy = contract.verification?.retry;
-    let made = step.check.failed + 1;
-    policy.allows_another(made).then(|| policy.delay(made, luck))
+    let failures = step.check.failed + 1;
+    policy.allows_another(failures).then(|| policy.delay(failures, jitter))
 }

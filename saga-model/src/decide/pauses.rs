@@ -1,8 +1,8 @@
 //! Pauses: what a paused run does, what ends a pause, and how a pause spreads through a family.
 //!
 //! An operator's pause holds the run and its descendants. A pause for a missing effect holds the whole family. Each run
-//! passes the start and the end of a pause on to its relatives, in the commit that records it. Detached runs are not
-//! part of the family.
+//! forwards the start and the end of a pause to its parent or children, in the commit that records it. Detached runs
+//! are not part of the family.
 
 use super::directive::Directive;
 use super::{ChildEffect, Next, Situation};
@@ -11,7 +11,7 @@ use crate::run::{RunId, Timestamp};
 
 const DEADLINE: &str = "the deadline";
 
-/// The decision for a paused run; `None` if the run may go on.
+/// Decides for a paused run. Returns `None` if the run may continue.
 ///
 /// A cancel or the deadline ends a pause, so that effects are not left in place because somebody forgot the run.
 pub(super) fn next(at: &Situation<'_>) -> Option<Next> {
@@ -35,15 +35,15 @@ fn deadline_of(run: &Run) -> Option<Timestamp> {
     run.deadline.filter(|_| !run.past_pivot() && run.held.is_none())
 }
 
-/// The entries that begin a pause with `paused`. In an unwind it ends at once if the deadline has passed while the
-/// request waited in the inbox.
+/// Returns the entries that start a pause. During an unwind, the pause ends at once if the deadline passed while the
+/// request was in the inbox.
 pub(super) fn begin(at: &Situation<'_>, item: u64, cause: PauseCause, paused: Entry) -> Vec<Entry> {
     let times = at.arrival_of(item).zip(deadline_of(at.run)).filter(|_| at.run.phase != RunPhase::Forward);
     let is_overdue = times.is_some_and(|(arrived, deadline)| arrived < deadline && deadline <= at.now);
     std::iter::once(paused).chain(is_overdue.then(|| ended(None, cause, DEADLINE))).collect()
 }
 
-/// The entries that take a cancel. The start of an unwind ends all pauses; during one, the cancel does.
+/// Returns the entries that consume a cancel. The start of an unwind ends all pauses; during one, the cancel does.
 pub(super) fn cancel(run: &Run, request: u64, by: &str, reason: &str) -> Vec<Entry> {
     let taken = Entry::CancelTaken { request, by: by.to_owned(), reason: reason.to_owned() };
     let pauses = run.active_pauses().filter(|_| run.phase != RunPhase::Forward);
@@ -54,7 +54,7 @@ fn ended(item: Option<u64>, cause: PauseCause, by: &str) -> Entry {
     Entry::PauseEnded { item, cause, by: by.to_owned(), from: None }
 }
 
-/// The entry that pauses a run for a cause in its family; `None` if that changes nothing.
+/// Returns the entry that applies a pause from the run's family, or `None` if it would change nothing.
 pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str, from: Option<RunId>) -> Option<Entry> {
     // An unwind does not rely on any effect.
     let is_moot = matches!(cause, PauseCause::MissingEffect { .. }) && run.phase != RunPhase::Forward;
@@ -67,13 +67,13 @@ pub(super) fn join(run: &Run, item: u64, cause: PauseCause, by: &str, why: &str,
     })
 }
 
-/// The entries that end these pauses. The end of a pause may arrive before its start, and is recorded all the same.
+/// Returns the entries that end these pauses. An end that arrives before its start is recorded too.
 pub(super) fn end(run: &Run, item: u64, causes: &[PauseCause], by: &str, from: Option<RunId>) -> Vec<Entry> {
     let open = causes.iter().filter(|cause| run.pause(**cause).is_none_or(|pause| pause.ended.is_none()));
     open.map(|&cause| Entry::PauseEnded { item: Some(item), cause, by: by.to_owned(), from }).collect()
 }
 
-/// The messages to relatives that belong to an entry which was just folded into `run`.
+/// Returns the messages that forward `entry`, which was just folded into `run`, to the run's parent and children.
 pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let sender = Some(run.id);
     let start = |cause, by: &str, why: &str| Directive::PauseWithFamily {
@@ -92,7 +92,7 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
         Entry::PauseEnded { cause, by, from, .. } => (end(vec![*cause], by), Some(*cause), *from),
         Entry::Resumed { by, .. } => (end(just_ended().collect(), by), None, None),
         Entry::UnwindStarted { .. } => (end(just_ended().collect(), "the unwind of its parent"), None, None),
-        // The children of an abandoned run go on by themselves, and nobody could resume them through it.
+        // The children of an abandoned run continue on their own, and could no longer be resumed through it.
         Entry::Ended { end: End::Abandoned { by, .. } } => {
             let causes = run.pauses().iter().map(|pause| pause.cause);
             (end(causes.filter(|cause| matches!(cause, PauseCause::Operator { .. })).collect(), by), None, None)
@@ -103,10 +103,11 @@ pub(super) fn spread(run: &Run, entry: &Entry) -> Vec<ChildEffect> {
     let Some(command) = directive.to_command().ok().filter(|_| !is_empty) else { return Vec::new() };
     let goes_up = matches!(cause, Some(PauseCause::MissingEffect { .. }));
     let parent = run.parent.map(|parent| parent.run).filter(|parent| goes_up && Some(*parent) != from);
-    // In an unwind, the recall of a child ends its pause. One that was recalled before gets no second recall.
+    // During an unwind, recalling a child ends its pause. A child that was recalled earlier is not recalled again.
     let is_recalled = |call| run.step(call).and_then(|step| step.child).is_some_and(|child| child.recalled);
-    let is_told = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
-    let children = run.live_children().filter(is_told).map(|(_, child)| child).filter(|child| Some(*child) != from);
+    let needs_message = |(call, _): &(_, _)| !matches!(entry, Entry::UnwindStarted { .. }) || is_recalled(*call);
+    let children =
+        run.live_children().filter(needs_message).map(|(_, child)| child).filter(|child| Some(*child) != from);
     let children = children.map(|child| ChildEffect::SendToChild(child, command.clone()));
     children.chain(parent.map(|parent| ChildEffect::SendToParent(parent, command.clone()))).collect()
 }

@@ -50,7 +50,7 @@ impl Permits<'_> {
         self.granted.binary_search(&attempt).is_err().then_some(attempt)
     }
 
-    /// The same for the first attempt of a call that the body asks for.
+    /// Like `missing`, for the first attempt of a call that the body requests.
     pub(super) fn missing_for(&self, request: &Request) -> Option<LimitedCall> {
         let RequestKind::Step { name, .. } = &request.kind else { return None };
         self.missing(request.call, name, Phase::Forward)
@@ -59,10 +59,10 @@ impl Permits<'_> {
 
 /// Suspends the run until `until`. `blocked` lists the journaled calls that wait for permits.
 pub(super) fn wait(at: &Situation<'_>, mut blocked: Vec<LimitedCall>, until: Option<Timestamp>) -> Next {
-    if let BodyState::Pending(asked) = at.body
+    if let BodyState::Pending(pending) = at.body
         && !at.permits.limited.is_empty()
     {
-        let new = asked.iter().filter(|request| requests::is_new(at, request));
+        let new = pending.iter().filter(|request| requests::is_new(at, request));
         blocked.extend(new.filter_map(|request| at.permits.missing_for(request)));
     }
     if blocked.is_empty() { Next::Suspend { until } } else { self::blocked(at, Blocker::Limits(blocked), until) }
@@ -91,13 +91,13 @@ pub(super) fn require_key(at: &Situation<'_>, next: Next) -> Next {
         };
     match at.permits.endless_holder {
         _ if !needs_key => next,
-        Some(holder) => review_of_starvation(at, holder),
+        Some(holder) => starvation_review(at, holder),
         None => blocked(at, Blocker::Key, None),
     }
 }
 
-/// A run that has effects must not wait for ever with nobody told.
-fn review_of_starvation(at: &Situation<'_>, holder: RunId) -> Next {
+/// Opens a review, because a run that has effects must not wait forever unnoticed.
+fn starvation_review(at: &Situation<'_>, holder: RunId) -> Next {
     let reason = if at.run.phase == RunPhase::Forward { Reason::ForwardExhausted } else { Reason::UndoFailed };
     let message = format!(
         "the run needs its `alone` key, which the endless saga of run {holder} keeps from turn to turn: end that saga, \

@@ -1,7 +1,7 @@
 //! The order of decisions in a saga whose branches can lose.
 //!
-//! Decides that the body hears of each outcome before another one comes about, so that a loser takes no signal and sends no attempt any more; and that
-//! waits end in the order of their time stamps, however late a worker looks at them.
+//! The body receives each outcome before the next one is recorded, so a losing branch consumes no further signal and
+//! starts no further attempt. Waits end in timestamp order, however late a worker processes them.
 
 use super::{BodyState, Next, Situation, requests, waits};
 use crate::exchange::{Request, RequestKind};
@@ -12,23 +12,23 @@ use crate::run::{CallNumber, Timestamp};
 pub(super) fn before_steps(at: &Situation<'_>) -> Option<Next> {
     match at.body {
         BodyState::Unknown => Some(Next::Poll),
-        BodyState::Pending(asked) => requests::recorded_answer(at.run, asked).or_else(|| {
+        BodyState::Pending(pending) => requests::recorded_answer(at.run, pending).or_else(|| {
             let is_decided = |request: &Request| {
                 matches!(request.kind, RequestKind::Withdraw { .. }) && requests::is_new(at, request)
             };
-            asked.iter().any(is_decided).then(|| requests::new(at, asked)).flatten()
+            pending.iter().any(is_decided).then(|| requests::start_new(at, pending)).flatten()
         }),
         _ => None,
     }
 }
 
-/// Begins all that the body asks for, and then ends the wait that was over first.
+/// Starts the body's new requests, and after that ends the earliest wait that is due.
 pub(super) fn before_retries(at: &Situation<'_>) -> Option<Next> {
-    let BodyState::Pending(asked) = at.body else { return None };
-    requests::new(at, asked).or_else(|| first_wait_to_end(at))
+    let BodyState::Pending(pending) = at.body else { return None };
+    requests::start_new(at, pending).or_else(|| first_wait_to_end(at))
 }
 
-/// What a run does while it may begin no attempt until those under way have ended. Its waits still end on time.
+/// Decides while new attempts must wait for those in flight. Waits still end on time.
 pub(super) fn while_attempts_end(at: &Situation<'_>) -> Next {
     let is_allowed = |next: &Next| match next {
         Next::Write(entries) => entries.iter().all(|entry| matches!(entry, Entry::BranchesLost { .. })),
@@ -51,7 +51,7 @@ fn first_wait_to_end(at: &Situation<'_>) -> Option<Next> {
     ends.min_by_key(|(when, _)| *when).map(|(_, next)| next)
 }
 
-/// The entries that end a wait now, with the time of their cause and the number of their signal.
+/// Returns the write that ends a wait now, with its sort key: the time of its cause and the number of its signal.
 fn end_of(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Option<((Timestamp, u64), Next)> {
     let next = waits::open(at, call, wait);
     let Next::Write(entries) = &next else { return None };

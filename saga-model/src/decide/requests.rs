@@ -1,4 +1,4 @@
-//! What a body asks for: the journal's answer, or the entry with which a new call begins.
+//! Serves the body's requests: replays an answer from the journal, or starts a new call.
 
 use super::{JOURNAL_LIMIT, Next, Situation};
 use crate::contract::Class;
@@ -7,7 +7,8 @@ use crate::journal::{By, CallState, Entry, Reason, Run, StepStatus, ValueKind, W
 use crate::payload::Payload;
 use crate::run::{CallNumber, RunId};
 
-/// The next answer that the journal has. Answers are given in the order in which they came about: that is what makes a replay ask in the same order.
+/// Returns the next answer from the journal. Answers follow the order in which the calls settled, so that a replay
+/// issues its requests in the original order.
 pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
     let wanted = requests.iter().filter(|request| !matches!(request.kind, RequestKind::Withdrawn));
     let known = wanted.filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));
@@ -15,7 +16,7 @@ pub fn recorded_answer(run: &Run, requests: &[Request]) -> Option<Next> {
     settled.min_by_key(|(settled, ..)| *settled).map(|(_, request, known)| answer(request, known))
 }
 
-/// Checks a request whose call the journal has, and has not settled.
+/// Checks that a request matches the unsettled call with the same number in the journal.
 pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), String> {
     let mut known = known.clone();
     match &mut known {
@@ -26,30 +27,31 @@ pub fn check_open_call(request: &Request, known: &CallState) -> Result<(), Strin
         CallState::Value(_) => {}
     }
     match answer(request, &known) {
-        Next::Diverged(why) if request.kind != RequestKind::Withdrawn => Err(why),
+        Next::Diverged(reason) if request.kind != RequestKind::Withdrawn => Err(reason),
         _ => Ok(()),
     }
 }
 
-/// Begins the first request that the journal does not have, unless all new requests wait at limits. Call numbers have
-/// no gaps, so a step that waits is journaled as queued if a later request can begin.
-pub(super) fn new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
+/// Starts the first request that is not in the journal, unless all new requests wait for permits. Call numbers have no
+/// gaps, so a waiting step is journaled as queued if a later request can start.
+pub(super) fn start_new(at: &Situation<'_>, requests: &[Request]) -> Option<Next> {
     let mut new = requests.iter().filter(|request| is_new(at, request));
     let first = new.clone().next()?;
-    new.any(|request| at.permits.missing_for(request).is_none()).then(|| begun(at, first))
+    new.any(|request| at.permits.missing_for(request).is_none()).then(|| start_call(at, first))
 }
 
 pub(super) fn is_new(at: &Situation<'_>, request: &Request) -> bool {
     request.call.0 as usize >= at.run.calls.len()
 }
 
-/// What a person is told of a journal that is full. There is still room to undo.
+/// Returns the report for a review if the journal has reached [`JOURNAL_LIMIT`].
 pub(super) fn journal_limit(at: &Situation<'_>) -> Option<FailureReport> {
-    let words = || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
-    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::internal(Class::Refused, "journal_limit", words()))
+    let message =
+        || format!("the journal has {} entries; the limit for forward work is {JOURNAL_LIMIT}", at.run.length);
+    (at.run.length >= JOURNAL_LIMIT).then(|| FailureReport::internal(Class::Refused, "journal_limit", message()))
 }
 
-fn begun(at: &Situation<'_>, request: &Request) -> Next {
+fn start_call(at: &Situation<'_>, request: &Request) -> Next {
     if request.call.0 as usize != at.run.calls.len() {
         return Next::Diverged(format!("the body skipped to call {}", request.call));
     }
@@ -64,9 +66,9 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             let Some(contract) = at.definition.step(name) else {
                 return Next::Diverged(format!("the body calls `{name}`, which its definition does not have"));
             };
-            if let Some(gone) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
+            if let Some(step) = at.run.undone_evidence(inputs.needs.iter().chain(&inputs.consumes)) {
                 let message =
-                    format!("`{name}` is given the result of `{}`, whose effect is undone or used up", gone.step);
+                    format!("`{name}` is given the result of `{}`, whose effect is undone or used up", step.step);
                 return at.review(
                     None,
                     Reason::ForwardExhausted,
@@ -90,8 +92,8 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
                 transactional: contract.is_transactional(),
                 child,
                 key: None,
-                // A child is sent by nobody: it begins with this entry.
-                worker: if child.is_none() && !is_queued { at.other_worker() } else { None },
+                // No worker attempts a child: this entry starts it.
+                worker: if child.is_none() && !is_queued { at.worker_if_changed() } else { None },
             }];
             entries.extend(is_queued.then_some(Entry::StepQueued { call }));
             Next::Write(entries)
@@ -100,8 +102,8 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
             let name = WaitName::encode(name, matching.as_deref()).into_owned();
             Next::Write(vec![match *limit {
                 Some(Limit::At(until)) => Entry::WaitStartedUntil { call, signal: Some(name), until },
-                Some(Limit::After(span)) => {
-                    Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: Some(span) } }
+                Some(Limit::After(duration)) => {
+                    Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: Some(duration) } }
                 }
                 None => Entry::WaitStarted { call, wait: WaitKind::Signal { name, within: None } },
             }])
@@ -119,17 +121,17 @@ fn begun(at: &Situation<'_>, request: &Request) -> Next {
         RequestKind::Reply { to, answer } => {
             Next::Write(vec![Entry::RequestAnswered { call, request: *to, answer: answer.clone() }])
         }
-        RequestKind::Withdrawn => drawn(call, ValueKind::NeverBegan, &()),
-        RequestKind::Undo { undone } => drawn(call, ValueKind::Undo(*undone), &()),
+        RequestKind::Withdrawn => record_value(call, ValueKind::NeverBegan, &()),
+        RequestKind::Undo { undone } => record_value(call, ValueKind::Undo(*undone), &()),
         RequestKind::Again { inputs } => {
             Next::Write(vec![Entry::BeganAgain { next: RunId(at.fresh), inputs: inputs.clone() }])
         }
-        RequestKind::Now => drawn(call, ValueKind::Now, &at.now),
-        RequestKind::Uuid => drawn(call, ValueKind::Uuid, &at.fresh),
+        RequestKind::Now => record_value(call, ValueKind::Now, &at.now),
+        RequestKind::Uuid => record_value(call, ValueKind::Uuid, &at.fresh),
     }
 }
 
-fn drawn<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKind<'_>, value: &T) -> Next {
+fn record_value<T: crate::journaled::Journaled>(call: CallNumber, kind: ValueKind<'_>, value: &T) -> Next {
     match Payload::of(value) {
         Ok(value) => Next::Write(vec![Entry::ValueDrawn { call, kind: kind.to_string(), value }]),
         Err(error) => Next::Diverged(error.to_string()),
@@ -141,7 +143,7 @@ fn answer(request: &Request, known: &CallState) -> Next {
         Next::Diverged(format!(
             "at call {} the journal has {has}, but the body asks for {}",
             request.call,
-            name(request)
+            describe_request(request)
         ))
     };
     match (&request.kind, known) {
@@ -156,7 +158,7 @@ fn answer(request: &Request, known: &CallState) -> Next {
             }
         }
         (_, CallState::Step(step)) => diverged(format!("`{}`", step.step)),
-        (asked, CallState::Wait(wait)) => match (asked, &wait.kind, &wait.ended) {
+        (requested, CallState::Wait(wait)) => match (requested, &wait.kind, &wait.ended) {
             (RequestKind::Signal { name, matching, .. }, WaitKind::Signal { name: has, .. }, Some(ended))
                 if *has == WaitName::encode(name, matching.as_deref()) =>
             {
@@ -166,9 +168,9 @@ fn answer(request: &Request, known: &CallState) -> Next {
             (_, WaitKind::Signal { name, .. }, _) => diverged(format!("a wait for `{name}`")),
             (_, WaitKind::Sleep { .. }, _) => diverged("a sleep".to_owned()),
         },
-        (asked, CallState::Value(drawn)) => {
-            let (value, nothing) = (|| Answer::Value(drawn.value.clone()), Answer::Nothing);
-            let answer = match (asked, drawn.kind()) {
+        (requested, CallState::Value(recorded)) => {
+            let (value, nothing) = (|| Answer::Value(recorded.value.clone()), Answer::Nothing);
+            let answer = match (requested, recorded.kind()) {
                 (RequestKind::Now, ValueKind::Now) | (RequestKind::Uuid, ValueKind::Uuid) => value(),
                 (RequestKind::Detach { saga, .. }, ValueKind::DetachedStart(started)) if *saga == started => value(),
                 (RequestKind::Undo { undone }, ValueKind::Undo(step)) if *undone == step => nothing,
@@ -182,7 +184,7 @@ fn answer(request: &Request, known: &CallState) -> Next {
     }
 }
 
-fn name(request: &Request) -> String {
+fn describe_request(request: &Request) -> String {
     match &request.kind {
         RequestKind::Step { name, .. } => format!("`{name}`"),
         RequestKind::Signal { name, matching, .. } => {

@@ -1,8 +1,8 @@
 //! Decides whether a run may be rewound to a step.
 //!
-//! The rewind is tried on a copy of the run, which must then meet two conditions. Every earlier effect is as it was
-//! when that step began, because the body will use it again. And of the later effects only harmless ones remain,
-//! because the body will repeat them under new keys.
+//! The rewind is simulated on a copy of the run, which must then meet two conditions. Every earlier effect is as it was
+//! when that step started, because the body will use it again. Only harmless later effects remain, because the body
+//! will repeat them under new keys.
 
 use crate::contract::Reversibility;
 use crate::definition::{Definition, Lasting, StoredDefinition, Values};
@@ -26,10 +26,10 @@ impl UndoRules {
         }
     }
 
-    /// The same from what a worker has stored about the definition.
-    pub fn described(blueprint: &StoredDefinition, values: &Values) -> UndoRules {
+    /// Builds the rules from a stored definition.
+    pub fn described(definition: &StoredDefinition, values: &Values) -> UndoRules {
         let compensable =
-            blueprint.steps.iter().filter(|step| matches!(step.reversibility, Reversibility::Compensable { .. }));
+            definition.steps.iter().filter(|step| matches!(step.reversibility, Reversibility::Compensable { .. }));
         UndoRules { compensable: compensable.map(|step| step.step.clone()).collect(), lasting: values.lasting.clone() }
     }
 
@@ -38,7 +38,7 @@ impl UndoRules {
     }
 }
 
-/// The reason why a run cannot be rewound to the call `to`, if there is one.
+/// Returns the reason why a run cannot be rewound to the call `to`, if there is one.
 pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
     let after = match run.prevents_rewind(to).map_or_else(|| rules.undo(run, to), Err) {
         Ok(after) => after,
@@ -53,26 +53,27 @@ pub fn refusal(run: &Run, to: CallNumber, rules: &UndoRules) -> Option<String> {
             .filter(|consumer| *consumer >= to)
             .map(|_| format!("a later step without an undo has consumed an earlier effect, that of `{}`", step.step))
     });
-    changed.or_else(|| doubled(&after, to, rules))
+    changed.or_else(|| duplicated_effect(&after, to, rules))
 }
 
-/// The reason why a child must not be undone and then started again, if there is one.
+/// Returns the reason why a child must not be undone and then started again, if there is one.
 pub fn refusal_for_child(child: &Run, rules: &UndoRules) -> Option<String> {
     let first = CallNumber(0);
-    let reason =
-        rules.undo(child, first).map_or_else(|why| Some(why.to_owned()), |after| doubled(&after, first, rules));
+    let reason = rules
+        .undo(child, first)
+        .map_or_else(|reason| Some(reason.to_owned()), |after| duplicated_effect(&after, first, rules));
     reason.map(|reason| format!("in its child `{}` (run {}), {reason}", child.saga, child.id))
 }
 
-/// Describes an effect from `from` on that has survived the undo, and that would be there twice.
-fn doubled(after: &Run, from: CallNumber, rules: &UndoRules) -> Option<String> {
+/// Describes an effect of call `from` or later that survives the undo and would be duplicated.
+fn duplicated_effect(after: &Run, from: CallNumber, rules: &UndoRules) -> Option<String> {
     if after.has_started_a_run(from) {
         return Some("it has started another run since, which would be started twice".to_owned());
     }
     after.steps().filter(|(call, _)| *call >= from && !after.is_rewound(*call)).find_map(|(_, step)| {
         let name = &step.step;
         match rules.lasting.get(name) {
-            // A child that has failed may have left it too, and one that is running may still get there.
+            // A failed child may have left such an effect too, and a running one may still cause it.
             Some(lasting) if step.child.is_some() => {
                 Some(format!("its child `{name}` {lasting}, which nothing undoes and which would happen twice"))
             }

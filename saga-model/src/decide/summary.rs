@@ -1,6 +1,6 @@
-//! The summary of a run: what a store keeps beside the journal so that lists and reviews need not read it.
+//! The run summary, which a store keeps next to the journal so that listings need not read journals.
 //!
-//! Decides the state and the words of "why is it not moving". A pure function of the run: summary and journal cannot disagree.
+//! The summary is a pure function of the run, so it cannot disagree with the journal.
 
 use crate::journal::{Cause, ChildState, End, Phase, Run, RunPhase, WaitKind};
 use crate::run::Timestamp;
@@ -12,7 +12,7 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
-    /// The run goes forward.
+    /// The run is executing forward.
     Running,
     /// The run waits for a signal or for a time.
     Waiting,
@@ -43,7 +43,7 @@ impl State {
         State::Abandoned,
     ];
 
-    /// The name, as it stands in the store.
+    /// Returns the stored name.
     pub fn name(self) -> &'static str {
         match self {
             State::Running => "running",
@@ -57,12 +57,12 @@ impl State {
         }
     }
 
-    /// The state with this name.
+    /// Parses a stored name.
     pub fn named(name: &str) -> Option<State> {
         State::ALL.into_iter().find(|state| state.name() == name)
     }
 
-    /// Whether the run has ended. It then never changes its state again.
+    /// Returns whether the run has ended. A terminal state never changes.
     pub fn is_terminal(self) -> bool {
         matches!(self, State::Completed | State::Refused | State::Cancelled | State::Abandoned)
     }
@@ -74,25 +74,25 @@ impl fmt::Display for State {
     }
 }
 
-/// What a store keeps of a run besides its journal.
+/// The data that a store keeps about a run in addition to its journal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RunSummary {
-    /// The state.
+    /// The current state of the run.
     pub state: State,
-    /// The step that it is at.
+    /// The name of the current step, if any.
     pub step: Option<String>,
-    /// Why it is not moving, in words.
+    /// A description of what the run is doing or waiting for.
     pub why: Option<String>,
-    /// The last error, in words; of an unwound run, why it was unwound.
+    /// The last error message or, for an unwound run, the cause of the unwind.
     pub error: Option<String>,
-    /// Whether an irreversible effect is there or possible, or the run is a completed child: then a cancel is refused.
+    /// Whether a cancel is refused, because an irreversible effect may exist or the run is a completed child.
     pub past_pivot: bool,
-    /// Until when the reason in `why` holds by itself.
+    /// The time at which the wait described in `why` ends by itself.
     pub until: Option<Timestamp>,
 }
 
 impl RunSummary {
-    /// The head of a run.
+    /// Summarises a run.
     pub fn of(run: &Run) -> RunSummary {
         let cause = match &run.phase {
             RunPhase::Unwinding(cause) => Some(cause),
@@ -100,7 +100,7 @@ impl RunSummary {
         };
         let running = run.running().next().and_then(|(call, _)| Some((call, run.step(call)?)));
         let at_step = running.or_else(|| run.open_steps().next_back()).or_else(|| run.open_undos().next());
-        let mut head = RunSummary {
+        let mut summary = RunSummary {
             state: if cause.is_some() { State::Unwinding } else { State::Running },
             step: at_step.map(|(_, step)| step.step.clone()),
             why: None,
@@ -109,50 +109,51 @@ impl RunSummary {
             until: None,
         };
         if let Some(end) = run.ended() {
-            head.end(run, end);
+            summary.end(run, end);
         } else if let Some(review) = run.open_review() {
-            head.state = State::Review;
-            head.step = review.call.and_then(|call| run.step(call)).map(|step| step.step.clone());
-            head.why = Some(format!("{} must decide: {}: {}", review.owner, review.reason.name(), review.last.message));
-            head.error = Some(review.last.message.clone());
+            summary.state = State::Review;
+            summary.step = review.call.and_then(|call| run.step(call)).map(|step| step.step.clone());
+            summary.why =
+                Some(format!("{} must decide: {}: {}", review.owner, review.reason.name(), review.last.message));
+            summary.error = Some(review.last.message.clone());
         } else if run.paused().is_some() {
             if cause.is_none() {
-                head.state = State::Waiting;
+                summary.state = State::Waiting;
             }
             let pauses: Vec<String> = run.active_pauses().map(|pause| format!("{}: {}", pause.by, pause.why)).collect();
-            head.why = Some(crate::exchange::cut(&format!("is paused by {}", pauses.join("; and by "))));
+            summary.why = Some(crate::exchange::cut(&format!("is paused by {}", pauses.join("; and by "))));
         } else if let Some(parent) = run.waits_for_parent() {
-            head.state = State::Waiting;
-            head.why = Some(format!("is completed, and ends with its parent (run {})", parent.run));
+            summary.state = State::Waiting;
+            summary.why = Some(format!("is completed, and ends with its parent (run {})", parent.run));
         } else if let Some(child) = at_step.and_then(|(_, step)| step.child).or_else(|| recalled(run)) {
             if cause.is_none() {
-                head.state = State::Waiting;
+                summary.state = State::Waiting;
             }
-            let what = if cause.is_none() { "end" } else { "undo what it did" };
-            head.why = Some(format!("waits for its child (run {}) to {what}", child.run));
+            let goal = if cause.is_none() { "end" } else { "undo what it did" };
+            summary.why = Some(format!("waits for its child (run {}) to {goal}", child.run));
         } else if let Some((_, step)) = at_step {
-            head.attempting(step);
+            summary.describe_attempt(step);
         } else if let Some((_, wait)) = run.open_waits().next().filter(|_| cause.is_none()) {
-            head.state = State::Waiting;
-            head.until = wait.until;
-            head.why = Some(match &wait.kind {
+            summary.state = State::Waiting;
+            summary.until = wait.until;
+            summary.why = Some(match &wait.kind {
                 WaitKind::Signal { name, .. } => format!("waits for the signal {name}"),
                 WaitKind::Sleep { .. } => "sleeps".to_owned(),
             });
-            head.name_other_waits(run);
+            summary.name_other_waits(run);
         } else if run.delayed_until.is_some() && run.calls.is_empty() && cause.is_none() {
-            (head.state, head.until) = (State::Waiting, run.delayed_until);
-            head.why = Some("starts later".to_owned());
+            (summary.state, summary.until) = (State::Waiting, run.delayed_until);
+            summary.why = Some("starts later".to_owned());
         }
         if let Some(why) =
-            head.why.as_mut().filter(|_| run.length >= super::JOURNAL_NOTICE && head.state == State::Waiting)
+            summary.why.as_mut().filter(|_| run.length >= super::JOURNAL_NOTICE && summary.state == State::Waiting)
         {
             why.push_str(&format!("; its journal is {}% full", run.length * 100 / super::JOURNAL_LIMIT));
         }
-        head
+        summary
     }
 
-    /// The head of a run that somebody gave up. Also of one whose journal cannot be read.
+    /// Returns the summary of an abandoned run. It needs no journal, because that may be unreadable.
     pub fn abandoned(by: &str, left: usize, past_pivot: bool) -> RunSummary {
         let error = Some(format!("abandoned by {by}; effects left: {left}"));
         RunSummary { state: State::Abandoned, step: None, why: None, error, past_pivot, until: None }
@@ -160,16 +161,16 @@ impl RunSummary {
 
     fn end(&mut self, run: &Run, end: &End) {
         self.step = None;
-        let words = run.cause.as_deref().map(describe_cause);
+        let cause = run.cause.as_deref().map(describe_cause);
         (self.state, self.error) = match end {
             End::Completed { .. } => (State::Completed, None),
-            End::Refused { .. } => (State::Refused, words),
-            End::Cancelled => (State::Cancelled, words),
+            End::Refused { .. } => (State::Refused, cause),
+            End::Cancelled => (State::Cancelled, cause),
             End::Abandoned { by, left } => (State::Abandoned, RunSummary::abandoned(by, left.len(), false).error),
         };
     }
 
-    /// Where branches wait side by side, adds what the others wait for, each thing once.
+    /// Appends the distinct signals and timers that other branches are waiting for.
     fn name_other_waits(&mut self, run: &Run) {
         let mut signals = run.open_waits().map(|(_, wait)| match &wait.kind {
             WaitKind::Signal { name, .. } => Some(name.as_str()),
@@ -183,12 +184,12 @@ impl RunSummary {
         }
     }
 
-    fn attempting(&mut self, step: &crate::journal::StepState) {
+    fn describe_attempt(&mut self, step: &crate::journal::StepState) {
         if step.is_queued() {
             self.why = Some(format!("waits at the limit of {}", step.step));
             return;
         }
-        let (phase, doing) = match step.running() {
+        let (phase, activity) = match step.running() {
             Some(Phase::Forward) => (Phase::Forward, "is attempting"),
             Some(Phase::Check) => (Phase::Check, "is looking up"),
             Some(Phase::Undo) => (Phase::Undo, "is undoing"),
@@ -202,14 +203,14 @@ impl RunSummary {
         if let Some((report, _)) = last {
             self.error = Some(report.message.clone());
         }
-        // Each commit has this text: it is allocated once, at its size.
+        // Every commit builds this text, so allocate it once at its final size.
         let number = attempts.started.max(1).to_string();
         let (colon, message) = last.map_or(("", ""), |(report, _)| (": ", &report.message));
-        self.why = Some([doing, " ", &step.step, " (attempt ", &number, ")", colon, message].concat());
+        self.why = Some([activity, " ", &step.step, " (attempt ", &number, ")", colon, message].concat());
     }
 }
 
-/// The child that an unwind waits for.
+/// Returns the child that an unwind is waiting for.
 fn recalled(run: &Run) -> Option<ChildState> {
     run.unsettled_steps().rev().filter_map(|(_, step)| step.child).find(|child| child.recalled && !child.gone)
 }

@@ -1,4 +1,4 @@
-//! Walks over random scripts: every effect is accounted for, every prefix of a journal is accepted, and all of the core is reached.
+//! Property tests over random walks, and unit tests of single decisions.
 
 use super::walk::{AFTER_PIVOT, BEFORE_PIVOT, PIVOTS, Script, Walk, refold, world};
 use super::*;
@@ -27,7 +27,8 @@ fn scripts() -> impl Strategy<Value = Script> {
         },
     )
 }
-/// More walks than the default when asked: `PROPTEST_CASES=100000 cargo test -p saga-core walk`.
+
+/// For more cases, run `PROPTEST_CASES=100000 cargo test -p saga-model walk`.
 #[test]
 fn every_walk_accounts_for_every_effect() {
     let (contracts, definition) = world();
@@ -38,7 +39,7 @@ fn every_walk_accounts_for_every_effect() {
     });
 }
 
-/// Recovery accepts every prefix that the core can write, and a run goes on from each of them to an end.
+/// Recovery accepts every journal prefix that `next` can write, and the run ends from each of them.
 #[test]
 fn every_prefix_is_accepted_and_goes_on_to_an_end() {
     let (contracts, definition) = world();
@@ -58,9 +59,8 @@ fn every_prefix_is_accepted_and_goes_on_to_an_end() {
     });
 }
 
-/// Entries in any order are either folded or refused, never a panic; a refused one leaves the run as it was.
 #[test]
-fn arbitrary_entries_never_panic_and_a_refused_one_changes_nothing() {
+fn arbitrary_entries_never_panic_and_rejected_ones_change_nothing() {
     let (contracts, definition) = world();
     proptest!(|(left in scripts(), right in scripts(), picks in proptest::collection::vec(any::<prop::sample::Index>(), 1..60))| {
         let entries: Vec<Entry> = [left, right]
@@ -86,7 +86,7 @@ fn arbitrary_entries_never_panic_and_a_refused_one_changes_nothing() {
 }
 
 #[test]
-fn a_wait_is_counted_from_when_it_was_written_and_not_from_when_it_was_meant() {
+fn a_wait_counts_from_its_commit_time() {
     let first = Entry::Started {
         saga: "nap".to_owned(),
         version: 1,
@@ -104,10 +104,10 @@ fn a_wait_is_counted_from_when_it_was_written_and_not_from_when_it_was_meant() {
     };
     let mut resident = after(10);
     resident.written(&wait, Timestamp(40));
-    assert_eq!(resident, after(40), "a worker that goes on counts as one that begins anew");
+    assert_eq!(resident, after(40), "the run in memory must equal the run folded after a restart");
 }
 
-/// The walks are worth something only if they get everywhere.
+/// Guards against walks that pass because they reach too few states.
 #[test]
 fn walks_reach_every_kind_of_entry_end_and_review() {
     use proptest::strategy::ValueTree;
@@ -125,7 +125,7 @@ fn walks_reach_every_kind_of_entry_end_and_review() {
             }
         }
         seen.insert(RunSummary::of(&walk.run).state.name().to_owned());
-        seen.insert(format!("{} side by side", walk.beside));
+        seen.insert(format!("{} side by side", walk.max_in_flight));
     }
     let wanted = [
         "started",
@@ -164,9 +164,8 @@ fn walks_reach_every_kind_of_entry_end_and_review() {
     assert!(missing.is_empty(), "no walk reached {missing:?}");
 }
 
-/// Its worker is lost at the same place again and again: a person is asked, and the next worker is spared.
 #[test]
-fn a_worker_that_is_lost_again_and_again_ends_in_a_review() {
+fn repeated_worker_loss_opens_a_review() {
     let (contracts, definition) = world();
     for (steps, sent) in [(vec![0], CRASH_LIMIT), (vec![2], 1)] {
         let script = Script { steps, branches: 1, waits: false, child: None, refuses: false, choices: vec![5; 200] };
@@ -186,7 +185,7 @@ fn a_worker_that_is_lost_again_and_again_ends_in_a_review() {
 }
 
 #[test]
-fn an_unwind_does_not_look_again_at_what_is_settled() {
+fn unsettled_steps_exclude_consumed_and_undone_steps() {
     let entries = [
         r#"{"started":{"saga":"s","version":1,"fingerprint":7,"inputs":"{}"}}"#,
         r#"{"step_intended":{"call":0,"step":"a","inputs":"{}"}}"#,
@@ -202,11 +201,11 @@ fn an_unwind_does_not_look_again_at_what_is_settled() {
     let journal: Vec<(Entry, Timestamp)> =
         entries.iter().map(|text| (serde_json::from_str(text).unwrap(), Timestamp(0))).collect();
     let unsettled = |length| refold(&journal[..length]).unsettled_steps().map(|(call, _)| call.0).collect::<Vec<_>>();
-    // What consumed a step stands in for it, until it is undone itself.
+    // A consumer replaces the consumed step until the consumer is undone.
     assert_eq!((unsettled(6), unsettled(7), unsettled(10)), (vec![0, 1, 2], vec![1, 2], vec![0, 1]));
 }
 
-/// A step that is sent under its key, and the saga that has no other.
+/// A step that is idempotent by key. `PAYING` is a saga with only this step.
 static PAY: StepContract =
     StepContract::plain("pay", "shop", Reversibility::Compensable { needs: Needs::Nothing }, Idempotency::ByKey);
 static PAYING: Definition = Definition {
@@ -222,15 +221,15 @@ const STARTED: &str = r#"{"started":{"saga":"s","version":1,"fingerprint":7,"inp
 const PAY_INTENDED: &str = r#"{"step_intended":{"call":0,"step":"pay","inputs":"{}"}}"#;
 const LOST: &str = r#"{"attempt_lost":{"call":0,"phase":"forward"}}"#;
 
-/// A run with these entries, all of one instant.
+/// Folds JSON entries, all with the same timestamp.
 fn run_of(entries: &[&str]) -> Run {
     let journal: Vec<(Entry, Timestamp)> =
         entries.iter().map(|text| (serde_json::from_str(text).unwrap(), Timestamp(0))).collect();
     refold(&journal)
 }
 
-/// The first entry that follows where the body has not run.
-fn follows(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
+/// Returns the first entry that `next` writes before the body is polled.
+fn next_entry(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
     let at = Situation {
         run,
         definition,
@@ -249,14 +248,14 @@ fn follows(run: &Run, definition: &Definition, now: Timestamp) -> Entry {
     }
 }
 
-/// A key is remembered for a day: then nothing is sent on a guess, neither after a lost worker nor because a person had asked for it.
+/// The key is valid for a day. After that, a lost attempt is not retried and the review offers no retry.
 #[test]
 fn a_key_that_may_be_forgotten_is_not_sent_again() {
     let (_, definition) = world();
     let hours = |hours: u64| Timestamp(0).plus(Duration::from_secs(hours * 3_600));
     let after = |step: &str, more: &[&str], now: Timestamp| {
         let intended = format!(r#"{{"step_intended":{{"call":0,"step":"{step}","inputs":"{{}}"}}}}"#);
-        follows(&run_of(&[&[STARTED, &intended, LOST], more].concat()), definition, now)
+        next_entry(&run_of(&[&[STARTED, &intended, LOST], more].concat()), definition, now)
     };
     for step in ["undo_by_key", "pivot_by_key"] {
         assert!(matches!(after(step, &[], hours(23)), Entry::AttemptStarted { phase: Phase::Forward, .. }), "{step}");
@@ -266,26 +265,26 @@ fn a_key_that_may_be_forgotten_is_not_sent_again() {
         assert_eq!((reason, last.code.as_deref()), (Reason::UnknownOutcome, Some("key_forgotten")));
         assert!(!actions.contains(&Action::Retry) && actions.contains(&Action::MarkApplied), "{actions:?}");
     }
-    // Without a key, it is the same effect however late.
+    // A step that is idempotent without a key can be retried at any time.
     assert!(matches!(after("undo_output", &[], hours(900)), Entry::AttemptStarted { phase: Phase::Forward, .. }));
 }
 
-/// Runs that an earlier release began go on as it promised.
+/// Runs that an earlier release started keep its rules.
 #[test]
-fn a_key_of_which_nothing_is_said_counts_as_forgotten_after_a_day_in_new_runs() {
+fn keys_of_new_runs_expire_after_a_day_by_default() {
     let (old, new) = (RulesVersion::ORIGINAL, RulesVersion::EXPIRING_KEYS);
     for (rules, hours, is_sent) in [(old, 900, true), (new, 23, true), (new, 24, false)] {
         let mut run = run_of(&[STARTED, PAY_INTENDED, LOST]);
         run.rules = rules;
-        let entry = follows(&run, &PAYING, Timestamp(0).plus(Duration::from_secs(hours * 3_600)));
+        let entry = next_entry(&run, &PAYING, Timestamp(0).plus(Duration::from_secs(hours * 3_600)));
         let sent = matches!(entry, Entry::AttemptStarted { phase: Phase::Forward, .. });
         assert_eq!(sent, is_sent, "under {rules:?} after {hours} hours: {entry:?}");
     }
 }
 
-/// Also one that says `0`, and one that says "in a hundred years".
+/// The service requests delays of zero and of `Duration::MAX`. The journal limit ends the retries.
 #[test]
-fn a_closed_service_is_asked_later_each_time_once_a_day_at_least_and_not_for_ever() {
+fn requested_delays_back_off_and_are_capped_at_a_day() {
     let mut run = run_of(&[STARTED, PAY_INTENDED]);
     let mut waits = Vec::new();
     for attempt in 1..=6 {
@@ -304,7 +303,7 @@ fn a_closed_service_is_asked_later_each_time_once_a_day_at_least_and_not_for_eve
     assert!(waits.windows(2).all(|two| two[0] < two[1]), "{waits:?}");
     assert_eq!(waits.last(), Some(&Duration::from_secs(24 * 3_600)));
     run.length = JOURNAL_LIMIT;
-    let entry = follows(&run, &PAYING, Timestamp::LATEST);
+    let entry = next_entry(&run, &PAYING, Timestamp::LATEST);
     let Entry::ReviewOpened { reason, last, .. } = entry else { panic!("{entry:?}") };
     assert_eq!((reason, last.code.as_deref()), (Reason::ForwardExhausted, Some("journal_limit")));
 }

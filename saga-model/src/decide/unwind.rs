@@ -1,4 +1,4 @@
-//! The unwind: effects are undone in reverse order of the journal, one at a time. Nothing goes forward here.
+//! The unwind, which undoes effects one at a time, in reverse order of completion.
 
 use super::failures::step_error;
 use super::undo::undo;
@@ -15,15 +15,20 @@ pub(super) fn next(at: &Situation<'_>, cause: &Cause) -> Next {
             Ok(contract) => contract,
             Err(diverged) => return diverged,
         };
-        if let Some(next) = one(at, call, step, contract) {
+        if let Some(next) = next_for_step(at, call, step, contract) {
             return next;
         }
     }
     Next::Write(vec![Entry::Ended { end: end_of(cause) }])
 }
 
-/// What is left to do about one step, if anything.
-pub(super) fn one(at: &Situation<'_>, call: CallNumber, step: &StepState, contract: &StepContract) -> Option<Next> {
+/// Decides the next action for one step, or returns `None` if it needs none.
+pub(super) fn next_for_step(
+    at: &Situation<'_>,
+    call: CallNumber,
+    step: &StepState,
+    contract: &StepContract,
+) -> Option<Next> {
     if let Some(child) = step.child {
         return super::children::unwind(at, call, step, child);
     }
@@ -39,7 +44,7 @@ pub(super) fn one(at: &Situation<'_>, call: CallNumber, step: &StepState, contra
             Reversibility::Compensable { .. } => Some(undo(at, call, step, contract)),
             Reversibility::Kept => Some(Next::Write(vec![Entry::Kept { call }])),
             Reversibility::ReadOnly => None,
-            // The compiler and `past_pivot` keep an unwind from beginning here; if it does all the same, a person looks.
+            // The compiler and `past_pivot` should make this unreachable. If they do not, a person decides.
             Reversibility::Irreversible => Some(at.review(
                 Some(call),
                 Reason::UndoFailed,

@@ -1,7 +1,7 @@
-//! Waits for signals and for time: what ends one.
+//! Ends waits for signals and timers.
 //!
-//! Decides by time stamps, and not by who looks first: a signal that arrived when the time of a wait was over is not for that wait, however late a
-//! worker looks at both.
+//! Timestamps decide, not processing order: a signal that arrived after a wait timed out does not end that wait,
+//! however late a worker sees both.
 
 use super::{BodyState, Item, Next, Situation, answers};
 use crate::exchange::RequestKind;
@@ -9,12 +9,12 @@ use crate::journal::{Entry, WaitKind, WaitName, WaitState};
 use crate::payload::Payload;
 use crate::run::CallNumber;
 
-/// A wait that has not ended.
+/// Decides about a wait that has not ended.
 pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Next {
     if let WaitKind::Signal { name, .. } = &wait.kind {
         let is_answer = |item: &Item| answers::wait_of(item) == Some(call) && answers::is_left_to_its_wait(at, item);
         let answer = at.inbox.iter().position(is_answer);
-        // Only a signal that arrived before the answer can be first.
+        // Only a signal that arrived before the answer can take precedence.
         let signal = received(at, call, wait, name, answer.unwrap_or(at.inbox.len()));
         if let Some(next) = signal.or_else(|| Some(Next::Write(answers::accept(call, &at.inbox[answer?])))) {
             return next;
@@ -27,7 +27,7 @@ pub(super) fn open(at: &Situation<'_>, call: CallNumber, wait: &WaitState) -> Ne
     }
 }
 
-/// What follows from the signals among the first `items` of the inbox, if one of them could be meant.
+/// Decides about the signals among the first `items` inbox items. Returns `None` if none can match the wait.
 fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, items: usize) -> Option<Next> {
     let in_time = |index| match (at.arrived.get(index), wait.until) {
         (Some(arrived), Some(until)) => *arrived < until,
@@ -40,17 +40,17 @@ fn received(at: &Situation<'_>, call: CallNumber, wait: &WaitState, name: &str, 
     });
     let first = signals.next()?;
     let chosen = match at.body {
-        // Only the body knows how to read it.
+        // Only the body can deserialize the signal.
         BodyState::Unknown => return Some(Next::Poll),
         BodyState::Pending(requests) => {
             match requests.iter().find(|request| request.call == call).map(|asked| &asked.kind) {
                 Some(RequestKind::Signal { matching, reads, .. }) => {
-                    let fits = |payload: &Payload| {
+                    let is_match = |payload: &Payload| {
                         reads.0(payload).is_ok_and(|value| matching.is_none() || *matching == value)
                     };
-                    std::iter::once(first).chain(signals).find(|(_, payload)| fits(payload))?
+                    std::iter::once(first).chain(signals).find(|(_, payload)| is_match(payload))?
                 }
-                // It is on its way there.
+                // The body has not reached this wait yet.
                 _ => return Some(Next::Suspend { until: None }),
             }
         }

@@ -1,7 +1,8 @@
-//! The rule of a version that continues another: wherever an open run of the old one may be, the new body can have come the same way.
+//! The rule of a version that continues another: wherever an open run of the old one may be, the new body can have come
+//! the same way.
 //!
-//! It walks both machines side by side, and compares the calls that a journal records. It proves shapes, not values: a condition that chooses another
-//! branch than before is found by a replay.
+//! It walks both machines side by side, and compares the calls that a journal records. It proves shapes, not values: a
+//! condition that chooses another branch than before is found by a replay.
 
 use super::check::is_loop;
 use super::const_str::{Text, same_text, starts_with};
@@ -61,7 +62,8 @@ impl Definition {
         named(text.and(&[" it may have reached "]), to).and(&[rest]).report()
     }
 
-    /// Ends the compilation with `message` unless the signature of the earlier version contains `part`. Used by generated code.
+    /// Ends the compilation with `message` unless the signature of the earlier version contains `part`. Used by
+    /// generated code.
     #[doc(hidden)]
     #[track_caller]
     pub const fn signature_has(signature: &str, part: &str, message: &str) {
@@ -91,7 +93,8 @@ impl Definition {
     const fn compare<'a>(&self, old: &'a Definition) -> Comparison<'a> {
         let (ours, theirs) = (Traces::of(self, true), Traces::of(old, true));
         let (theirs_with_items, alike) = (Traces::of(old, false), self.alike(old, ours.calls, theirs.calls));
-        // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that place.
+        // A place of the old machine, all places of this one that the same calls lead to, and the previous pair of that
+        // place.
         let mut pairs = [(0, NodeSet::one(0), NONE); MOST];
         let mut latest = [NONE; LONGEST_BODY];
         // The arms of a `match` in a loop all lead to the same places.

@@ -40,8 +40,8 @@ pub struct Family {
     pub has_approval: bool,
     /// Whether a step is compensable.
     pub(crate) has_undo: bool,
-    /// Whether it starts a detached saga with an irreversible or a compensable step, or one that starts such a saga. The
-    /// starter cannot undo either.
+    /// Whether it starts a detached saga with an irreversible or a compensable step, or one that starts such a saga.
+    /// The starter cannot undo either.
     pub(crate) starts_a_final_effect: bool,
 }
 
@@ -101,8 +101,8 @@ impl Definition {
         all
     }
 
-    /// Whether the node starts the saga of `after_undo`, which is a declared part of the undo and no leftover. It is the
-    /// only detached start from which the body does not go on.
+    /// Whether the node starts the saga of `after_undo`, which is a declared part of the undo and no leftover. It is
+    /// the only detached start from which the body does not go on.
     const fn is_after_undo(&self, node: usize) -> bool {
         self.nodes[node].kind.is_detached() && self.nodes[node].edges == 0
     }

@@ -1,14 +1,16 @@
 //! The fingerprint of a machine: what must not change under a version that has open runs.
 //!
-//! It covers the shape, the names and the promises (reversibility, idempotency, pivot, waits), because a journal is replayed
-//! against them. It does not cover numbers that may be tuned while runs are open: timeouts, retry policies, owners.
+//! It covers the shape, the names and the promises (reversibility, idempotency, pivot, waits), because a journal is
+//! replayed against them. It does not cover numbers that may be tuned while runs are open: timeouts, retry policies,
+//! owners.
 
 use super::{Definition, Edge, Node, NodeKind, Returned};
 use crate::contract::{Idempotency, Needs, Reversibility};
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// 64 bits over a machine, printed as 16 hexadecimal digits. FNV-1a: it guards against mistakes, not against an adversary.
+/// 64 bits over a machine, printed as 16 hexadecimal digits. FNV-1a: it guards against mistakes, not against an
+/// adversary.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fingerprint(pub u64);

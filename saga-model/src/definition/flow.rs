@@ -14,8 +14,8 @@ pub enum Fault {
     EndlessWait,
     /// Two different steps of this saga have the same journal name.
     SameName,
-    /// `requires(..)` is not met on every path; the index into the step's `requires`. `usize::MAX` stands for a deadline: its effect can be undone only for a
-    /// time, and the saga may begin to undo it later.
+    /// `requires(..)` is not met on every path; the index into the step's `requires`. `usize::MAX` stands for a
+    /// deadline: its effect can be undone only for a time, and the saga may begin to undo it later.
     Missing(usize),
     /// An effect or an answer that stays, in a branch that may lose a race or in a block that may be undone.
     PivotBeside,

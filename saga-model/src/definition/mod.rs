@@ -90,8 +90,8 @@ pub enum NodeKind {
     },
     /// Time passes.
     Sleep,
-    /// A journaled value is drawn: `now` or `new_uuid`. Any other name is that of the step whose effect is undone here, or `undo`
-    /// where that cannot be told. A name with a space marks a place, such as `begin again`.
+    /// A journaled value is drawn: `now` or `new_uuid`. Any other name is that of the step whose effect is undone here,
+    /// or `undo` where that cannot be told. A name with a space marks a place, such as `begin again`.
     Value(&'static str),
     /// The flow divides or meets: `if`, `match`, the head or the end of a loop.
     Branch(&'static str),
@@ -103,12 +103,14 @@ pub enum NodeKind {
     Joined,
     /// The body returns.
     Return(Returned),
-    /// Something that the macro let through but that is neither a step nor a wait: the name of a saga, or nothing. Always a fault.
+    /// Something that the macro let through but that is neither a step nor a wait: the name of a saga, or nothing.
+    /// Always a fault.
     NotJournaled(&'static str),
 }
 
 impl NodeKind {
-    /// How soon an undo of what happens here has to begin, if it can be undone only for a time: one attempt has to fit into that.
+    /// How soon an undo of what happens here has to begin, if it can be undone only for a time: one attempt has to fit
+    /// into that.
     pub const fn undone_within(&self) -> Option<Duration> {
         match self {
             NodeKind::Step(contract) => match contract.undone_within() {
@@ -276,7 +278,8 @@ impl Definition {
         steps
     }
 
-    /// How soon an undo of all that it did has to begin, counted from its start, where one of its steps can be undone only for a time.
+    /// How soon an undo of all that it did has to begin, counted from its start, where one of its steps can be undone
+    /// only for a time.
     pub const fn undone_within(&self) -> Option<Duration> {
         let (mut shortest, mut node): (Option<Duration>, usize) = (None, 0);
         while node < self.nodes.len() {
@@ -290,7 +293,8 @@ impl Definition {
         shortest
     }
 
-    /// Whether this effect may still be there, with its time for an undo over, when the deadline of the saga has it undone.
+    /// Whether this effect may still be there, with its time for an undo over, when the deadline of the saga has it
+    /// undone.
     #[doc(hidden)]
     pub const fn may_undo_too_late(&self, kind: &NodeKind) -> bool {
         match (kind.undone_within(), self.deadline) {

@@ -56,8 +56,8 @@ pub(super) use noted;
 pub struct Inputs {
     /// A constant, a weight for the local variables, and one for each of the first six parameters.
     pub terms: [u32; 8],
-    /// Whether the values are the same for each item of the innermost loop. Outside a loop: whether the parameters decide
-    /// them.
+    /// Whether the values are the same for each item of the innermost loop. Outside a loop: whether the parameters
+    /// decide them.
     pub is_invariant: bool,
 }
 

@@ -1,17 +1,18 @@
 //! How `#[saga]` writes a machine down: one short text, read while the user's crate compiles.
 //!
-//! Decides that form and nothing else. It exists for the compiler's sake: a machine of three steps spelled out as nested
-//! struct literals costs `cargo check` more than the user's own body does. Generated code only: what it cannot read ends the
-//! compilation.
+//! Decides that form and nothing else. It exists for the compiler's sake: a machine of three steps spelled out as
+//! nested struct literals costs `cargo check` more than the user's own body does. Generated code only: what it cannot
+//! read ends the compilation.
 //!
-//! Its fields, with a `BETWEEN` behind each: a mark for each step (`!` if nothing can fail behind it), the name, the version, the deadline in
-//! microseconds or nothing, the states, the transitions, and the words of branches and then of transitions, one to a line. The rest is the owner,
-//! who may have any name.
+//! Its fields, with a `BETWEEN` behind each: a mark for each step (`!` if nothing can fail behind it), the name, the
+//! version, the deadline in microseconds or nothing, the states, the transitions, and the words of branches and then of
+//! transitions, one to a line. The rest is the owner, who may have any name.
 //!
-//! States: a letter each (`^` start, `s` step, `u` undo, `w` wait, `b` branch, `a` again, `r` race, `k` and `z` begin and end
-//! `undo_on_error!`, `f` fork, `n` end of a branch, `j` joined, `o` returns `Ok`, `e` returns `Err`, `x`
-//! returns either), for a step its number and a `:`, for an undo its number and that of the step that it undoes, likewise, then how many transitions leave it. Transitions, in the order of the states they leave: the number
-//! of the state they lead to, then `.` always, `+` done, `-` refused, then `'` if they have words.
+//! States: a letter each (`^` start, `s` step, `u` undo, `w` wait, `b` branch, `a` again, `r` race, `k` and `z` begin
+//! and end `undo_on_error!`, `f` fork, `n` end of a branch, `j` joined, `o` returns `Ok`, `e` returns `Err`, `x`
+//! returns either), for a step its number and a `:`, for an undo its number and that of the step that it undoes,
+//! likewise, then how many transitions leave it. Transitions, in the order of the states they leave: the number of the
+//! state they lead to, then `.` always, `+` done, `-` refused, then `'` if they have words.
 
 use super::{Definition, Edge, Node, NodeKind, On, Returned, markers};
 use crate::contract::outline::split;

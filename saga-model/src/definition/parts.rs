@@ -1,4 +1,5 @@
-//! Puts the machine of each part into the place where a body calls it. The order rules, the fingerprint and the picture then see one machine.
+//! Puts the machine of each part into the place where a body calls it. The order rules, the fingerprint and the picture
+//! then see one machine.
 //!
 //! The states keep the order of the text, on which the rules about branches rely.
 
@@ -116,7 +117,8 @@ impl Spliced {
         }
     }
 
-    /// The transitions that leave a node as it was written. For the end of a part: those that fit what it has `returned`.
+    /// The transitions that leave a node as it was written. For the end of a part: those that fit what it has
+    /// `returned`.
     const fn add_edges(&mut self, written: &Definition, index: usize, returned: Option<Returned>) {
         let (next, mut edge) = (written.next(index), 0);
         while edge < next.len() {

@@ -1,5 +1,5 @@
-//! The definition of a saga for programs that do not have its code: the console, the `saga` command, a worker with another version. Workers
-//! leave it in the store.
+//! The definition of a saga for programs that do not have its code: the console, the `saga` command, a worker with
+//! another version. Workers leave it in the store.
 
 use super::{Definition, Node, NodeKind, On, Returned};
 use crate::contract::{Idempotency, Reversibility, StepContract};
@@ -20,7 +20,8 @@ pub struct StoredDefinition {
     pub edges: Vec<StoredEdge>,
     /// What each of its steps and children declares.
     pub steps: Vec<Promise>,
-    /// Whether one of its steps, or of its children's steps, has secret values. Then the input of the saga is masked, too.
+    /// Whether one of its steps, or of its children's steps, has secret values. Then the input of the saga is masked,
+    /// too.
     pub redacts: bool,
     /// Its diagram, as Mermaid text.
     pub mermaid: String,

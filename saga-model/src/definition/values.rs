@@ -1,5 +1,5 @@
-//! The shapes of what a saga reads from outside, beside its [`StoredDefinition`] and in the same JSON: its input, signals, and what people may type as the result
-//! of a step.
+//! The shapes of what a saga reads from outside, beside its [`StoredDefinition`] and in the same JSON: its input,
+//! signals, and what people may type as the result of a step.
 //!
 //! Unlike a blueprint they may change while the fingerprint stays, so they are read again before anything is refused.
 
@@ -65,7 +65,8 @@ pub struct SignalNotes {
     pub two_people: bool,
     /// The field by which waits choose.
     pub matching: Option<String>,
-    /// The doc comments of the type, its variants and its fields, in their order, each with its path: the names, with dots between them.
+    /// The doc comments of the type, its variants and its fields, in their order, each with its path: the names, with
+    /// dots between them.
     pub docs: Vec<(String, String)>,
 }
 

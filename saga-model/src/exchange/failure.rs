@@ -1,7 +1,7 @@
 //! How steps fail: errors that carry their class, the answers of a check, and what a body sees.
 //!
-//! Decides what is kept of a failure: class, code, reference and a cut message. Free text can never keep a state from being
-//! stored (Shopify/maintenance_tasks#493), so it is cut here, on a character boundary, with a mark.
+//! Decides what is kept of a failure: class, code, reference and a cut message. Free text can never keep a state from
+//! being stored (Shopify/maintenance_tasks#493), so it is cut here, on a character boundary, with a mark.
 
 use crate::contract::Class;
 use crate::journaled::Journaled;
@@ -17,8 +17,8 @@ pub(crate) const LONGEST_TEXT: usize = 2_048;
 /// The code of a failure that the blob store has caused: it was unavailable, or the wrong one.
 pub const BLOB_STORE_FAILED: &str = "blob_store_failed";
 
-/// The error of a step, which says whether the effect may be there. Derive it: `#[derive(Failure)]` with `#[failure(transient)]`,
-/// `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
+/// The error of a step, which says whether the effect may be there. Derive it: `#[derive(Failure)]` with
+/// `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]` on every variant.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not say what its failures prove",
     label = "add `#[derive(typed_sagas::Failure)]` to it and mark every variant `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`",
@@ -38,8 +38,9 @@ pub trait Failure: Journaled + std::error::Error + Send + Sync + 'static {
         None
     }
 
-    /// How long the other side wants no further attempt, as the header `Retry-After` of HTTP says. Such an attempt is none of those that the step's
-    /// policy counts; `within` and the saga's deadline hold as always. Nothing follows from it for a class that is refused.
+    /// How long the other side wants no further attempt, as the header `Retry-After` of HTTP says. Such an attempt is
+    /// none of those that the step's policy counts; `within` and the saga's deadline hold as always. Nothing follows
+    /// from it for a class that is refused.
     fn retry_after(&self) -> Option<Duration> {
         None
     }
@@ -101,7 +102,8 @@ pub fn display_safely<E: fmt::Display + ?Sized>(error: &E) -> String {
 /// The most sources of an error that are read: one may name itself as its source.
 const MOST_SOURCES: usize = 64;
 
-/// The error and its sources, joined with `: `, at most [`LONGEST_TEXT`] bytes; a chain without end is not followed for ever.
+/// The error and its sources, joined with `: `, at most [`LONGEST_TEXT`] bytes; a chain without end is not followed for
+/// ever.
 fn with_sources(error: &dyn std::error::Error) -> String {
     let mut text = cut(&display_safely(error));
     let mut source = error.source();
@@ -139,8 +141,8 @@ pub fn cut(text: &str) -> String {
 pub enum Found<T> {
     /// The effect is there, and this is its output.
     Applied(T),
-    /// The effect is not there. The engine trusts this only after the settle time that the step declares, because a late request may still
-    /// arrive.
+    /// The effect is not there. The engine trusts this only after the settle time that the step declares, because a
+    /// late request may still arrive.
     NotApplied,
     /// The other side is still working on it.
     Pending,
@@ -148,10 +150,11 @@ pub enum Found<T> {
     CannotTell,
 }
 
-/// The error that a saga's body gets when a step fails. **The effect is not there**: it never took place, or the engine has undone it.
+/// The error that a saga's body gets when a step fails. **The effect is not there**: it never took place, or the engine
+/// has undone it.
 ///
-/// It does not always have the step's own error `E`: a step whose attempts all timed out never returned one. Give the error type of your saga a
-/// variant for it:
+/// It does not always have the step's own error `E`: a step whose attempts all timed out never returned one. Give the
+/// error type of your saga a variant for it:
 ///
 /// ```
 /// # use saga_model::exchange::StepError;

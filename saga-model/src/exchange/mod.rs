@@ -1,8 +1,8 @@
 //! How a body asks and is answered: the one place through which a body and whoever drives it talk.
 //!
-//! Decides call numbers: in the order in which a body asks. That order follows from the order of the answers, which a replay
-//! repeats. A body that is polled leaves requests here or has been answered; it never sees a store, a clock or a cancel:
-//! suspension means only that it is not polled again.
+//! Decides call numbers: in the order in which a body asks. That order follows from the order of the answers, which a
+//! replay repeats. A body that is polled leaves requests here or has been answered; it never sees a store, a clock or a
+//! cancel: suspension means only that it is not polled again.
 
 mod failure;
 mod inputs;

@@ -5,14 +5,14 @@ use super::entry_fields::PauseCause;
 use crate::run::{CallNumber, RunId};
 
 impl Entry {
-    /// The entry's name, as it stands in the store.
+    /// Returns the stored name of the entry's kind.
     pub fn kind(&self) -> &'static str {
         match self {
             Entry::Started { .. } => "started",
             Entry::StepIntended { .. } => "step_intended",
             Entry::StepQueued { .. } => "step_queued",
             Entry::AttemptStarted { .. } => "attempt_started",
-            // As an earlier release reads it, whose workers may be there beside newer ones.
+            // Both share a kind, so that workers of an earlier release can read the entry.
             Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => "attempt_failed",
             Entry::AttemptLost { .. } => "attempt_lost",
             Entry::AttemptInterrupted { .. } => "attempt_interrupted",
@@ -61,7 +61,7 @@ impl Entry {
         }
     }
 
-    /// The worker that makes the attempt, where the entry names it.
+    /// Returns the worker that makes the attempt, if the entry names one.
     pub fn worker(&self) -> Option<&str> {
         match self {
             Entry::StepIntended { worker, .. } | Entry::AttemptStarted { worker, .. } => worker.as_deref(),
@@ -69,7 +69,7 @@ impl Entry {
         }
     }
 
-    /// The call it is about.
+    /// Returns the call that the entry refers to, if any.
     pub fn call(&self) -> Option<CallNumber> {
         match self {
             Entry::StepIntended { call, .. }
@@ -103,7 +103,7 @@ impl Entry {
         }
     }
 
-    /// The number of the inbox item that this entry consumes.
+    /// Returns the number of the inbox item that this entry consumes, if any.
     // No wildcard: an item that is not reported as consumed would be delivered again.
     #[doc(hidden)]
     pub fn inbox_item(&self) -> Option<u64> {

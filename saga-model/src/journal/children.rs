@@ -1,7 +1,4 @@
-//! Folds what a parent and its child say to each other.
-//!
-//! Decides what a child's word means for the call of its parent: completed, known not to be there, undone, or not known. Knows
-//! nothing of how words travel.
+//! Folds the entries about parents and children. A child's report determines the status of the parent's call.
 
 use super::entry::Entry;
 use super::entry_fields::{By, ChildReport, End, Parent};
@@ -12,39 +9,41 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 
 impl Run {
-    /// Whether it waits, completed, until its parent needs it no more.
+    /// Returns the parent if this run has completed and is waiting to be released.
     pub fn waits_for_parent(&self) -> Option<Parent> {
         self.parent.filter(|_| self.held.is_some() && self.phase == RunPhase::Forward)
     }
 
-    /// The children that have not ended, as far as this run knows, each with the call that began it.
+    /// Returns the children that are not known to have ended, each with the call that started it.
     #[doc(hidden)]
     pub fn live_children(&self) -> impl Iterator<Item = (CallNumber, RunId)> {
         self.steps().filter_map(|(call, step)| Some((call, step.child.filter(|child| !child.gone)?.run)))
     }
 
-    /// A child is neither attempted nor looked up, and only a person says what became of one that says nothing more.
-    /// Of a run that is held nothing new begins, and it does not end by itself.
-    pub(super) fn fits_child(&self, entry: &Entry) -> Result<(), &'static str> {
+    /// Rejects entries that are invalid for a child call or a held run.
+    ///
+    /// A child is never attempted or checked, and only an operator can settle one that has ended without a result. A
+    /// held run starts no calls, and completes only after its release.
+    pub(super) fn validate_for_child(&self, entry: &Entry) -> Result<(), &'static str> {
         let begins = matches!(entry, Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::ValueDrawn { .. });
         let completes = matches!(entry, Entry::Ended { end: End::Completed { .. } });
         if self.held.is_some() && (begins || completes && !self.released) {
-            return Err("the body has returned, and the parent needs the run");
+            return Err("the body has returned, and the parent has not released the run");
         }
         let step = entry.call().and_then(|call| self.step(call));
         let Some((step, child)) = step.and_then(|step| Some((step, step.child?))) else { return Ok(()) };
         let open = step.status == StepStatus::Open;
-        let fits = match entry {
+        let is_valid = match entry {
             Entry::ChildRecalled { .. } | Entry::ChildReported { .. } | Entry::ReviewOpened { .. } => true,
             Entry::StepDone { by, .. } => child.gone && open && *by == By::Person,
             Entry::StepFailed { .. } => child.gone && open,
             Entry::Undone { by, .. } => child.gone && !open && *by == By::Person,
             _ => false,
         };
-        if fits { Ok(()) } else { Err("it is no entry about a child") }
+        if is_valid { Ok(()) } else { Err("the entry is not valid for a child") }
     }
 
-    pub(super) fn recalled(&mut self, call: CallNumber) -> Result<(), &'static str> {
+    pub(super) fn recall_child(&mut self, call: CallNumber) -> Result<(), &'static str> {
         if self.goes_forward(call) {
             return Err("only an unwind, or a lost race, recalls a child");
         }
@@ -57,7 +56,7 @@ impl Run {
         Ok(())
     }
 
-    pub(super) fn reported(
+    pub(super) fn apply_child_report(
         &mut self,
         call: CallNumber,
         item: u64,
@@ -66,16 +65,16 @@ impl Run {
     ) -> Result<(), &'static str> {
         let sequence = self.length + 1;
         let step = self.step_mut(call)?;
-        let Some(child) = step.child else { return Err("the call is no child") };
+        let Some(child) = step.child else { return Err("the call is not a child") };
         if child.gone {
             return Err("that child has ended already");
         }
         let open = step.status == StepStatus::Open;
-        let over = ChildState { gone: true, ..child };
+        let ended = ChildState { gone: true, ..child };
         let failed = |step: &mut StepState, error| {
             step.status = StepStatus::Failed { error };
             step.settled = Some(sequence);
-            step.child = Some(over);
+            step.child = Some(ended);
         };
         match report {
             ChildReport::Completed { output } if open => self.step_done(call, output.clone(), By::Reply)?,
@@ -85,11 +84,11 @@ impl Run {
             ChildReport::Refused { .. } | ChildReport::Cancelled { .. } => {
                 step.can_be_undone()?;
                 step.undone = Some(By::Reply);
-                step.child = Some(over);
+                step.child = Some(ended);
             }
             ChildReport::Abandoned { by } => {
-                let report = abandoned(by, child.run);
-                step.child = Some(over);
+                let report = abandoned_report(by, child.run);
+                step.child = Some(ended);
                 if open {
                     step.forward.last = Some(Box::new((report.clone(), None)));
                     step.start_doubt(at, report);
@@ -104,7 +103,7 @@ impl Run {
 
     pub(super) fn hold(&mut self, output: &Payload) -> Result<(), &'static str> {
         if !self.parent.is_some_and(|parent| parent.holds) || self.past_pivot() {
-            return Err("the run is no child that is held");
+            return Err("the run is not a child that can be held");
         }
         let open = self.open_steps().next().is_some() || self.open_waits().next().is_some();
         if self.phase != RunPhase::Forward || self.held.is_some() || open {
@@ -115,7 +114,6 @@ impl Run {
     }
 }
 
-/// What is known of a child that a person gave up.
-fn abandoned(by: &str, child: RunId) -> FailureReport {
+fn abandoned_report(by: &str, child: RunId) -> FailureReport {
     FailureReport::internal(Class::Unknown, "child_abandoned", format!("the child (run {child}) was abandoned by {by}"))
 }

@@ -1,4 +1,4 @@
-//! Folds the decisions of reviews, and checks that a review offers only decisions that the fold could follow.
+//! Folds review decisions, and validates that a review offers only actions that the fold can apply.
 
 use super::entry_fields::Phase;
 use super::review::{Action, Decision, ReviewKind};
@@ -6,9 +6,9 @@ use super::state::{Attempts, RetryCause, Run, StepStatus};
 use crate::run::CallNumber;
 
 impl Run {
-    pub(super) fn settled(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
+    pub(super) fn settle_review(&mut self, number: u32, request: u64, decision: &Decision) -> Result<(), &'static str> {
         if ReviewKind::of(number) != ReviewKind::Blocking {
-            // That review is the store's; here stands only who decided what, and on what evidence.
+            // Only the store has this review. The journal just records the decision and its evidence.
             self.inbox_taken.push(request);
             return Ok(());
         }
@@ -56,24 +56,28 @@ impl Run {
         Ok(())
     }
 
-    /// A mark is about a call, and says of it what is not known yet.
-    pub(super) fn can_be_answered(&mut self, call: Option<CallNumber>, actions: &[Action]) -> Result<(), &'static str> {
+    /// Validates the actions of a new review. A mark needs a step, and must not restate a known outcome.
+    pub(super) fn validate_actions(
+        &mut self,
+        call: Option<CallNumber>,
+        actions: &[Action],
+    ) -> Result<(), &'static str> {
         let offers = |wanted: &[Action]| actions.iter().any(|action| wanted.contains(action));
-        let of_effects = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
+        let offers_outcome = offers(&[Action::MarkApplied, Action::MarkNotApplied, Action::Verify]);
         let Some(call) = call else {
-            let marks = of_effects || offers(&[Action::MarkUndone]);
-            return if marks { Err("it offers a mark, and is about no step") } else { Ok(()) };
+            let marks = offers_outcome || offers(&[Action::MarkUndone]);
+            return if marks { Err("the review offers a mark but has no step") } else { Ok(()) };
         };
         let step = self.step_mut(call)?;
         if let Some(child) = step.child {
-            let never = offers(&[Action::Retry, Action::Verify, Action::Compensate]);
+            let offers_attempt = offers(&[Action::Retry, Action::Verify, Action::Compensate]);
             let undone = offers(&[Action::MarkUndone]) && step.status == StepStatus::Open;
-            if !child.gone || never || undone {
-                return Err("that cannot be decided of a child");
+            if !child.gone || offers_attempt || undone {
+                return Err("the review offers an action that is not valid for a child");
             }
         }
-        if of_effects && step.status != StepStatus::Open {
-            return Err("it offers to say what is known already");
+        if offers_outcome && step.status != StepStatus::Open {
+            return Err("the review offers to settle a step that is already settled");
         }
         if offers(&[Action::MarkUndone]) { step.can_be_undone() } else { Ok(()) }
     }

@@ -5,7 +5,7 @@ use super::{
 };
 use crate::exchange::{FailureReport, StepErrorRecord};
 
-/// What stands between a person and the number of a review.
+/// The text between the operator's name and the review number in the description of `DecisionRefused`.
 pub const DECIDED_ABOUT: &str = " decided about question ";
 
 /// Describes the result of a check.
@@ -13,12 +13,12 @@ pub fn look(found: Look) -> &'static str {
     match found {
         Look::NotApplied => "found that it was not applied",
         Look::NotYet => "not found yet",
-        Look::Pending => "the other side is working on it",
-        Look::CannotTell => "the other side cannot tell",
+        Look::Pending => "the remote service is working on it",
+        Look::CannotTell => "the remote service cannot tell",
     }
 }
 
-fn phase_words(phase: Phase) -> &'static str {
+fn phase_text(phase: Phase) -> &'static str {
     match phase {
         Phase::Forward => "the step",
         Phase::Check => "the check",
@@ -26,48 +26,48 @@ fn phase_words(phase: Phase) -> &'static str {
     }
 }
 
-fn failed(report: &FailureReport) -> String {
-    let mut words = report.message.clone();
+fn failure_text(report: &FailureReport) -> String {
+    let mut text = report.message.clone();
     if let Some(code) = &report.code {
-        words.push_str(&format!(" [{code}]"));
+        text.push_str(&format!(" [{code}]"));
     }
     if let Some(reference) = &report.reference {
-        words.push_str(&format!(" (reference {reference})"));
+        text.push_str(&format!(" (reference {reference})"));
     }
-    words
+    text
 }
 
 /// Describes an entry in one sentence.
 pub fn entry(entry: &Entry) -> String {
     match entry {
         Entry::Started { saga, version, .. } => format!("{saga} v{version} begins"),
-        Entry::StartDelayed { delay: Delay::After(span) } => format!("the start is delayed by {span:?}"),
+        Entry::StartDelayed { delay: Delay::After(duration) } => format!("the start is delayed by {duration:?}"),
         Entry::StartDelayed { delay: Delay::Until(until) } => format!("the start is delayed until {until}"),
         Entry::StepIntended { child: Some(child), .. } => format!("a child begins: run {child}"),
-        Entry::StepIntended { .. } => format!("is sent for the first time{}", by_worker(entry)),
+        Entry::StepIntended { .. } => format!("is sent for the first time{}", worker_suffix(entry)),
         Entry::StepQueued { .. } => "is not sent yet: it waits at its limit".to_owned(),
         Entry::AttemptStarted { phase, attempt, .. } => {
-            format!("{}, attempt {attempt}{}", phase_words(*phase), by_worker(entry))
+            format!("{}, attempt {attempt}{}", phase_text(*phase), worker_suffix(entry))
         }
         Entry::AttemptFailed { phase, report, again_in, .. } => {
-            let again = again_in.map_or_else(String::new, |span| format!("; again in {span:?}"));
-            format!("{} failed: {}{again}", phase_words(*phase), failed(report))
+            let again = again_in.map_or_else(String::new, |duration| format!("; again in {duration:?}"));
+            format!("{} failed: {}{again}", phase_text(*phase), failure_text(report))
         }
         Entry::AttemptDeferred { phase, report, again_in, .. } => {
-            let (phase, why) = (phase_words(*phase), failed(report));
-            format!("{phase} was put off by the other side: {why}; again in {again_in:?}")
+            let (phase, why) = (phase_text(*phase), failure_text(report));
+            format!("{phase} was deferred by the remote service: {why}; again in {again_in:?}")
         }
         Entry::AttemptLost { phase, .. } => {
-            format!("{} was lost with its worker: its outcome is unknown", phase_words(*phase))
+            format!("{} was lost with its worker: its outcome is unknown", phase_text(*phase))
         }
         Entry::AttemptInterrupted { phase, .. } => {
-            format!("{} was given up when its worker stopped", phase_words(*phase))
+            format!("{} was given up when its worker stopped", phase_text(*phase))
         }
         Entry::Looked { found, .. } => look(*found).to_owned(),
-        Entry::StepDone { by, .. } => format!("is applied, says {}", by_whom(*by)),
-        Entry::StepFailed { error: StepErrorRecord::Unanswered(words), .. } => format!("is not applied: {words}"),
+        Entry::StepDone { by, .. } => format!("is applied, says {}", source_text(*by)),
+        Entry::StepFailed { error: StepErrorRecord::Unanswered(text), .. } => format!("is not applied: {text}"),
         Entry::StepFailed { .. } => "is not applied".to_owned(),
-        Entry::Undone { by, .. } => format!("is undone, says {}", by_whom(*by)),
+        Entry::Undone { by, .. } => format!("is undone, says {}", source_text(*by)),
         Entry::Kept { .. } => "stays, as declared".to_owned(),
         Entry::ChildRecalled { .. } => "the child is asked to undo what it did".to_owned(),
         Entry::ChildReported { report, .. } => match report {
@@ -79,7 +79,7 @@ pub fn entry(entry: &Entry) -> String {
         Entry::TurnBegan { turn, previous, .. } => format!("this is turn {turn}, after run {previous}"),
         Entry::BeganAgain { next, .. } => format!("completed, and begins again as run {next}"),
         Entry::Held { .. } => "completed, and waits for its parent to end".to_owned(),
-        Entry::Released { .. } => "its parent needs it no more".to_owned(),
+        Entry::Released { .. } => "is released by its parent".to_owned(),
         Entry::WaitStarted { wait, .. } => match wait {
             WaitKind::Signal { name, within: Some(within) } => format!("waits for {name}, at most {within:?}"),
             WaitKind::Signal { name, within: None } => format!("waits for {name}"),
@@ -91,8 +91,8 @@ pub fn entry(entry: &Entry) -> String {
         Entry::Traced { context } => format!("is part of trace {}", context.trace_id()),
         Entry::Valued { amount, .. } => format!("is worth {amount}"),
         Entry::EffectReported { applied, by, contradicts, .. } => {
-            let but = if contradicts.is_some() { ", which contradicts the journal" } else { "" };
-            format!("{by} reports that the effect is {}{but}", if *applied { "there" } else { "not there" })
+            let suffix = if contradicts.is_some() { ", which contradicts the journal" } else { "" };
+            format!("{by} reports that the effect is {}{suffix}", if *applied { "there" } else { "not there" })
         }
         Entry::Paused { by, why, .. } => format!("{by} pauses the run: {why}"),
         Entry::Resumed { by, .. } => format!("{by} resumes the run"),
@@ -129,16 +129,16 @@ pub fn entry(entry: &Entry) -> String {
         }
         Entry::Detached { saga, run, .. } => format!("starts {saga} after the undo: run {run}"),
         Entry::SignalReceived { .. } => "the signal was received".to_owned(),
-        Entry::WaitElapsed { .. } => "the time was over".to_owned(),
+        Entry::WaitElapsed { .. } => "the wait has elapsed".to_owned(),
         Entry::ValueDrawn { kind, .. } => match ValueKind::parse(kind) {
             ValueKind::NeverBegan => "its branch lost before it began".to_owned(),
             ValueKind::Undo(call) => format!("the saga undoes call {call} and goes on"),
             _ => format!("{kind} was drawn"),
         },
         Entry::CancelTaken { by, reason, .. } => format!("{by} cancels: {reason}"),
-        Entry::UnwindStarted { cause } => format!("effects are undone from here on: {}", cause_words(cause)),
+        Entry::UnwindStarted { cause } => format!("effects are undone from here on: {}", cause_text(cause)),
         Entry::ReviewOpened { review, reason, owner, last, .. } => {
-            format!("question {review} to {owner}: {}: {}", reason.name(), failed(last))
+            format!("question {review} to {owner}: {}: {}", reason.name(), failure_text(last))
         }
         Entry::ReviewSettled { review, decision: Decision::MarkApplied { .. }, by, note, .. }
             if ReviewKind::of(*review).is_non_blocking() =>
@@ -160,12 +160,12 @@ pub fn entry(entry: &Entry) -> String {
     }
 }
 
-/// The journal names a worker where another made the attempt before.
-fn by_worker(entry: &Entry) -> String {
+/// Returns the suffix that names the worker. The journal has a name only if the worker changed.
+fn worker_suffix(entry: &Entry) -> String {
     entry.worker().map_or_else(String::new, |worker| format!(", by {worker}"))
 }
 
-fn by_whom(by: By) -> &'static str {
+fn source_text(by: By) -> &'static str {
     match by {
         By::Reply => "its reply",
         By::Check => "its check",
@@ -173,7 +173,7 @@ fn by_whom(by: By) -> &'static str {
     }
 }
 
-fn cause_words(cause: &Cause) -> String {
+fn cause_text(cause: &Cause) -> String {
     match cause {
         Cause::Refused { message, .. } => message.clone(),
         Cause::Cancelled { by, reason } => format!("cancelled by {by}: {reason}"),

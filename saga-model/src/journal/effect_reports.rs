@@ -1,4 +1,4 @@
-//! Folds reports of the other side, and keeps what is needed to tell which attempt a report is about.
+//! Folds reports from remote services, and tracks the times needed to match a report to an attempt.
 
 use super::Phase;
 use super::state::{Run, StepStatus};
@@ -6,20 +6,20 @@ use crate::contract::Class;
 use crate::run::{CallNumber, Timestamp};
 
 impl Run {
-    /// When the latest forward attempt of a call began, if that was not its first.
+    /// Returns when the call's latest forward attempt started, unless that was its first.
     pub(crate) fn last_retry(&self, call: CallNumber) -> Option<Timestamp> {
         self.rare.as_ref()?.retries.get(&call).copied()
     }
 
-    /// When the undo of a call was marked as done, or else the start of its first attempt that may have taken effect.
-    /// Later attempts have the same key, so the other side may only repeat its first answer to them.
+    /// Returns when the call was marked as undone, or else the start of the first undo attempt that may have taken
+    /// effect. Later attempts use the same key, so the remote service may only be repeating its first response.
     pub(crate) fn undo_began(&self, call: CallNumber) -> Option<Timestamp> {
-        self.rare.as_ref()?.undos.iter().find(|(of, _)| *of == call).map(|(_, at)| *at)
+        self.rare.as_ref()?.undos.iter().find(|(undone, _)| *undone == call).map(|(_, at)| *at)
     }
 
     pub(super) fn mark_undone(&mut self, call: CallNumber, at: Timestamp) {
         let undos = &mut self.rare().undos;
-        undos.retain(|(of, _)| *of != call);
+        undos.retain(|(undone, _)| *undone != call);
         undos.push((call, at));
     }
 
@@ -27,13 +27,13 @@ impl Run {
     pub(super) fn note_failed_attempt(&mut self, call: CallNumber, phase: Phase, class: Class) {
         if phase == Phase::Undo && class != Class::Unknown {
             let undos = &mut self.rare().undos;
-            if let Some(latest) = undos.iter().rposition(|(of, _)| *of == call) {
+            if let Some(latest) = undos.iter().rposition(|(undone, _)| *undone == call) {
                 undos.remove(latest);
             }
         }
     }
 
-    /// Whether the run has taken a report of a failure with this time and evidence before.
+    /// Returns whether the run has already consumed a failure report with this time and evidence.
     pub(crate) fn has_taken_failure(&self, call: CallNumber, at: Option<Timestamp>, evidence: &str) -> bool {
         let mut taken = self.rare.iter().flat_map(|rare| &rare.reported_failures);
         taken.any(|known| (known.0, known.1, known.2.as_str()) == (call, at, evidence))

@@ -1,7 +1,7 @@
-//! The entries of a journal. Append-only, typed, in the order in which they became durable.
+//! Journal entries. A journal is append-only, and its order is the order in which the entries became durable.
 //!
-//! Instants are not in here: the store stamps each entry, and spans count from that stamp, so that no process's own clock is
-//! ever stored (MailFathom#1989).
+//! The store timestamps each entry, and durations count from that timestamp, so no worker's clock is ever stored (see
+//! MailFathom#1989).
 
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, ChildReport, Delay, End, Look, Parent, PauseCause, Phase, WaitKind};
@@ -16,38 +16,38 @@ use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// One entry.
+/// An entry in a run's journal.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Entry {
-    /// The run exists.
+    /// The run was created. This is always the first entry.
     Started {
         /// The saga's name.
         saga: String,
-        /// Its version.
+        /// The saga's version.
         version: u32,
-        /// The fingerprint of its machine.
+        /// The fingerprint of the saga's definition.
         fingerprint: Fingerprint,
-        /// Whose it is; empty if no tenant was named.
+        /// The tenant; empty if there is none.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         tenant: String,
-        /// The parameters.
+        /// The serialized parameters.
         inputs: Payload,
-        /// How long forward work may go on.
+        /// The time limit for forward work.
         #[serde(default, skip_serializing_if = "Option::is_none", with = "micros::option")]
         deadline: Option<Duration>,
-        /// Whose child it is.
+        /// The parent, if the run is a child.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         parent: Option<Parent>,
     },
-    /// A step is about to be sent for the first time: from here on its effect is possible.
+    /// A step is about to be sent for the first time. From here on, its effect may exist.
     StepIntended {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// The step's name.
         step: String,
-        /// Its inputs.
+        /// The step's serialized inputs.
         inputs: Payload,
         /// Calls whose evidence it needs.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -58,245 +58,245 @@ pub enum Entry {
         /// Whether it was declared irreversible.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         pivot: bool,
-        /// Whether its effect is written by the very commit that says that it is done.
+        /// Whether the effect commits in the same transaction as `StepDone`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         transactional: bool,
-        /// Where it is a saga and no step: the run that begins with this entry, in the same commit.
+        /// If the call is a child saga: the run that starts in the same commit.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         child: Option<RunId>,
-        /// The key under which it was sent, where that was done before the run was in a store of ours.
+        /// The idempotency key that was used, if the step was sent before the run was adopted.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         key: Option<String>,
-        /// The worker that sends it, where that is another than made the attempt before.
+        /// The worker, if it differs from that of the previous attempt.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
     /// The step that was just intended, in the same commit, is not sent yet: it waits at its limit while later calls
     /// begin. `attempt_started` records its first attempt. Since journal format 4.
     StepQueued {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
     },
-    /// A further attempt, a check or an undo is about to be sent.
+    /// A retry, a check or an undo is about to be sent.
     AttemptStarted {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// What is attempted.
         phase: Phase,
         /// The attempt's number: 1 for the first of its phase.
         attempt: u32,
-        /// The worker that makes it, where that is another than made the attempt before.
+        /// The worker, if it differs from that of the previous attempt.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         worker: Option<String>,
     },
-    /// An attempt ended without success.
+    /// An attempt failed.
     AttemptFailed {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// What was attempted.
         phase: Phase,
-        /// For people.
+        /// The failure, as operators see it.
         report: FailureReport,
-        /// The step's own error, where it returned one.
+        /// The step's own error, if it returned one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<Payload>,
-        /// How long to wait before the next attempt, if there is one.
+        /// The delay before the next attempt, if there is one.
         #[serde(default, skip_serializing_if = "Option::is_none", with = "micros::option")]
         again_in: Option<Duration>,
     },
-    /// An attempt ended without success, and the other side said when to come back. It is none of those that a policy counts.
+    /// An attempt failed, and the remote service specified when to retry. Retry policies do not count it.
     AttemptDeferred {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// What was attempted.
         phase: Phase,
-        /// For people.
+        /// The failure, as operators see it.
         report: FailureReport,
-        /// The step's own error, where it returned one.
+        /// The step's own error, if it returned one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<Payload>,
-        /// How long to wait before the next attempt.
+        /// The delay before the next attempt.
         #[serde(with = "micros")]
         again_in: Duration,
     },
-    /// The worker that made an attempt is gone: its outcome is unknown.
+    /// The worker was lost during an attempt, so the outcome is unknown.
     AttemptLost {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// What was attempted.
         phase: Phase,
     },
-    /// A worker that was asked to stop gave an attempt up: its outcome is unknown, and it is not a failed attempt.
+    /// A worker dropped an attempt to shut down. The outcome is unknown, and the attempt does not count as failed.
     AttemptInterrupted {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// What was attempted.
         phase: Phase,
     },
-    /// A check answered something else than "applied".
+    /// A check returned something other than "applied".
     Looked {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
-        /// The answer.
+        /// The result of the check.
         found: Look,
-        /// When to look again, if at all.
+        /// The delay before the next check, if there is one.
         #[serde(default, skip_serializing_if = "Option::is_none", with = "micros::option")]
         again_in: Option<Duration>,
     },
     /// The effect is confirmed.
     StepDone {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
-        /// Its output.
+        /// The step's serialized output.
         output: Payload,
-        /// Who confirmed it.
+        /// The source of the confirmation.
         by: By,
     },
-    /// The effect is known not to be there.
+    /// The effect is known not to exist.
     StepFailed {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
-        /// What the body is told.
+        /// The error that the body receives.
         error: StepErrorRecord,
     },
-    /// The effect, or the possibility of it, is neutralised.
+    /// A confirmed or possible effect was undone.
     Undone {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
-        /// Who confirmed it.
+        /// The source of the confirmation.
         by: By,
     },
     /// The effect stays, as declared.
     Kept {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
     },
-    /// A child is asked, in the same commit, to undo what it did.
+    /// A child is asked, in the same commit, to undo its effects.
     ChildRecalled {
-        /// The call.
+        /// The call that started the child.
         call: CallNumber,
     },
-    /// A child said what became of it.
+    /// A child reported its outcome.
     ChildReported {
-        /// The call.
+        /// The call that started the child.
         call: CallNumber,
         /// The number of its message in the run's inbox.
         item: u64,
-        /// What it said.
+        /// The child's outcome.
         report: ChildReport,
     },
-    /// The body returned its output. The run is a child, and is kept ready to be undone until its parent needs that no more.
+    /// The body of a child returned. The run stays open, so that its parent can undo it, until it is released.
     Held {
-        /// The output.
+        /// The body's serialized output.
         output: Payload,
     },
-    /// The parent needs the run no more: it ends by itself.
+    /// The parent will no longer undo this run, so the run may end.
     Released {
         /// The number of the message in the run's inbox.
         request: u64,
     },
-    /// The body waits.
+    /// The body started a wait.
     WaitStarted {
-        /// The call.
+        /// The call number of the wait.
         call: CallNumber,
-        /// For what, and for how long.
+        /// The awaited event, and the time limit.
         wait: WaitKind,
     },
     /// A signal was delivered to the body.
     SignalReceived {
-        /// The call.
+        /// The call number of the wait.
         call: CallNumber,
-        /// Its number in the run's inbox.
+        /// The number of the signal in the run's inbox.
         signal: u64,
-        /// The message.
+        /// The serialized signal.
         payload: Payload,
     },
-    /// The time of a wait is over.
+    /// A sleep ended, or a wait for a signal timed out.
     WaitElapsed {
-        /// The call.
+        /// The call number of the wait.
         call: CallNumber,
     },
-    /// A value was drawn for the body.
+    /// The body made a call that is neither a step nor a wait, such as `now`.
     ValueDrawn {
-        /// The call.
+        /// The number of the call.
         call: CallNumber,
-        /// `now` or `new_uuid`.
+        /// The kind of call, such as `now` or `new_uuid`.
         kind: String,
-        /// The value.
+        /// The serialized result.
         value: Payload,
     },
-    /// A cancel was taken up.
+    /// A cancel was consumed from the inbox.
     CancelTaken {
-        /// Its number in the run's inbox.
+        /// The number of the cancel in the run's inbox.
         request: u64,
-        /// Who asked.
+        /// The caller who cancelled.
         by: String,
-        /// Why.
+        /// The caller's reason.
         reason: String,
     },
-    /// From here on nothing goes forward: effects are undone.
+    /// Forward work stops, and effects are undone from here on.
     UnwindStarted {
-        /// Why.
+        /// The event that stopped forward work.
         cause: Cause,
     },
-    /// A person is asked.
+    /// A blocking review was opened.
     ReviewOpened {
-        /// Its number in the run: 1 for the first.
+        /// The number of the review within the run, starting at 1.
         review: u32,
-        /// The call it is about.
+        /// The call that the review is about, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         call: Option<CallNumber>,
-        /// Why.
+        /// The reason for the review.
         reason: Reason,
-        /// Who.
+        /// The team or person that has to decide.
         owner: String,
-        /// The last answer.
+        /// The most recent failure.
         last: FailureReport,
-        /// What began it, where that was something else: the cause of the unwind.
+        /// The original failure or the cause of the unwind, if it differs from `last`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         first: Option<FailureReport>,
-        /// What may be done.
+        /// The actions that the review offers.
         actions: Vec<Action>,
     },
-    /// A person decided.
+    /// An operator's decision was applied.
     ReviewSettled {
-        /// The review.
+        /// The number of the review.
         review: u32,
-        /// Its number in the run's inbox.
+        /// The number of the decision in the run's inbox.
         request: u64,
-        /// The decision.
+        /// The chosen action and its arguments.
         decision: Decision,
-        /// Who.
+        /// The operator who decided.
         by: String,
-        /// Why; for marks, the evidence.
+        /// The operator's reason. For a mark, this is the evidence.
         note: String,
     },
     /// A decision could not be carried out; the review stays open.
     DecisionRefused {
-        /// The review.
+        /// The number of the review.
         review: u32,
-        /// Its number in the run's inbox.
+        /// The number of the decision in the run's inbox.
         request: u64,
-        /// Who asked.
+        /// The operator who decided.
         by: String,
-        /// Why not.
+        /// The reason for the refusal.
         why: String,
     },
-    /// The run is over.
+    /// The run ended.
     Ended {
-        /// How.
+        /// The final outcome.
         end: End,
     },
-    /// The body begins later. Only as the second entry. Since journal format 2.
+    /// The start of the body is delayed. Only valid as the second entry. Since journal format 2.
     StartDelayed {
-        /// How much later.
+        /// The length or the end of the delay.
         delay: Delay,
     },
     /// The run is a later turn of an endless saga. Only as the second entry. Since journal format 2.
     TurnBegan {
-        /// Its number: 2 for the second turn.
+        /// The number of the turn: 2 for the second.
         turn: u64,
-        /// The run of the turn before.
+        /// The run of the previous turn.
         previous: RunId,
         /// The digest of the first turn's input. A payload, so that a codec encodes it.
         first_input: Payload,
@@ -305,52 +305,53 @@ pub enum Entry {
     BeganAgain {
         /// The run of the next turn.
         next: RunId,
-        /// Its parameters.
+        /// The serialized parameters of the next turn.
         inputs: Payload,
     },
-    /// The body waits until an instant that it chose. Since journal format 2.
+    /// The body started a wait that ends at a given time. Since journal format 2.
     WaitStartedUntil {
-        /// The call.
+        /// The call number of the wait.
         call: CallNumber,
-        /// The name of the signal that ends the wait earlier; none in a sleep.
+        /// The name of the signal that ends the wait early; `None` for a sleep.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         signal: Option<String>,
-        /// The instant.
+        /// The time at which the wait elapses.
         until: Timestamp,
     },
-    /// One branch has decided a race. The waits of the others end here, and their steps are settled and undone. Since journal format 2.
+    /// A race was decided. The waits of the losing branches end, and their steps are settled and undone. Since journal
+    /// format 2.
     BranchesLost {
-        /// The call that waits for that.
+        /// The call that waits for the undos.
         call: CallNumber,
-        /// All calls of the other branches.
+        /// All calls of the losing branches.
         lost: Vec<CallNumber>,
     },
-    /// Another run begins in the same commit, and goes on by itself. Since journal format 2.
+    /// An independent run starts in the same commit. Since journal format 2.
     Detached {
-        /// The call; none for the saga that follows an undo.
+        /// The call that starts the run; `None` for the saga that follows an unwind.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         call: Option<CallNumber>,
         /// The name of its saga.
         saga: String,
-        /// The run.
+        /// The ID of the new run.
         run: RunId,
-        /// Its parameters.
+        /// Its serialized parameters.
         inputs: Payload,
     },
-    /// The body shows a value to others, in place of the one before. Since journal format 2.
+    /// The body published a state, replacing the previous one. Since journal format 2.
     StateShown {
-        /// The call.
+        /// The number of the `show_state` call.
         call: CallNumber,
-        /// The value.
+        /// The serialized state.
         state: Payload,
     },
     /// The body answers a request. Since journal format 2.
     RequestAnswered {
-        /// The call.
+        /// The number of the call that answers.
         call: CallNumber,
         /// The wait that received the request.
         request: CallNumber,
-        /// The answer.
+        /// The serialized answer.
         answer: Payload,
     },
     /// Identifies the endless saga that this later turn belongs to. Only as the third entry. Since journal format 4.
@@ -359,9 +360,9 @@ pub enum Entry {
         /// The run of its first turn.
         run: RunId,
     },
-    /// The run is a later turn, and shows the state of the turn before until it shows its own. Since journal format 4.
+    /// A later turn shows the previous turn's state until it publishes its own. Since journal format 4.
     StateCarriedOver {
-        /// The value.
+        /// The serialized state.
         state: Payload,
     },
     /// The run was given blobs that other runs wrote. Stores keep those runs while this one is open. Since journal
@@ -374,69 +375,70 @@ pub enum Entry {
     Labelled {
         /// The label's name.
         name: String,
-        /// Its value. It is no payload: a codec does not encode it.
+        /// The label's value. It is not a payload, so a codec does not encode it.
         value: LabelValue,
     },
     /// The spans of the run belong to this trace. Since journal format 2.
     Traced {
-        /// The span that is their parent.
+        /// The parent of the run's spans.
         context: TraceContext,
     },
-    /// What the effect of the step that has just begun is worth. Since journal format 3.
+    /// The amount of the step that has just started. Since journal format 3.
     Valued {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
-        /// The amount. It is no payload: a codec does not encode it.
+        /// The amount. It is not a payload, so a codec does not encode it.
         amount: Amount,
     },
-    /// The other side has reported what became of an effect. Since journal format 3.
+    /// A remote service reported the outcome of an effect. Since journal format 3.
     EffectReported {
-        /// The call.
+        /// The call number of the step.
         call: CallNumber,
         /// The number of the report in the run's inbox.
         item: u64,
-        /// Whether the effect is there.
+        /// Whether the effect exists, according to the report.
         applied: bool,
-        /// Who passed the report on.
+        /// The operator or program that forwarded the report.
         by: String,
         /// How it contradicts the journal, if it does.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         contradicts: Option<Discrepancy>,
     },
-    /// Nothing begins until the run is resumed, or begins to unwind. Since journal format 3.
+    /// An operator paused the run. Nothing starts until it is resumed or starts to unwind. Since journal format 3.
     Paused {
         /// The number of the request in the run's inbox.
         item: u64,
-        /// Who asked.
+        /// The operator who paused the run.
         by: String,
-        /// Why.
+        /// The operator's reason.
         why: String,
     },
-    /// The pause is over. Since journal format 3.
+    /// An operator resumed the run. Since journal format 3.
     Resumed {
         /// The number of the request in the run's inbox.
         item: u64,
-        /// Who asked.
+        /// The operator who resumed the run.
         by: String,
     },
-    /// All calls from one on are undone, and the body then makes them again under new numbers. Since journal format 3.
+    /// A rewind: all calls from `to` on are undone, and the body repeats them under new numbers. Since journal format
+    /// 3.
     WentBack {
         /// The call that waits for the undos.
         call: CallNumber,
-        /// The first call that is taken back.
+        /// The first call to undo.
         to: CallNumber,
         /// The number of the request in the run's inbox.
         item: u64,
-        /// Who asked.
+        /// The operator who requested the rewind.
         by: String,
-        /// Why.
+        /// The operator's reason.
         why: String,
     },
-    /// A request in the inbox changes nothing about the run. Since journal format 3.
+    /// An inbox item was consumed without any effect on the run. Since journal format 3.
     Dismissed {
-        /// Its number.
+        /// The number of the item in the run's inbox.
         item: u64,
-        /// What it was, and why it changes nothing.
+        /// A description of the item, and of why it had no effect.
         why: String,
     },
     /// The run is paused for a cause that it shares with its family. Since journal format 4.
@@ -448,13 +450,13 @@ pub enum Entry {
         cause: PauseCause,
         /// The operator who paused a run, or the program that reported an effect.
         by: String,
-        /// The reason, for people.
+        /// The reason, as operators see it.
         why: String,
-        /// The parent or child that passed the pause on.
+        /// The parent or child that forwarded the pause.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         from: Option<RunId>,
     },
-    /// One pause is over. The run goes on if it has no other. Since journal format 4.
+    /// One pause ended. The run continues if it has no other. Since journal format 4.
     #[non_exhaustive]
     PauseEnded {
         /// The number of the request in the run's inbox, if a request ended it.
@@ -462,18 +464,18 @@ pub enum Entry {
         item: Option<u64>,
         /// The cause, which identifies the pause.
         cause: PauseCause,
-        /// Who or what ended it.
+        /// The operator or event that ended the pause.
         by: String,
-        /// The parent or child that passed the end on.
+        /// The parent or child that forwarded the end.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         from: Option<RunId>,
     },
-    /// Identifies the failure that was just reported, so that a repetition is recognised. Since journal format 4.
+    /// Identifies the failure that was just reported, so that a duplicate is recognised. Since journal format 4.
     #[non_exhaustive]
     FailureIdentified {
         /// The call that failed.
         call: CallNumber,
-        /// The time of the failure, by the other side's clock.
+        /// The time of the failure, by the remote service's clock.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         at: Option<Timestamp>,
         /// The evidence in the report, such as the ID of an event.

@@ -1,4 +1,4 @@
-//! The values that entries are made of, other than payloads and reviews.
+//! The field types of entries, other than payloads and reviews.
 
 use super::micros;
 use crate::payload::Payload;
@@ -6,7 +6,7 @@ use crate::run::{CallNumber, RunId, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// When the body of a run begins.
+/// The delay before the body of a run starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Delay {
@@ -19,49 +19,49 @@ pub enum Delay {
 /// The parent of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parent {
-    /// Its run.
+    /// The ID of the parent run.
     pub run: RunId,
-    /// Its call.
+    /// The parent's call that started the child.
     pub call: CallNumber,
-    /// Whether the child waits, completed, until its parent has ended, because it can be undone until then. Not one with a pivot.
+    /// Whether the completed child stays open until its parent ends, so that it can be undone. False if it has a pivot.
     pub holds: bool,
 }
 
-/// What a child says to its parent.
+/// The outcome that a child reports to its parent.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChildReport {
-    /// Its body returned this.
+    /// The child's body returned an output.
     Completed {
-        /// The output.
+        /// The serialized output.
         output: Payload,
     },
-    /// It is undone: its body returned this error.
+    /// The child's body returned an error, and its effects are undone.
     Refused {
-        /// The error.
+        /// The serialized error.
         error: Payload,
     },
-    /// It is undone, because its parent, somebody else or its deadline asked for it.
+    /// The child was recalled or cancelled, or missed its deadline. Its effects are undone.
     Cancelled {
-        /// Why, in words.
+        /// A description of the cause.
         why: String,
     },
-    /// A person gave it up: effects may be left.
+    /// An operator abandoned the child. Effects may remain.
     Abandoned {
-        /// Who.
+        /// The operator's name.
         by: String,
     },
 }
 
-/// What is attempted of a call.
+/// The operation that an attempt performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
-    /// The effect.
+    /// The step itself.
     Forward,
-    /// A lookup of an unknown outcome.
+    /// The check that resolves an unknown outcome.
     Check,
-    /// The undo.
+    /// The step's undo.
     Undo,
 }
 
@@ -76,47 +76,47 @@ impl Phase {
     }
 }
 
-/// Who confirmed something.
+/// The source that confirmed an effect or an undo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum By {
     /// The step's own reply.
     Reply,
-    /// A check.
+    /// A check, or a report from the remote service.
     Check,
     /// A person, with evidence in the review.
     Person,
 }
 
-/// What a check found, short of "applied".
+/// The result of a check that did not find the effect applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Look {
-    /// Not there, and the settle window is over: known not applied.
+    /// Not found after the settle window, so the step is known not to be applied.
     NotApplied,
-    /// Not there yet: proves nothing.
+    /// Not found within the settle window, which proves nothing.
     NotYet,
-    /// The other side is working on it.
+    /// The remote service is still processing the request.
     Pending,
-    /// The other side cannot tell.
+    /// The remote service cannot determine the outcome.
     CannotTell,
 }
 
-/// What a body waits for.
+/// The event that a body waits for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WaitKind {
-    /// A signal.
+    /// A wait for a signal.
     Signal {
         /// The signal's name.
         name: String,
-        /// At most how long.
+        /// The timeout, if any.
         #[serde(default, skip_serializing_if = "Option::is_none", with = "micros::option")]
         within: Option<Duration>,
     },
-    /// Time.
+    /// A wait for a timer.
     Sleep {
-        /// How long.
+        /// The duration of the sleep.
         #[serde(with = "micros")]
         length: Duration,
     },
@@ -127,38 +127,38 @@ pub enum WaitKind {
 pub struct WaitName<'a>(pub &'a str);
 
 impl WaitKind {
-    /// When a wait that began at `at` ends by itself.
+    /// Returns when a wait that started at `at` elapses.
     pub(super) fn until(&self, at: Timestamp) -> Option<Timestamp> {
         match self {
-            WaitKind::Signal { within, .. } => within.map(|span| at.plus(span)),
+            WaitKind::Signal { within, .. } => within.map(|timeout| at.plus(timeout)),
             WaitKind::Sleep { length } => Some(at.plus(*length)),
         }
     }
 }
 
-/// Why effects are undone.
+/// The cause of an unwind.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
-    /// The body returned this error.
+    /// The body returned an error.
     Refused {
-        /// The error.
+        /// The serialized error.
         error: Payload,
-        /// Its words, cut.
+        /// The error's message, truncated.
         message: String,
     },
     /// A cancel was accepted.
     Cancelled {
-        /// Who asked.
+        /// The caller who cancelled.
         by: String,
-        /// Why.
+        /// The caller's reason.
         reason: String,
     },
     /// The saga's deadline passed.
     DeadlineExceeded,
-    /// A person decided it in a review.
+    /// An operator chose to unwind in a review.
     Decided {
-        /// Who.
+        /// The operator's name.
         by: String,
     },
 }
@@ -175,7 +175,7 @@ pub enum PauseCause {
         /// The number of the request in that run's inbox.
         item: u64,
     },
-    /// The other side does not have an effect that the journal confirms. This pause holds the whole family.
+    /// A remote service does not have an effect that the journal confirms. This pause holds the whole family.
     MissingEffect {
         /// The run that has the effect, and the review about it.
         run: RunId,
@@ -185,34 +185,34 @@ pub enum PauseCause {
 }
 
 impl PauseCause {
-    /// Whether an operator paused this very run.
+    /// Returns whether an operator paused the run `id` itself, rather than an ancestor.
     #[doc(hidden)]
     pub fn is_request_for(self, id: RunId) -> bool {
         matches!(self, PauseCause::Operator { run, .. } if run == id)
     }
 }
 
-/// How a run ended.
+/// The final outcome of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum End {
-    /// The body returned this.
+    /// The body returned an output.
     Completed {
-        /// The output.
+        /// The serialized output.
         output: Payload,
     },
-    /// Undone, for a business reason.
+    /// The body returned an error, and the effects are undone.
     Refused {
         /// The body's error.
         error: Payload,
     },
-    /// Undone, because somebody or the deadline asked for it.
+    /// A cancel, the deadline or a review stopped the run, and the effects are undone.
     Cancelled,
-    /// Given up by a person.
+    /// An operator abandoned the run.
     Abandoned {
-        /// Who.
+        /// The operator's name.
         by: String,
-        /// The calls whose effects, certain or possible, are left.
+        /// The calls whose confirmed or possible effects remain.
         left: Vec<CallNumber>,
     },
 }

@@ -6,7 +6,7 @@ use crate::payload::PayloadError;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Broken {
-    /// It does not begin with `started`, or there is nothing at all.
+    /// The journal is empty, or its first entry is not `started`.
     #[error("the journal does not begin with `started`")]
     NoBeginning,
     /// A sequence number is missing.
@@ -17,42 +17,42 @@ pub enum Broken {
         /// The number that was found.
         found: u64,
     },
-    /// The run's head counts other entries than its journal has.
+    /// The journal's length differs from the length that the store recorded for the run.
     #[error("the run counts {counted} entries, and its journal has {found}")]
     Miscounted {
-        /// How many the head of the run counts.
+        /// The recorded length.
         counted: u64,
-        /// How many there are.
+        /// The number of entries that were read.
         found: u64,
     },
     /// An entry that cannot follow the ones before it.
     #[error("entry {sequence} (`{kind}`) cannot follow the entries before it: {why}")]
     Foreign {
-        /// Its number.
+        /// The entry's sequence number.
         sequence: u64,
-        /// Its kind.
+        /// The entry's kind.
         kind: &'static str,
-        /// Why not.
+        /// The rule that the entry violates.
         why: &'static str,
     },
     /// An entry that this version of the library cannot read.
     #[error("entry {sequence} (`{kind}`) cannot be read: {why}")]
     Unreadable {
-        /// Its number.
+        /// The entry's sequence number.
         sequence: u64,
         /// Its kind, as stored.
         kind: String,
-        /// Why not.
+        /// The deserialization error.
         why: String,
     },
     /// An entry whose payload cannot be decoded.
     #[error("entry {sequence} (`{kind}`): {source}")]
     Undecodable {
-        /// Its number.
+        /// The entry's sequence number.
         sequence: u64,
-        /// Its kind.
+        /// The entry's kind.
         kind: &'static str,
-        /// Why not.
+        /// The decoding error.
         source: PayloadError,
     },
 }

@@ -1,5 +1,4 @@
-//! Folds entries into the state of a run. Accepts exactly what the engine can write; everything else is told apart and
-//! named, never guessed over.
+//! Folds entries into the state of a run. An entry that the engine cannot have written is rejected with a reason.
 
 use super::entry::Entry;
 use super::entry_fields::{By, End, Look, PauseCause, Phase};
@@ -15,10 +14,10 @@ use crate::payload::Payload;
 use crate::run::{CallNumber, RunId, Timestamp};
 
 impl Run {
-    /// The run after its first entry.
+    /// Creates a run from its first entry.
     ///
     /// # Errors
-    /// When that entry is not `started`.
+    /// Fails if that entry is not `started`.
     pub fn begin(id: RunId, first: &Entry, at: Timestamp) -> Result<Run, Broken> {
         let Entry::Started { saga, version, fingerprint, tenant, inputs, deadline, parent } = first else {
             return Err(Broken::NoBeginning);
@@ -39,7 +38,7 @@ impl Run {
             labels: Vec::new(),
             trace: None,
             first_input: None,
-            deadline: deadline.map(|span| at.plus(span)),
+            deadline: deadline.map(|duration| at.plus(duration)),
             parent: *parent,
             held: None,
             released: false,
@@ -58,20 +57,20 @@ impl Run {
         })
     }
 
-    /// The run after one more entry, written at `at`. On an error the run is unchanged.
+    /// Applies an entry that was written at `at`. On an error, the run is unchanged.
     ///
     /// # Errors
-    /// When the entry cannot follow the ones before it.
+    /// Fails if the entry cannot follow the previous ones.
     pub fn apply(&mut self, entry: &Entry, at: Timestamp) -> Result<(), Broken> {
         let sequence = self.length + 1;
-        self.take(entry, at).map_err(|why| Broken::Foreign { sequence, kind: entry.kind(), why })?;
-        let about = match entry {
+        self.fold(entry, at).map_err(|why| Broken::Foreign { sequence, kind: entry.kind(), why })?;
+        let affected = match entry {
             Entry::ReviewSettled { review, .. } => {
                 self.reviews.iter().find(|known| known.number == *review).and_then(|known| known.call)
             }
             _ => entry.call(),
         };
-        if let Some(call) = about {
+        if let Some(call) = affected {
             self.reindex(call);
             self.settle_finished_undos();
         }
@@ -83,7 +82,7 @@ impl Run {
         Ok(())
     }
 
-    /// What was applied was written at `at`, which may be later than was thought: a wait is counted from then, as it is after a restart.
+    /// Corrects an applied entry's time to its commit time `at`, so that a wait ends when it would after a restart.
     pub fn written(&mut self, entry: &Entry, at: Timestamp) {
         self.updated = at;
         if let Entry::WaitStarted { call, wait } = entry
@@ -96,20 +95,20 @@ impl Run {
         }
     }
 
-    pub(super) fn call(&mut self, call: CallState) {
+    pub(super) fn push_call(&mut self, call: CallState) {
         if self.calls.is_empty() {
-            // Many runs are at their first call for long.
+            // Many runs stay at their first call for a long time.
             self.calls.reserve_exact(1);
         }
         self.index.has_branched |= self.open_steps().next().is_some() || self.open_waits().next().is_some();
         self.calls.push(call);
     }
 
-    fn take(&mut self, entry: &Entry, at: Timestamp) -> Result<(), &'static str> {
+    fn fold(&mut self, entry: &Entry, at: Timestamp) -> Result<(), &'static str> {
         if self.ended().is_some() {
             return Err("the run is over");
         }
-        let answers = matches!(
+        let allowed_in_review = matches!(
             entry,
             Entry::ReviewSettled { .. }
                 | Entry::DecisionRefused { .. }
@@ -124,10 +123,10 @@ impl Run {
                 | Entry::Dismissed { .. }
                 | Entry::UsesBlobs { .. }
         );
-        if !answers && self.open_review().is_some() {
-            return Err("a review is open: nothing goes on before it is settled");
+        if !allowed_in_review && self.open_review().is_some() {
+            return Err("the run cannot continue while a review is open");
         }
-        self.fits_child(entry)?;
+        self.validate_for_child(entry)?;
         let forward = self.phase == RunPhase::Forward;
         match entry {
             Entry::Started { .. } => Err("the run has already started"),
@@ -150,10 +149,10 @@ impl Run {
                 }
                 self.is_next(*call)?;
                 needs.iter().chain(consumes).try_for_each(|evidence| self.is_evidence(*evidence))?;
-                // A child begins with this very entry: there is no attempt of which it could be unknown whether it was made.
+                // This entry starts a child atomically, so a child has no attempt that could be in doubt.
                 let attempts = u32::from(child.is_none());
                 let child = child.map(|run| ChildState { run, recalled: false, gone: false });
-                self.call(CallState::Step(Box::new(StepState {
+                self.push_call(CallState::Step(Box::new(StepState {
                     step: step.clone(),
                     inputs: inputs.clone(),
                     needs: needs.clone(),
@@ -182,7 +181,7 @@ impl Run {
                 self.attempt_started(*call, *phase, *attempt, self.goes_forward(*call))?;
                 match phase {
                     Phase::Forward if *attempt > 1 => drop(self.rare().retries.insert(*call, at)),
-                    // The time in a queue does not count against `within`, `until` or the memory of its key.
+                    // Time spent queued does not count against `within`, `until` or the lifetime of the key.
                     Phase::Forward => self.step_mut(*call)?.intended = at,
                     Phase::Undo => self.rare().undos.push((*call, at)),
                     Phase::Check => {}
@@ -191,7 +190,7 @@ impl Run {
             }
             Entry::AttemptFailed { call, phase, report, error, again_in } => {
                 self.running_mut(*call, *phase)?.attempts_mut(*phase).failed += 1;
-                self.attempt_ended(*call, *phase, (report, error), again_in.map(|span| at.plus(span)), at)?;
+                self.attempt_ended(*call, *phase, (report, error), again_in.map(|duration| at.plus(duration)), at)?;
                 self.note_failed_attempt(*call, *phase, report.class);
                 Ok(())
             }
@@ -236,7 +235,7 @@ impl Run {
                 step.check.look = Some(*found);
                 step.check.failed += 1;
                 step.check.last = None;
-                step.check.again = again_in.map(|span| at.plus(span));
+                step.check.again = again_in.map(|duration| at.plus(duration));
                 if *found == Look::NotApplied {
                     step.doubt = None;
                     step.forward.urge = RetryCause::Resend;
@@ -266,13 +265,13 @@ impl Run {
                 let step = self.step_mut(*call)?;
                 step.can_be_undone()?;
                 if step.output().is_none() {
-                    return Err("only an effect that is there can be kept");
+                    return Err("only a confirmed effect can be kept");
                 }
                 step.kept = true;
                 Ok(())
             }
-            Entry::ChildRecalled { call } => self.recalled(*call),
-            Entry::ChildReported { call, item, report } => self.reported(*call, *item, report, at),
+            Entry::ChildRecalled { call } => self.recall_child(*call),
+            Entry::ChildReported { call, item, report } => self.apply_child_report(*call, *item, report, at),
             Entry::Held { output } => self.hold(output),
             Entry::Released { request } => {
                 self.inbox_taken.push(*request);
@@ -295,7 +294,7 @@ impl Run {
                 self.trace = Some(Box::new(context.clone()));
                 Ok(())
             }
-            Entry::Valued { call, amount } => self.value(*call, amount),
+            Entry::Valued { call, amount } => self.set_amount(*call, amount),
             Entry::EffectReported { call, item, applied, .. } => {
                 self.take_report(*call, *applied).map(|()| self.inbox_taken.push(*item))
             }
@@ -321,7 +320,7 @@ impl Run {
                 Ok(())
             }
             Entry::PauseEnded { item, cause, by, .. } => {
-                // The start of the pause may still be on its way.
+                // The end of a pause can arrive before its start.
                 self.begin_pause(*cause, by, "", at);
                 self.end_pauses(|known| known == *cause);
                 self.inbox_taken.extend(item);
@@ -348,7 +347,7 @@ impl Run {
                     self.step_mut(step)?.can_be_undone()?;
                     settled = None;
                 }
-                self.call(CallState::Value(Box::new(ValueState::new(kind, value.clone(), settled))));
+                self.push_call(CallState::Value(Box::new(ValueState::new(kind, value.clone(), settled))));
                 Ok(())
             }
             Entry::CancelTaken { request, by, reason } => {
@@ -361,7 +360,7 @@ impl Run {
                     return Err("the unwind has already begun");
                 }
                 if self.past_pivot() {
-                    return Err("past the pivot nothing is undone");
+                    return Err("a run cannot unwind past its pivot");
                 }
                 self.cause = Some(Box::new(cause.clone()));
                 self.phase = RunPhase::Unwinding(cause.clone());
@@ -376,9 +375,9 @@ impl Run {
                     return Err("an attempt is still running");
                 }
                 if actions.contains(&Action::Compensate) && (self.past_pivot() || call.is_none() && !forward) {
-                    return Err("there is nothing left to decide to undo");
+                    return Err("the review offers an undo that is not possible");
                 }
-                self.can_be_answered(*call, actions)?;
+                self.validate_actions(*call, actions)?;
                 self.reviews.push(Review {
                     number: *review,
                     call: *call,
@@ -391,7 +390,7 @@ impl Run {
                 });
                 Ok(())
             }
-            Entry::ReviewSettled { review, request, decision, .. } => self.settled(*review, *request, decision),
+            Entry::ReviewSettled { review, request, decision, .. } => self.settle_review(*review, *request, decision),
             Entry::DecisionRefused { request, .. } | Entry::Dismissed { item: request, .. } => {
                 self.inbox_taken.push(*request);
                 Ok(())
@@ -403,7 +402,7 @@ impl Run {
                     End::Abandoned { .. } => true,
                 };
                 if !legal {
-                    return Err("the run cannot end like this from where it is");
+                    return Err("the run cannot end this way in its current phase");
                 }
                 self.phase = RunPhase::Ended(end.clone());
                 Ok(())
@@ -464,7 +463,7 @@ impl Run {
         Ok(())
     }
 
-    /// Without success, but with an answer.
+    /// Records a failed or deferred attempt.
     fn attempt_ended(
         &mut self,
         call: CallNumber,
@@ -487,11 +486,11 @@ impl Run {
         if call.0 as usize == self.calls.len() { Ok(()) } else { Err("calls are numbered from 0 without gaps") }
     }
 
-    /// Evidence is of a step that completed, and whoever consumed it has it.
+    /// Evidence must come from a completed step that was neither consumed nor withdrawn.
     fn is_evidence(&self, call: CallNumber) -> Result<(), &'static str> {
         match self.step(call) {
             Some(step) if step.output().is_some() && step.consumed_by.is_none() && !self.has_lost(call) => Ok(()),
-            _ => Err("the evidence that it names is not there"),
+            _ => Err("the entry refers to evidence that does not exist"),
         }
     }
 
@@ -514,7 +513,7 @@ impl Run {
 }
 
 impl StepState {
-    /// What was undone, consumed or kept, or is known not to be there, is left alone.
+    /// Rejects a step that was undone, consumed or kept, or is known not to be applied.
     pub(super) fn can_be_undone(&self) -> Result<(), &'static str> {
         let settled = self.undone.is_some() || self.consumed_by.is_some() || self.kept;
         if settled || matches!(self.status, StepStatus::Failed { .. }) {
@@ -523,7 +522,7 @@ impl StepState {
         Ok(())
     }
 
-    /// A new doubt begins a new search: what was looked up before proves nothing about it.
+    /// Puts the step in doubt and resets its checks, because earlier checks prove nothing about this attempt.
     pub(super) fn start_doubt(&mut self, at: Timestamp, report: FailureReport) {
         if self.transactional {
             return;
@@ -534,7 +533,7 @@ impl StepState {
     }
 }
 
-/// The report of an attempt whose worker is gone.
+/// Returns the report for an attempt whose worker was lost.
 pub(crate) fn lost() -> FailureReport {
     FailureReport::internal(Class::Unknown, "worker_lost", "the worker was lost before the step's answer was recorded")
 }

@@ -1,4 +1,4 @@
-//! Folds what a run has from other runs: the identity of its endless saga, the state of the turn before, and blobs.
+//! Folds what a run inherits from other runs: the ID of its first turn, the previous turn's state, and blobs.
 
 use super::state::Run;
 use crate::payload::Payload;
@@ -13,7 +13,7 @@ impl Run {
         Ok(())
     }
 
-    /// The first turn of the run's saga. It is not known if an earlier release began one of the later turns.
+    /// Returns the first turn of the run's saga, or `None` if an earlier release started one of the later turns.
     #[doc(hidden)]
     pub fn first_turn(&self) -> Option<RunId> {
         if self.previous_turn.is_none() { Some(self.id) } else { self.rare.as_ref()?.first_turn }
@@ -27,12 +27,12 @@ impl Run {
         Ok(())
     }
 
-    /// The state that others see: the last one of this run's body, or else that of the turn before.
+    /// Returns the state that this run published last, or else that of the previous turn.
     pub fn shown_state(&self) -> Option<&Payload> {
         self.shown.as_deref().or_else(|| self.rare.as_ref()?.carried_state.as_ref())
     }
 
-    /// Whether the journal records that the run uses blobs of `owner`.
+    /// Returns whether the journal records that the run uses blobs of `owner`.
     pub fn uses_blobs_of(&self, owner: RunId) -> bool {
         self.rare.as_ref().is_some_and(|rare| rare.blob_owners.contains(&owner))
     }

@@ -1,6 +1,6 @@
-//! The value of a label, and the term under which a store's index keeps it.
+//! Label values, and the terms under which stores index them.
 //!
-//! Decides that terms of one label and one type sort as their values do, byte by byte. So a store needs nothing but a range of texts to search by them.
+//! Terms of the same label and type sort bytewise in the order of their values, so a search is a string range scan.
 
 use crate::payload::hex;
 use crate::run::Timestamp;
@@ -8,44 +8,44 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::fmt;
 
-/// A longer text is cut, and ends in its digest.
-const LONGEST_TEXT: usize = 200;
+/// A longer text is truncated, and its digest is appended.
+const MAX_TEXT_LEN: usize = 200;
 
-/// No number of a label is this large. A negative one is written as its distance from the negative of this.
-const BEYOND: i128 = 10_i128.pow(20);
+/// An exclusive bound on the magnitude of a number. Negative numbers are offset by it, so that they sort correctly.
+const NUMBER_BOUND: i128 = 10_i128.pow(20);
 
 /// The value of a label.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LabelValue {
-    /// A text.
+    /// A string.
     Text(String),
-    /// A whole number of up to 64 bits, with or without a sign.
+    /// A signed or unsigned integer of up to 64 bits.
     Number(i128),
-    /// An instant.
+    /// A point in time.
     Time(Timestamp),
 }
 
 impl LabelValue {
-    /// The term of the label `name` with this value.
+    /// Returns the index term for the label `name` with this value.
     #[doc(hidden)]
     pub fn term(&self, name: &str) -> String {
         match self {
             LabelValue::Text(text) if !text.contains(char::is_control) => format!("{name} text {text}"),
             LabelValue::Text(text) => format!("{name} digest {}", hex(&Sha256::digest(text))),
-            LabelValue::Number(number @ 0..) => format!("{name} number {:020}", number.min(&(BEYOND - 1))),
-            LabelValue::Number(number) => format!("{name} number -{:020}", number.max(&-BEYOND) + BEYOND),
+            LabelValue::Number(number @ 0..) => format!("{name} number {:020}", number.min(&(NUMBER_BOUND - 1))),
+            LabelValue::Number(number) => format!("{name} number -{:020}", number.max(&-NUMBER_BOUND) + NUMBER_BOUND),
             LabelValue::Time(time) => format!("{name} time {}", time.clamp(&Timestamp(0), &Timestamp::LATEST)),
         }
     }
 
-    /// The same value, with a text cut to what an entry should hold. Equal texts stay equal, and different ones different.
+    /// Truncates a long text to fit in an entry. Equal texts stay equal, and different ones stay different.
     #[doc(hidden)]
     pub fn bounded(self) -> LabelValue {
         match self {
-            LabelValue::Text(text) if text.len() > LONGEST_TEXT => {
+            LabelValue::Text(text) if text.len() > MAX_TEXT_LEN => {
                 let digest = hex(&Sha256::digest(&text));
-                LabelValue::Text(format!("{}\u{2026}{digest}", &text[..text.floor_char_boundary(LONGEST_TEXT / 2)]))
+                LabelValue::Text(format!("{}\u{2026}{digest}", &text[..text.floor_char_boundary(MAX_TEXT_LEN / 2)]))
             }
             value => value,
         }

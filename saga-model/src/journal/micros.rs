@@ -1,10 +1,10 @@
-//! Writes spans as whole microseconds, rounded up: a wait never ends early.
+//! Serializes durations as whole microseconds, rounded up so that a wait never ends early.
 
 use serde::{Deserialize, Deserializer, Serializer};
 use std::time::Duration;
 
-pub(crate) fn serialize<S: Serializer>(span: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
-    let micros = u64::try_from(span.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX);
+pub(crate) fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    let micros = u64::try_from(duration.as_nanos().div_ceil(1_000)).unwrap_or(u64::MAX);
     serializer.serialize_u64(micros)
 }
 
@@ -16,9 +16,9 @@ pub(crate) mod option {
     use serde::{Deserialize, Deserializer, Serializer};
     use std::time::Duration;
 
-    pub(crate) fn serialize<S: Serializer>(span: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
-        match span {
-            Some(span) => super::serialize(span, serializer),
+    pub(crate) fn serialize<S: Serializer>(duration: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
+        match duration {
+            Some(duration) => super::serialize(duration, serializer),
             None => serializer.serialize_none(),
         }
     }

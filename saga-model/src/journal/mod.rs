@@ -1,7 +1,7 @@
-//! What a journal says: its entries, and the state of a run that follows from them.
+//! Journal entries, and the fold that turns them into the state of a run.
 //!
-//! Decides the meaning of every entry, once: the engine, the stores' tests, the simulator and the console fold the same way.
-//! Knows no clock and no store; the times in it are the ones that the store wrote beside the entries.
+//! This is the only place that interprets entries: the engine, the simulator and the operator tools share it. All times
+//! are the timestamps that the store assigned to the entries.
 
 mod accessors;
 mod amount;

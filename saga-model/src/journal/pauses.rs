@@ -1,19 +1,19 @@
 //! Folds pauses. A run is paused while at least one of its pauses has not ended.
 //!
 //! Each pause is identified by its [`PauseCause`] in every run of a family. A run remembers the pauses that have ended,
-//! so it does not matter how often, or in which order, it hears of the start and the end of one.
+//! so starts and ends may arrive repeatedly and in any order.
 
 use super::entry_fields::PauseCause;
 use super::state::{Pause, Run};
 use crate::run::Timestamp;
 
 impl Run {
-    /// Who paused the run and why, while it is paused.
+    /// Returns who paused the run and why, or `None` if it is not paused.
     pub fn paused(&self) -> Option<(&str, &str)> {
         self.active_pauses().next().map(|pause| (pause.by.as_str(), pause.why.as_str()))
     }
 
-    /// All pauses that the run has heard of, including those that have ended.
+    /// Returns all pauses that reached the run, including those that have ended.
     #[doc(hidden)]
     pub fn pauses(&self) -> &[Pause] {
         self.rare.as_ref().map_or(&[], |rare| &rare.pauses)

@@ -1,6 +1,6 @@
-//! Which payloads an entry and a decision hold: whoever encodes them must miss none.
+//! Access to the payloads in entries and decisions, for codecs.
 //!
-//! Without a wildcard: a new kind of entry has to say it too.
+//! The matches have no wildcard, so that a new variant cannot leave a payload unencoded.
 
 use super::entry::Entry;
 use super::entry_fields::{Cause, ChildReport, End};
@@ -9,7 +9,7 @@ use crate::exchange::StepErrorRecord;
 use crate::payload::Payload;
 
 impl Entry {
-    /// The payload in it; none has two.
+    /// Returns the entry's payload, if any. No entry has more than one.
     #[doc(hidden)]
     pub fn payload_mut(&mut self) -> Option<&mut Payload> {
         match self {
@@ -71,7 +71,6 @@ impl Entry {
 }
 
 impl ChildReport {
-    /// The payload in it.
     pub(crate) fn payload_mut(&mut self) -> Option<&mut Payload> {
         match self {
             ChildReport::Completed { output: payload } | ChildReport::Refused { error: payload } => Some(payload),
@@ -81,7 +80,6 @@ impl ChildReport {
 }
 
 impl Decision {
-    /// The payload in it.
     pub(crate) fn payload_mut(&mut self) -> Option<&mut Payload> {
         match self {
             Decision::MarkApplied { output } => Some(output),

@@ -1,10 +1,10 @@
-//! Folds the entries of a step that has its call number, and whose first attempt still waits at a limit.
+//! Folds queued steps: those that have a call number, but whose first attempt still waits for a permit.
 
 use super::state::{Attempts, Run, StepState, StepStatus};
 use crate::run::CallNumber;
 
 impl Run {
-    /// Takes back the first attempt that `step_intended` implies.
+    /// Reverts the first attempt that `step_intended` implies.
     pub(super) fn queue(&mut self, call: CallNumber) -> Result<(), &'static str> {
         let is_last = call.0 as usize + 1 == self.calls.len();
         let step = self.step_mut(call)?;
@@ -17,7 +17,7 @@ impl Run {
 }
 
 impl StepState {
-    /// Whether the step has never been sent, because its first attempt waits at a limit.
+    /// Returns whether the step has never been sent, because its first attempt waits for a permit.
     pub(crate) fn is_queued(&self) -> bool {
         self.status == StepStatus::Open && self.forward.started == 0 && self.child.is_none()
     }

@@ -71,7 +71,7 @@ impl Settlement {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Discrepancy {
-    /// The service has the effect, and the journal says that it is undone or never took place.
+    /// The service has the effect, but according to the journal it was undone or never applied.
     OnlyThere,
     /// The journal has the effect, and the service does not.
     OnlyHere,
@@ -90,33 +90,33 @@ impl Discrepancy {
     }
 }
 
-/// Why a review was opened.
+/// The reason why a review was opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Reason {
-    /// The engine could not find out whether the effect is there.
+    /// The engine could not determine whether the effect exists.
     UnknownOutcome,
     /// The undo failed in every attempt that its retry policy allows.
     UndoFailed,
-    /// The other side refused the undo.
+    /// The remote service refused the undo.
     UndoRefused,
     /// The run must go forward and cannot, for example because a step after the pivot keeps failing.
     ForwardExhausted,
-    /// Workers crashed again and again at the same place of the run.
+    /// Workers crashed repeatedly at the same point of the run.
     CrashLoop,
-    /// The journal cannot be read, or does not fit the code of the saga.
+    /// The journal cannot be read, or does not match the saga's code.
     JournalBroken,
     /// No running worker has the definition of the run.
     DefinitionMissing,
     /// The run waits for a signal that a person gives: see `#[signal(ask = "..")]`. The review does not stop the run.
     AnswerWanted,
-    /// The other side's books contradict the journal. The run may have ended.
+    /// A remote service's records contradict the journal. The run may have ended.
     Discrepancy,
 }
 
 impl Reason {
-    /// The reasons for which a run stops. [`Reason::every`] has the others too.
+    /// The reasons that block a run. [`Reason::every`] includes the others.
     pub const ALL: [Reason; 7] = [
         Reason::UnknownOutcome,
         Reason::UndoFailed,
@@ -127,17 +127,17 @@ impl Reason {
         Reason::DefinitionMissing,
     ];
 
-    /// All of them.
+    /// Returns all reasons.
     pub fn every() -> impl Iterator<Item = Reason> {
         Reason::ALL.into_iter().chain([Reason::AnswerWanted, Reason::Discrepancy])
     }
 
-    /// The reason with this name.
+    /// Parses a stored name.
     pub fn named(name: &str) -> Option<Reason> {
         Reason::every().find(|reason| reason.name() == name)
     }
 
-    /// The name, as it stands in the store.
+    /// Returns the stored name.
     pub fn name(self) -> &'static str {
         match self {
             Reason::UnknownOutcome => "unknown_outcome",
@@ -153,22 +153,22 @@ impl Reason {
     }
 }
 
-/// The decisions that a review can offer. What the step declares decides which of them are offered: a step that must not be sent twice offers no
-/// retry.
+/// An action that a review can offer. The step's contract determines which are offered: for example, a step that must
+/// not be sent twice offers no retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
-    /// Send the step, or its undo, again under the same key. Only if that is safe.
+    /// Retry the step, or its undo, under the same key. Offered only if that is safe.
     Retry,
-    /// Look up whether the effect is there. Only if the step has a check.
+    /// Check whether the effect exists. Offered only if the step has a check.
     Verify,
-    /// Undo the effect, if it is there. If the review is about no step, undo the whole run.
+    /// Undo the effect, if it exists. If the review is not about a step, unwind the whole run.
     Compensate,
-    /// Record that the effect is there. Needs the output of the step, and evidence.
+    /// Record that the effect exists. Requires the step's output, and evidence.
     MarkApplied,
-    /// Record that the effect is not there. Needs evidence.
+    /// Record that the effect does not exist. Requires evidence.
     MarkNotApplied,
-    /// Record that somebody undid the effect by hand. Needs evidence.
+    /// Record that the effect was undone manually. Requires evidence.
     MarkUndone,
     /// Pass the review to another owner.
     Escalate,
@@ -177,7 +177,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// All of them.
+    /// All actions.
     pub const ALL: [Action; 8] = [
         Action::Retry,
         Action::Verify,
@@ -189,12 +189,12 @@ impl Action {
         Action::Abandon,
     ];
 
-    /// The action with this name.
+    /// Parses a stored name.
     pub fn named(name: &str) -> Option<Action> {
         Action::ALL.into_iter().find(|action| action.name() == name)
     }
 
-    /// The name, as it stands in the store.
+    /// Returns the stored name.
     pub fn name(self) -> &'static str {
         match self {
             Action::Retry => "retry",
@@ -215,7 +215,7 @@ impl fmt::Display for Action {
     }
 }
 
-/// The decision of a person.
+/// An operator's decision: an [`Action`] with its arguments.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Decision {
@@ -244,7 +244,7 @@ pub enum Decision {
 }
 
 impl Decision {
-    /// The kind of the decision.
+    /// Returns the action, without its arguments.
     pub fn action(&self) -> Action {
         match self {
             Decision::Retry => Action::Retry,
@@ -259,23 +259,23 @@ impl Decision {
     }
 }
 
-/// One review, as the journal has it.
+/// A blocking review, as recorded in the journal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Review {
-    /// Its number in the run.
+    /// The number of the review within the run, starting at 1.
     pub number: u32,
-    /// The call it is about.
+    /// The call that the review is about, if any.
     pub call: Option<CallNumber>,
-    /// Why it was opened.
+    /// The reason for the review.
     pub reason: Reason,
-    /// Its owner: the team or person that has to decide.
+    /// The team or person that has to decide.
     pub owner: String,
-    /// The last answer of the other side.
+    /// The most recent failure.
     pub last: FailureReport,
-    /// The first error.
+    /// The original failure or the cause of the unwind, if it differs from `last`.
     pub first: Option<FailureReport>,
-    /// The possible decisions.
+    /// The actions that the review offers.
     pub actions: Vec<Action>,
-    /// Whether it waits for a decision.
+    /// Whether the review still needs a decision.
     pub open: bool,
 }

@@ -1,4 +1,4 @@
-//! Folds a rewind, and tries one out on a copy of the run.
+//! Folds a rewind, and simulates one on a copy of the run.
 //!
 //! The fold only refuses a rewind that it could not represent, because it has to accept the journals of earlier
 //! releases. Whether a rewind is safe is decided in `decide::rewind`, from the result of [`Run::simulate_undo`].
@@ -10,25 +10,25 @@ use crate::run::CallNumber;
 use std::ops::Range;
 
 impl Run {
-    /// The numbers of the calls that a replay of the body skips, because a rewind took them back.
+    /// Returns the ranges of rewound calls, which a replay of the body skips.
     #[doc(hidden)]
     pub fn withdrawn(&self) -> &[Range<u32>] {
         self.rare.as_ref().map_or(&[], |rare| &rare.withdrawn)
     }
 
-    /// Whether a rewind took this call back.
+    /// Returns whether a rewind withdrew this call.
     #[doc(hidden)]
     pub fn is_rewound(&self, call: CallNumber) -> bool {
         self.withdrawn().iter().any(|calls| calls.contains(&call.0))
     }
 
-    /// Whether a rewind is still undoing steps.
+    /// Returns whether a rewind is still undoing steps.
     #[doc(hidden)]
     pub fn is_rewinding(&self) -> bool {
-        self.withdrawn().last().is_some_and(|calls| self.index.undos.has(CallNumber(calls.end - 1)))
+        self.withdrawn().last().is_some_and(|calls| self.index.undos.contains(CallNumber(calls.end - 1)))
     }
 
-    /// Whether a call from `from` on has started a detached run.
+    /// Returns whether call `from` or a later one has started a detached run.
     pub(crate) fn has_started_a_run(&self, from: CallNumber) -> bool {
         (0..).zip(&self.calls).skip(from.0 as usize).any(|(number, call)| {
             matches!(call, CallState::Value(value) if matches!(value.kind(), ValueKind::DetachedStart(_)))
@@ -36,27 +36,29 @@ impl Run {
         })
     }
 
-    /// Whether the step `call` was undone after the call `since` had begun.
+    /// Returns whether the step `call` was undone after the call `since` had started.
     pub(crate) fn was_undone_since(&self, call: CallNumber, since: CallNumber) -> bool {
         self.rare.iter().flat_map(|rare| &rare.undone).any(|(undone, next)| *undone == call && *next > since)
     }
 
-    /// The reason why the state of the run allows no rewind to this call, whatever its steps declare.
+    /// Returns the reason why the run's state prevents a rewind to `to`, regardless of its steps' contracts.
     pub(crate) fn prevents_rewind(&self, to: CallNumber) -> Option<&'static str> {
         let earlier = self.calls.get(..to.0 as usize).unwrap_or_default();
         let races = self.rare.as_ref().map_or(&[][..], |rare| &rare.races);
         Some(match () {
             () if self.ended().is_some() => "it has ended",
-            () if self.step(to).is_none() || self.has_lost(to) => "that call is no step that still counts",
+            () if self.step(to).is_none() || self.has_lost(to) => "that call is not a step, or it was withdrawn",
             () if self.past_pivot() => "it is past its pivot, and can only go forward",
-            () if self.phase != RunPhase::Forward || self.cancel.is_some() => "it undoes all of its effects already",
+            () if self.phase != RunPhase::Forward || self.cancel.is_some() => {
+                "it is already undoing all of its effects"
+            }
             () if self.held.is_some() => "it has completed, and only its parent can have it undone",
             () if self.open_review().is_some() => "a review is open: settle that first",
             () if self.index.undos.iter().next().is_some() => "it is undoing a step: wait until that is done",
             () if earlier.iter().any(|call| call.settled().is_none())
                 || races.iter().any(|(first, decided)| *first < to && to <= *decided) =>
             {
-                "that step stands beside an earlier call: go back to the first step of those that go on side by side"
+                "that step runs concurrently with an earlier call: go back to the first of the concurrent steps"
             }
             () => return None,
         })

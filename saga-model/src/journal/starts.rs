@@ -1,4 +1,4 @@
-//! Folds the entries about when a body begins, and about the runs that follow a run.
+//! Folds delayed starts, and the starts of next turns and detached runs.
 
 use super::entry_fields::{Delay, End};
 use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
@@ -8,7 +8,7 @@ use crate::run::{CallNumber, RunId, Timestamp};
 impl Run {
     pub(super) fn delay(&mut self, delay: Delay, at: Timestamp) {
         let until = match delay {
-            Delay::After(span) => at.plus(span),
+            Delay::After(duration) => at.plus(duration),
             Delay::Until(until) => until.max(at).min(Timestamp::LATEST),
         };
         self.delayed_until = Some(until);
@@ -32,11 +32,11 @@ impl Run {
         self.is_next(call)?;
         let value = Payload::from_bytes(format!("\"{run}\"").into_bytes());
         let start = ValueState::new(ValueKind::DetachedStart(saga), value, Some(self.length + 1));
-        self.call(CallState::Value(Box::new(start)));
+        self.push_call(CallState::Value(Box::new(start)));
         Ok(())
     }
 
-    /// The digest of the input with which a caller started the run's key.
+    /// Returns the digest of the input that the caller passed with the run's key.
     #[doc(hidden)]
     pub fn first_input_digest(&self) -> String {
         self.first_input.as_ref().map_or_else(|| self.inputs.digest(), |digest| digest.text())

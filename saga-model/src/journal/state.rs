@@ -1,4 +1,4 @@
-//! The state of a run, as its journal gives it.
+//! The state of a run, as derived from its journal.
 
 use super::amount::Amount;
 use super::entry_fields::{By, Cause, End, Parent, PauseCause, Phase, WaitKind};
@@ -30,84 +30,83 @@ impl RulesVersion {
 /// A run, folded from its journal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Run {
-    /// Its identity.
+    /// The ID of the run.
     pub id: RunId,
-    /// The saga.
+    /// The saga's name.
     pub saga: String,
-    /// Its version.
+    /// The saga's version when the run started.
     pub version: u32,
-    /// The fingerprint of its machine when the run started.
+    /// The fingerprint of the definition when the run started.
     pub fingerprint: Fingerprint,
-    /// Whose it is; empty if no tenant was named.
+    /// The tenant; empty if there is none.
     pub tenant: String,
-    /// The parameters.
+    /// The serialized parameters.
     pub inputs: Payload,
-    /// When it started.
+    /// The time of the first entry.
     pub started: Timestamp,
-    /// When its body begins, if its start was delayed.
+    /// The time at which the body starts, if the start was delayed.
     pub delayed_until: Option<Timestamp>,
-    /// Which turn of an endless saga it is: 1 for the first, and for all other sagas.
+    /// The turn of an endless saga, starting at 1. Always 1 for other sagas.
     pub turn: u64,
     /// The run of the next turn, if it has begun.
     pub next_turn: Option<RunId>,
-    /// The run of the turn before, if there is one.
+    /// The run of the previous turn, if there is one.
     pub previous_turn: Option<RunId>,
-    /// The state that its body showed last.
+    /// The state that the body published last.
     pub shown: Option<Box<Payload>>,
-    /// Its labels, by name.
+    /// The labels, as pairs of name and value.
     pub labels: Vec<(String, LabelValue)>,
     /// The trace that its spans belong to.
     pub trace: Option<Box<TraceContext>>,
     /// In a later turn: the digest of the first turn's input.
     pub(crate) first_input: Option<Box<Payload>>,
-    /// Until when forward work may go on.
+    /// The time at which forward work must stop.
     pub deadline: Option<Timestamp>,
-    /// Whose child it is.
+    /// The parent, if the run is a child.
     pub parent: Option<Parent>,
-    /// What the body returned, where the run waits for its parent to need it no more.
+    /// The body's output, if the run is a child that was held for its parent.
     pub held: Option<Payload>,
-    /// Whether its parent said so.
+    /// Whether the parent has released the run.
     pub released: bool,
-    /// How many entries the journal has.
+    /// The number of entries in the journal.
     pub length: u64,
-    /// When the last entry was written.
+    /// The time of the last entry.
     pub updated: Timestamp,
     /// The worker that made the last attempt.
     pub worker: Option<String>,
-    /// Calls, waits and values, by number.
+    /// The body's calls, indexed by call number.
     pub calls: Vec<CallState>,
-    /// Where the run is.
+    /// Whether the run goes forward, is unwinding or has ended.
     pub phase: RunPhase,
-    /// Why effects are, or were, undone.
+    /// The cause of the unwind, if one has started. It remains set after the run ends.
     pub cause: Option<Box<Cause>>,
-    /// An accepted cancel: who and why.
+    /// The caller and the reason of the accepted cancel, if any.
     pub cancel: Option<Box<(String, String)>>,
     /// All reviews so far.
     pub reviews: Vec<Review>,
-    /// The inbox items that were taken up.
+    /// The numbers of the consumed inbox items.
     pub inbox_taken: Vec<u64>,
     /// The defaults that it started with.
     #[doc(hidden)]
     pub rules: RulesVersion,
     pub(super) rare: Option<Box<Rare>>,
-    /// Where to look, so that no review walks a long run.
     pub(super) index: Index,
 }
 
-/// The few calls that reviews are about. Kept by the fold: cost per step must not grow with the length of the run.
+/// Indexes of the calls that decisions need, so that the cost of a step does not grow with the length of the run.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Index {
     /// Steps that are not settled.
     pub(super) open: Sorted<CallNumber>,
-    /// Steps about which an unwind may still have something to do, in the order of their completion.
+    /// Steps that an unwind may still have to handle, in order of completion.
     pub(super) unsettled: Sorted<(u64, CallNumber)>,
     /// Steps with an attempt that has no recorded end.
     pub(super) running: Sorted<CallNumber>,
-    /// Irreversible steps whose effect is there or possible.
+    /// Irreversible steps with a confirmed or possible effect.
     pub(super) pivots: Sorted<CallNumber>,
     /// Waits that have not ended.
     pub(super) waits: Sorted<CallNumber>,
-    /// Undos that the body asked for and that have not ended.
+    /// Unfinished undos that the body requested.
     pub(super) undos: Sorted<CallNumber>,
     /// The calls of branches that have lost a race.
     pub(super) lost: Sorted<CallNumber>,
@@ -115,7 +114,7 @@ pub(super) struct Index {
     pub(super) has_branched: bool,
 }
 
-/// Few things, each once, in order. What comes and goes does so near the end.
+/// A small sorted set. A vector suffices, because most changes are near the end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Sorted<T>(Vec<T>);
 
@@ -126,66 +125,67 @@ impl<T> Default for Sorted<T> {
 }
 
 impl<T: Ord + Copy> Sorted<T> {
-    /// All of them, in order.
     pub(super) fn iter(&self) -> impl Iterator<Item = T> {
         self.0.iter().copied()
     }
 
-    pub(super) fn has(&self, one: T) -> bool {
-        self.0.binary_search(&one).is_ok()
+    pub(super) fn contains(&self, item: T) -> bool {
+        self.0.binary_search(&item).is_ok()
     }
 
-    pub(super) fn keep(&mut self, one: T, wanted: bool) {
-        match self.0.binary_search(&one) {
-            Ok(place) if !wanted => drop(self.0.remove(place)),
-            Err(place) if wanted => {
+    /// Inserts or removes `item`.
+    pub(super) fn set(&mut self, item: T, present: bool) {
+        match self.0.binary_search(&item) {
+            Ok(position) if !present => drop(self.0.remove(position)),
+            Err(position) if present => {
                 // Most runs have one at a time.
                 if self.0.is_empty() {
                     self.0.reserve_exact(1);
                 }
-                self.0.insert(place, one);
+                self.0.insert(position, item);
             }
             _ => {}
         }
     }
 }
 
-/// Where a run is.
+/// The phase of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RunPhase {
-    /// Forward work.
+    /// The body is executing.
     Forward,
-    /// Effects are undone.
+    /// Effects are being undone.
     Unwinding(Cause),
-    /// Over.
+    /// The run has ended.
     Ended(End),
 }
 
-/// One call of the body. Small: a run may have thousands, most of them of one kind.
+/// The state of one call of the body. The variants are boxed, because a run can have thousands of calls.
 #[derive(Debug, Clone, PartialEq)]
 pub enum CallState {
-    /// A step.
+    /// A step or a child saga.
     Step(Box<StepState>),
-    /// A wait.
+    /// A sleep, or a wait for a signal.
     Wait(Box<WaitState>),
-    /// A value.
+    /// Any other call, such as `now`.
     Value(Box<ValueState>),
 }
 
 impl CallState {
-    /// About how many bytes it takes.
+    /// Returns the approximate size in memory, in bytes.
     #[doc(hidden)]
     pub fn size(&self) -> usize {
-        const SMALL: usize = 256;
+        const OVERHEAD: usize = 256;
         let values = match self {
             CallState::Step(step) => step.inputs.bytes().len() + step.output().map_or(0, |output| output.bytes().len()),
-            CallState::Wait(wait) => wait.ended.iter().flatten().map(|came| came.bytes().len()).sum(),
+            CallState::Wait(wait) => wait.ended.iter().flatten().map(|signal| signal.bytes().len()).sum(),
             CallState::Value(_) => 0,
         };
-        SMALL + values
+        OVERHEAD + values
     }
 
-    /// The entry with which it came to its end. Branches that go on side by side are answered in this order, also on a replay.
+    /// Returns the sequence number of the entry that settled the call. Concurrent branches are answered in this order,
+    /// also on replay.
     pub fn settled(&self) -> Option<u64> {
         match self {
             CallState::Step(step) => step.settled,
@@ -195,27 +195,27 @@ impl CallState {
     }
 }
 
-/// A wait.
+/// The state of a sleep, or of a wait for a signal.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WaitState {
-    /// For what.
+    /// The awaited event.
     pub kind: WaitKind,
-    /// Until when.
+    /// The time at which the wait elapses, if it has a limit.
     pub until: Option<Timestamp>,
-    /// How it ended: the signal, or `None` when the time was over.
+    /// `None` while the wait is open. Then the signal, or `Some(None)` if it ended without one.
     pub ended: Option<Option<Payload>>,
-    /// The entry that ended it.
+    /// The sequence number of the entry that ended the wait.
     pub settled: Option<u64>,
 }
 
-/// A value that was drawn, or an undo that the body asked for.
+/// The state of a call that is neither a step nor a wait, such as `now` or `undo`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ValueState {
-    /// `now` or `new_uuid`; or `undo`, a space and the number of the call that is undone; or words for another call that is neither a step nor a wait.
+    /// The kind of call, such as `now`, `new_uuid`, or `undo 3` for the undo of call 3.
     pub kind: String,
-    /// The value.
+    /// The serialized result.
     pub value: Payload,
-    /// The entry that drew it, or said that the effect is undone; 0 before that.
+    /// The sequence number of the entry that settled the call; 0 while an undo is unfinished.
     pub settled: u64,
 }
 
@@ -242,12 +242,12 @@ pub enum ValueKind<'a> {
     Unknown(&'a str),
 }
 
-/// A step that was intended.
+/// The state of a step, from its intent on.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StepState {
-    /// Its name.
+    /// The step's name.
     pub step: String,
-    /// Its inputs.
+    /// The step's serialized inputs.
     pub inputs: Payload,
     /// Calls whose evidence it needs.
     pub needs: Vec<CallNumber>,
@@ -255,64 +255,64 @@ pub struct StepState {
     pub consumes: Vec<CallNumber>,
     /// Whether it is irreversible.
     pub pivot: bool,
-    /// Whether its effect is written by the very commit that says that it is done: then there is never a doubt.
+    /// Whether the effect commits in the same transaction as `StepDone`. Such a step is never in doubt.
     pub transactional: bool,
-    /// Where it is a saga and no step: its run, and what is known of that.
+    /// The state of the child, if the call is a child saga.
     pub child: Option<ChildState>,
-    /// The key under which its effect was sent, where that is not ours: see `Adoption`.
+    /// The idempotency key of an adopted step, which was sent under a foreign key. See `Adoption`.
     pub key: Option<String>,
-    /// When it was first intended.
+    /// The time of the intent or, for a step that was queued, of its first attempt.
     pub intended: Timestamp,
-    /// What is known of the effect.
+    /// The known status of the effect.
     pub status: StepStatus,
-    /// The entry since when it is known.
+    /// The sequence number of the entry that settled the step.
     pub settled: Option<u64>,
-    /// Attempts of the effect.
+    /// The attempts of the step itself.
     pub forward: Attempts,
-    /// Lookups since the last unknown outcome.
+    /// The checks since the last unknown outcome.
     pub check: Attempts,
     /// Attempts of the undo.
     pub undo: Attempts,
-    /// Since when an effect is possible but not known; `None` when every attempt so far is accounted for.
+    /// The time of the last unknown outcome; `None` if the outcome of every attempt is known.
     pub doubt: Option<Timestamp>,
     /// The first unknown outcome, for the review.
     pub first_unknown: Option<Box<FailureReport>>,
-    /// A person asked for the undo although the outcome is unknown, or evidence ran out and the undo is safe.
+    /// Whether the step is undone despite an unknown outcome: on an operator's request, or because that is safe.
     pub neutralise: bool,
     /// The call that consumed its obligation.
     pub consumed_by: Option<CallNumber>,
-    /// Whether it was neutralised.
+    /// The source that confirmed the undo, if the step was undone.
     pub undone: Option<By>,
-    /// Whether it was recorded as staying.
+    /// Whether the journal records that the effect stays.
     pub kept: bool,
 }
 
 /// A child, as its parent knows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ChildState {
-    /// Its run.
+    /// The ID of the child run.
     pub run: RunId,
-    /// Whether it was asked to undo what it did.
+    /// Whether the child was asked to undo its effects.
     pub recalled: bool,
-    /// Whether it can say nothing more: it has ended otherwise than its parent knew how to ask for.
+    /// Whether the child has ended, by an unwind or by being abandoned, and will send no further report.
     pub gone: bool,
 }
 
-/// What is known of a step's effect.
+/// The known status of a step's effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StepStatus {
-    /// Not settled.
+    /// The outcome is not known yet.
     Open,
-    /// There.
+    /// The effect was applied.
     Done {
-        /// The output.
+        /// The step's serialized output.
         output: Payload,
-        /// Who confirmed it.
+        /// The source of the confirmation.
         by: By,
     },
-    /// Not there.
+    /// The effect was not applied.
     Failed {
-        /// What the body is told.
+        /// The error that the body receives.
         error: StepErrorRecord,
     },
 }
@@ -322,38 +322,38 @@ pub enum StepStatus {
 pub struct Attempts {
     /// The number of the last attempt that was started.
     pub started: u32,
-    /// Ended without success, within the present budget. What a policy's `times` counts.
+    /// The number of failures that count against the retry policy's `times`. An operator's retry resets it.
     pub failed: u32,
-    /// Lost one after the other, with no answer in between. What tells a crash loop.
+    /// The number of consecutive lost attempts, used to detect a crash loop.
     pub lost: u32,
-    /// The last one has no recorded end.
+    /// Whether the last attempt has no recorded end.
     pub running: bool,
-    /// Not before this.
+    /// The earliest time for the next attempt.
     pub again: Option<Timestamp>,
-    /// The last failure, with the step's own error. Most attempts have none: it takes no room then.
+    /// The last failure and the step's own error. Boxed, because most calls have none.
     pub last: Option<Box<(FailureReport, Option<Payload>)>>,
     /// The last answer of a check.
     pub look: Option<super::entry_fields::Look>,
-    /// Why another attempt is due whatever the policy says.
+    /// The reason why another attempt is due regardless of the retry policy.
     pub urge: RetryCause,
 }
 
-/// Why an attempt is due whatever the policy says.
+/// The reason why an attempt is due regardless of the retry policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum RetryCause {
-    /// It is not.
+    /// Only the retry policy applies.
     #[default]
     None,
-    /// The last one was lost or interrupted: that was not a failed attempt.
+    /// The last attempt was lost or interrupted, which does not count as a failure.
     Repeat,
-    /// The effect was looked up and is known not to be there.
+    /// A check found that the effect was not applied.
     Resend,
-    /// A person asked for it.
+    /// An operator requested the attempt.
     Asked,
 }
 
 impl StepState {
-    /// The attempts of a phase.
+    /// Returns the attempts of a phase.
     pub fn attempts(&self, phase: Phase) -> &Attempts {
         match phase {
             Phase::Forward => &self.forward,
@@ -370,12 +370,12 @@ impl StepState {
         }
     }
 
-    /// The phase whose attempt has no recorded end.
+    /// Returns the phase of the attempt that has no recorded end, if any.
     pub fn running(&self) -> Option<Phase> {
         [Phase::Forward, Phase::Check, Phase::Undo].into_iter().find(|phase| self.attempts(*phase).running)
     }
 
-    /// The confirmed output.
+    /// Returns the output, if the effect is confirmed.
     pub fn output(&self) -> Option<&Payload> {
         match &self.status {
             StepStatus::Done { output, .. } => Some(output),
@@ -383,12 +383,12 @@ impl StepState {
         }
     }
 
-    /// Its place among the completed steps; behind them all while it is not settled. An unwind goes from the last one to the first.
+    /// Returns the step's position in completion order. Open steps sort last, so an unwind handles them first.
     pub(crate) fn completed(&self) -> u64 {
         self.settled.unwrap_or(u64::MAX)
     }
 
-    /// Whether an unwind may still have something to do about it.
+    /// Returns whether an unwind may still have to handle this step.
     #[doc(hidden)]
     pub fn is_unsettled(&self) -> bool {
         match self.status {
@@ -398,13 +398,13 @@ impl StepState {
         }
     }
 
-    /// Whether its undo is, or was, called in case, while its outcome was unknown.
+    /// Returns whether the step is being undone, or was undone, while its outcome is unknown.
     #[doc(hidden)]
     pub fn is_being_neutralised(&self) -> bool {
         self.status == StepStatus::Open && (self.neutralise || self.undone.is_some())
     }
 
-    /// Whether an effect may be out there that is neither undone nor consumed.
+    /// Returns whether an effect may exist that is neither undone nor consumed.
     pub fn may_have_an_effect(&self) -> bool {
         self.undone.is_none()
             && self.consumed_by.is_none()
@@ -417,7 +417,7 @@ impl StepState {
     }
 }
 
-/// A pause that a run has heard of.
+/// A pause that has reached a run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Pause {
     #[doc(hidden)]
@@ -430,10 +430,10 @@ pub struct Pause {
     pub ended: Option<u64>,
 }
 
-/// Identifies a report that the run has taken: the call, the provider's time and the evidence.
+/// Identifies a consumed report: the call, the service's timestamp and the evidence.
 type ReportId = (CallNumber, Option<Timestamp>, String);
 
-/// What few runs have.
+/// State that few runs have. It is boxed to keep [`Run`] small.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(super) struct Rare {
     pub(super) pauses: Vec<Pause>,
@@ -444,19 +444,19 @@ pub(super) struct Rare {
     pub(super) undone: Vec<(CallNumber, CallNumber)>,
     /// The shown states that a rewind can restore, each with the call that replaced it.
     pub(super) replaced_states: Vec<(CallNumber, Option<Box<Payload>>)>,
-    /// The calls that were taken back. The last one of each range waits until the others are undone.
+    /// The rewound calls. The last call of each range waits until the others are undone.
     pub(super) withdrawn: Vec<Range<u32>>,
-    /// For each race that is decided: the first call that lost, and the call that says so.
+    /// For each decided race: the first call that lost, and the call that recorded the loss.
     pub(super) races: Vec<(CallNumber, CallNumber)>,
     /// The start of each attempt to undo a step that may have taken effect, by call.
     pub(super) undos: Vec<(CallNumber, Timestamp)>,
     /// The first turn of the endless saga that this later turn belongs to.
     pub(super) first_turn: Option<RunId>,
-    /// The state that the turn before showed last.
+    /// The state that the previous turn published last.
     pub(super) carried_state: Option<Payload>,
     /// The other runs whose blobs this one was given.
     pub(super) blob_owners: std::collections::BTreeSet<RunId>,
-    /// What the effects are worth, by call.
+    /// The amounts of the effects, sorted by call.
     pub(super) amounts: Vec<(CallNumber, Amount)>,
 }
 
@@ -465,7 +465,7 @@ impl Run {
         self.rare.get_or_insert_default()
     }
 
-    /// The step of a call.
+    /// Returns the state of a call, if it is a step.
     pub fn step(&self, call: CallNumber) -> Option<&StepState> {
         match self.calls.get(call.0 as usize) {
             Some(CallState::Step(step)) => Some(step),
@@ -473,7 +473,7 @@ impl Run {
         }
     }
 
-    /// All steps, in the order of their calls.
+    /// Returns all steps, in call order.
     pub fn steps(&self) -> impl DoubleEndedIterator<Item = (CallNumber, &StepState)> {
         self.calls.iter().enumerate().filter_map(|(number, call)| match call {
             CallState::Step(step) => Some((CallNumber(u32::try_from(number).unwrap_or(u32::MAX)), &**step)),
@@ -481,28 +481,27 @@ impl Run {
         })
     }
 
-    /// The steps that are not settled, in the order of their calls: more than one where branches go on side by side.
+    /// Returns the steps whose outcome is not known, in call order. Only concurrent branches have more than one.
     pub fn open_steps(&self) -> impl DoubleEndedIterator<Item = (CallNumber, &StepState)> {
         self.index.open.0.iter().filter_map(|call| Some((*call, self.step(*call)?)))
     }
 
-    /// The steps about which an unwind may still have something to do, in the order of their completion; behind them those that
-    /// are not settled.
+    /// Returns the steps that an unwind may still have to handle, in order of completion, followed by the open steps.
     pub fn unsettled_steps(&self) -> impl DoubleEndedIterator<Item = (CallNumber, &StepState)> {
         self.index.unsettled.0.iter().filter_map(|(_, call)| Some((*call, self.step(*call)?)))
     }
 
-    /// The attempts that have no recorded end, in the order of their calls.
+    /// Returns the attempts that have no recorded end, in call order.
     pub fn running(&self) -> impl Iterator<Item = (CallNumber, Phase)> {
         self.index.running.0.iter().filter_map(|call| Some((*call, self.step(*call)?.running()?)))
     }
 
-    /// Whether there is an attempt that has no recorded end.
+    /// Returns whether any attempt has no recorded end.
     pub fn is_attempting(&self) -> bool {
         !self.index.running.0.is_empty()
     }
 
-    /// The waits that have not ended, in the order of their calls.
+    /// Returns the waits that have not ended, in call order.
     pub fn open_waits(&self) -> impl Iterator<Item = (CallNumber, &WaitState)> {
         self.index.waits.0.iter().filter_map(|call| match self.calls.get(call.0 as usize) {
             Some(CallState::Wait(wait)) => Some((*call, &**wait)),
@@ -510,46 +509,46 @@ impl Run {
         })
     }
 
-    /// Whether an irreversible effect is there, or may be: then nothing is undone any more.
+    /// Returns whether an irreversible effect exists or may exist. Such a run cannot unwind.
     pub fn past_pivot(&self) -> bool {
         !self.index.pivots.0.is_empty()
     }
 
-    /// Whether calls of the run have been open at the same time.
+    /// Returns whether the run has ever had several open calls at once.
     pub(crate) fn has_branched(&self) -> bool {
         self.index.has_branched
     }
 
-    /// Whether the irreversible effect of another call than this is there.
+    /// Like [`Run::past_pivot`], but ignores `call`.
     pub fn past_pivot_besides(&self, call: CallNumber) -> bool {
         self.index.pivots.0.iter().any(|pivot| *pivot != call)
     }
 
-    /// Looks at one call again after an entry about it.
+    /// Updates the indexes after an entry about `call`.
     pub(super) fn reindex(&mut self, call: CallNumber) {
         let index = &mut self.index;
         match self.calls.get(call.0 as usize) {
             Some(CallState::Step(step)) => {
-                index.open.keep(call, step.status == StepStatus::Open);
+                index.open.set(call, step.status == StepStatus::Open);
                 if step.settled.is_some() {
-                    index.unsettled.keep((u64::MAX, call), false);
+                    index.unsettled.set((u64::MAX, call), false);
                 }
-                index.unsettled.keep((step.completed(), call), step.is_unsettled());
-                index.running.keep(call, step.running().is_some());
-                index.pivots.keep(call, step.pivot && (step.may_have_an_effect() || step.forward.running));
+                index.unsettled.set((step.completed(), call), step.is_unsettled());
+                index.running.set(call, step.running().is_some());
+                index.pivots.set(call, step.pivot && (step.may_have_an_effect() || step.forward.running));
             }
-            Some(CallState::Wait(wait)) => index.waits.keep(call, wait.ended.is_none()),
-            Some(CallState::Value(value)) => index.undos.keep(call, value.settled().is_none()),
+            Some(CallState::Wait(wait)) => index.waits.set(call, wait.ended.is_none()),
+            Some(CallState::Value(value)) => index.undos.set(call, value.settled().is_none()),
             None => {}
         }
     }
 
-    /// The review that waits for a decision.
+    /// Returns the open blocking review, if any.
     pub fn open_review(&self) -> Option<&Review> {
         self.reviews.iter().find(|review| review.open)
     }
 
-    /// Whether the run is over.
+    /// Returns how the run ended, or `None` if it is still open.
     pub fn ended(&self) -> Option<&End> {
         match &self.phase {
             RunPhase::Ended(end) => Some(end),

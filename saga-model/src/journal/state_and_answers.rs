@@ -1,4 +1,4 @@
-//! Folds what a body tells others: its state, and its answers to requests.
+//! Folds what a body publishes: its state, and its answers to requests.
 
 use super::state::{CallState, Run, RunPhase, ValueKind, ValueState};
 use crate::payload::Payload;
@@ -16,7 +16,7 @@ impl Run {
         Ok(())
     }
 
-    /// Shows the state again that was shown when the step `to` began.
+    /// Restores the state that was shown when the step `to` started.
     pub(super) fn restore_shown_state(&mut self, to: CallNumber) {
         let replaced = &mut self.rare().replaced_states;
         let first = replaced.partition_point(|(call, _)| *call < to);
@@ -41,7 +41,7 @@ impl Run {
             return Err("the body has ended");
         }
         let state = ValueState::new(kind, Payload::from_bytes(*b"null"), Some(self.length + 1));
-        self.call(CallState::Value(Box::new(state)));
+        self.push_call(CallState::Value(Box::new(state)));
         Ok(())
     }
 }

@@ -1,18 +1,17 @@
-//! The trace context of a run. Decides that only a valid one is stored, because it may come from a header that anybody can write.
+//! The W3C trace context of a run. It is validated before it is stored, because it may come from an untrusted header.
 
 use serde::{Deserialize, Serialize};
 
-/// The standard asks that at least so many characters of a `tracestate` are passed on.
-const LONGEST_STATE: usize = 512;
+/// The standard requires that at least this many characters of a `tracestate` are propagated.
+const MAX_STATE_LEN: usize = 512;
 
-/// The most entries of a `tracestate`.
-const MOST_ENTRIES: usize = 32;
+const MAX_ENTRIES: usize = 32;
 
 /// Entries that are longer than this are the first to be dropped from a `tracestate` that is too long.
 const LARGE_ENTRY: usize = 128;
 
-/// The longest key, and the longest value, of an entry.
-const LONGEST_PART: usize = 256;
+/// The maximum length of an entry's key, and of its value.
+const MAX_PART_LEN: usize = 256;
 
 /// HTTP's optional white space.
 const WHITE_SPACE: [char; 2] = [' ', '\t'];
@@ -34,17 +33,17 @@ impl TraceContext {
         Some(TraceContext { traceparent: parse_parent(traceparent)?, tracestate: parse_state(tracestate) })
     }
 
-    /// The value of `traceparent`.
+    /// Returns the value of `traceparent`.
     pub fn traceparent(&self) -> &str {
         &self.traceparent
     }
 
-    /// The value of `tracestate`; empty if there is none.
+    /// Returns the value of `tracestate`; empty if there is none.
     pub fn tracestate(&self) -> &str {
         &self.tracestate
     }
 
-    /// The ID of the trace, as tracing tools show it.
+    /// Returns the trace ID, as tracing tools show it.
     pub fn trace_id(&self) -> &str {
         self.traceparent.split('-').nth(1).unwrap_or_default()
     }
@@ -74,25 +73,25 @@ fn parse_state(header: &str) -> String {
     let (mut keys, mut entries) = (Vec::new(), Vec::new());
     for entry in header.split(',').map(|entry| entry.trim_matches(WHITE_SPACE)) {
         // The first entry with a key is the most recent one.
-        if let Some(key) = valid_key(entry).filter(|key| entries.len() < MOST_ENTRIES && !keys.contains(key)) {
+        if let Some(key) = valid_key(entry).filter(|key| entries.len() < MAX_ENTRIES && !keys.contains(key)) {
             keys.push(key);
             entries.push(entry);
         }
     }
     loop {
         let state = entries.join(",");
-        if state.len() <= LONGEST_STATE {
+        if state.len() <= MAX_STATE_LEN {
             return state;
         }
         entries.remove(entries.iter().rposition(|entry| entry.len() > LARGE_ENTRY).unwrap_or(entries.len() - 1));
     }
 }
 
-/// The key of a valid entry of `tracestate`.
+/// Returns the key of a `tracestate` entry, or `None` if the entry is invalid.
 fn valid_key(entry: &str) -> Option<&str> {
     let (key, value) = entry.split_once('=')?;
     let is_alphanumeric = |character: char| matches!(character, 'a'..='z' | '0'..='9');
-    let is_valid = [key, value].iter().all(|part| (1..=LONGEST_PART).contains(&part.len()))
+    let is_valid = [key, value].iter().all(|part| (1..=MAX_PART_LEN).contains(&part.len()))
         && key.starts_with(is_alphanumeric)
         && key.chars().all(|character| is_alphanumeric(character) || "_-*/@".contains(character))
         && value.chars().all(|character| matches!(character, ' '..='~') && character != '=');
@@ -104,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_the_standard_allows_is_kept() {
+    fn invalid_headers_are_dropped() {
         let (trace, span) = ("5a".repeat(16), "7b".repeat(8));
         let valid = format!("00-{trace}-{span}-01");
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Undos that are no part of an unwind: those that a body asks for, those of branches that have lost a race, and what an undone step had consumed.
+//! Folds undos, including those outside an unwind: undos that the body requests, and those of withdrawn calls.
 
 use super::entry_fields::By;
 use super::state::{CallState, Run, RunPhase, StepState, ValueKind, ValueState};
@@ -6,18 +6,18 @@ use crate::payload::Payload;
 use crate::run::CallNumber;
 
 impl Run {
-    /// Whether the call is of a branch that has lost a race, or the run has gone back before it.
+    /// Returns whether the call was withdrawn, because its branch lost a race or the run was rewound past it.
     pub fn has_lost(&self, call: CallNumber) -> bool {
-        self.index.lost.has(call)
+        self.index.lost.contains(call)
     }
 
-    /// Whether the body still wants the outcome of this call.
+    /// Returns whether the body still needs the outcome of this call.
     #[doc(hidden)]
     pub fn goes_forward(&self, call: CallNumber) -> bool {
         self.phase == RunPhase::Forward && !self.has_lost(call)
     }
 
-    /// The first of these calls whose effect is gone, so that no step may be given its evidence.
+    /// Returns the first of these steps whose effect is undone or consumed, so that its evidence is no longer valid.
     pub(crate) fn undone_evidence<'a>(&self, calls: impl IntoIterator<Item = &'a CallNumber>) -> Option<&StepState> {
         let mut steps = calls.into_iter().filter_map(|call| self.step(*call));
         steps.find(|step| step.undone.is_some() || step.undo.started > 0 || step.consumed_by.is_some())
@@ -29,35 +29,35 @@ impl Run {
         Ok(())
     }
 
-    /// The body wants these calls no more. `call` waits until they are undone.
+    /// Withdraws the calls in `lost`, and adds `call`, which waits until they are undone.
     pub(super) fn withdraw(&mut self, call: CallNumber, lost: &[CallNumber]) -> Result<(), &'static str> {
         self.is_next(call)?;
         if self.phase != RunPhase::Forward || lost.iter().any(|lost| *lost >= call) {
             return Err("these calls cannot lose here");
         }
         for &lost in lost {
-            self.index.lost.keep(lost, true);
-            if self.index.waits.has(lost) {
+            self.index.lost.set(lost, true);
+            if self.index.waits.contains(lost) {
                 self.end_wait(lost, None)?;
                 self.reindex(lost);
             }
         }
         let waits = ValueState::new(ValueKind::Withdrawal, Payload::from_bytes(*b"null"), None);
-        self.call(CallState::Value(Box::new(waits)));
+        self.push_call(CallState::Value(Box::new(waits)));
         Ok(())
     }
 
-    /// The undos that the body asked for and that have not ended, each with the step that is undone next.
+    /// Returns the next step to undo for each unfinished undo that the body requested.
     #[doc(hidden)]
     pub fn open_undos(&self) -> impl Iterator<Item = (CallNumber, &StepState)> {
-        self.index.undos.iter().filter_map(|asked| {
-            let next = self.next_of_undo(asked)?;
+        self.index.undos.iter().filter_map(|request| {
+            let next = self.next_step_to_undo(request)?;
             Some((next, self.step(next)?))
         })
     }
 
-    fn next_of_undo(&self, asked: CallNumber) -> Option<CallNumber> {
-        let CallState::Value(undo) = self.calls.get(asked.0 as usize)? else { return None };
+    fn next_step_to_undo(&self, request: CallNumber) -> Option<CallNumber> {
+        let CallState::Value(undo) = self.calls.get(request.0 as usize)? else { return None };
         match undo.kind() {
             ValueKind::Withdrawal => {
                 self.unsettled_steps().rev().map(|(call, _)| call).find(|call| self.has_lost(*call))
@@ -67,7 +67,7 @@ impl Run {
         }
     }
 
-    /// The step itself, and when it is undone, what it had consumed: the last first, as in an unwind.
+    /// Returns the step itself or, once it is undone, the steps that it consumed, last first.
     fn left_to_undo(&self, call: CallNumber) -> Option<CallNumber> {
         let step = self.step(call)?;
         if step.is_unsettled() {
@@ -77,20 +77,20 @@ impl Run {
         step.consumes.iter().rev().find_map(|consumed| self.left_to_undo(*consumed))
     }
 
-    /// Whoever asked for an undo that has nothing left to do has an answer.
+    /// Settles each requested undo that has no step left to undo.
     pub(super) fn settle_finished_undos(&mut self) {
         let open: Vec<CallNumber> = self.index.undos.iter().collect();
-        for asked in open {
-            if self.next_of_undo(asked).is_none()
-                && let Some(CallState::Value(undo)) = self.calls.get_mut(asked.0 as usize)
+        for request in open {
+            if self.next_step_to_undo(request).is_none()
+                && let Some(CallState::Value(undo)) = self.calls.get_mut(request.0 as usize)
             {
                 undo.settled = self.length + 1;
-                self.reindex(asked);
+                self.reindex(request);
             }
         }
     }
 
-    /// A step that is undone no longer stands in for what it consumed: that has to be undone too.
+    /// Marks a step as undone. The effects that it consumed then need their own undos again.
     pub(super) fn step_undone(&mut self, call: CallNumber, by: By) -> Result<(), &'static str> {
         let step = self.step_mut(call)?;
         step.can_be_undone()?;

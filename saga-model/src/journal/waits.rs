@@ -1,4 +1,4 @@
-//! Folds the beginning and the end of a wait.
+//! Folds the start and the end of a wait.
 
 use super::entry_fields::WaitKind;
 use super::state::{CallState, Run, RunPhase, WaitState};
@@ -16,7 +16,7 @@ impl Run {
             return Err("no wait may begin during an unwind");
         }
         self.is_next(call)?;
-        self.call(CallState::Wait(Box::new(WaitState { kind, until, ended: None, settled: None })));
+        self.push_call(CallState::Wait(Box::new(WaitState { kind, until, ended: None, settled: None })));
         Ok(())
     }
 
@@ -32,11 +32,11 @@ impl Run {
         self.begin_wait(call, kind, Some(until))
     }
 
-    pub(super) fn end_wait(&mut self, call: CallNumber, came: Option<Payload>) -> Result<(), &'static str> {
+    pub(super) fn end_wait(&mut self, call: CallNumber, signal: Option<Payload>) -> Result<(), &'static str> {
         let sequence = self.length + 1;
         match self.calls.get_mut(call.0 as usize) {
             Some(CallState::Wait(wait)) if wait.ended.is_none() => {
-                (wait.ended, wait.settled) = (Some(came), Some(sequence));
+                (wait.ended, wait.settled) = (Some(signal), Some(sequence));
                 Ok(())
             }
             _ => Err("there is no such open wait"),

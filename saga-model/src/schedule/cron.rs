@@ -1,4 +1,5 @@
-//! The times of a cron text in a zone. croner finds the local times, and jiff the offsets. Decides what happens around a clock change.
+//! The times of a cron text in a zone. croner finds the local times, and jiff the offsets. Decides what happens around
+//! a clock change.
 
 use super::dialects;
 use super::time::ScheduledTime;
@@ -91,8 +92,8 @@ impl Cron {
         std::iter::successors(next(instant), move |time| next(time.instant()))
     }
 
-    /// Reads the ends of a period as a person types them: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without an offset is in the zone of
-    /// the schedule, and a date stands for its whole day.
+    /// Reads the ends of a period as a person types them: `2026-03-01`, `2026-03-01 14:30`, or RFC 3339. A time without
+    /// an offset is in the zone of the schedule, and a date stands for its whole day.
     ///
     /// # Errors
     /// When one of them is something else.
@@ -156,7 +157,8 @@ pub struct Calendar {
 const SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 impl Calendar {
-    /// The first time after an instant. Between two clock changes the offset is fixed, so the search goes from one change to the next.
+    /// The first time after an instant. Between two clock changes the offset is fixed, so the search goes from one
+    /// change to the next.
     pub(crate) fn next(&self, after: Timestamp) -> Option<ScheduledTime> {
         let mut from = jiff::Timestamp::from_second(after.0.div_euclid(1_000_000).max(-1) + 1).ok()?;
         loop {

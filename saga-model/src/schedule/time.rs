@@ -8,16 +8,19 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use std::fmt;
 use std::str::FromStr;
 
-/// The time for which a schedule starts a run. A run that starts late, or by a backfill, has the time at which it should have started.
+/// The time for which a schedule starts a run. A run that starts late, or by a backfill, has the time at which it
+/// should have started.
 ///
-/// Its text and its JSON are RFC 3339 with the zone's offset, such as `2026-03-29T03:00:00+02:00`. A test can `parse` one.
+/// Its text and its JSON are RFC 3339 with the zone's offset, such as `2026-03-29T03:00:00+02:00`. A test can `parse`
+/// one.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ScheduledTime {
     pub(super) instant: jiff::Timestamp,
     pub(super) offset: Offset,
 }
 
-/// The JSON of [`ScheduledTime::EACH`] has this one field. No text of a user's can look like it: within a text, quotes are escaped.
+/// The JSON of [`ScheduledTime::EACH`] has this one field. No text of a user's can look like it: within a text, quotes
+/// are escaped.
 const PLACEHOLDER: &str = "$scheduled_time";
 
 impl ScheduledTime {

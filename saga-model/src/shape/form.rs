@@ -1,6 +1,7 @@
 //! A form for a JSON value: fields that people fill in with plain text, and the value that these texts make.
 //!
-//! Decides which field stands for which shape, and how a text is read. The console and the `saga` command show the same form.
+//! Decides which field stands for which shape, and how a text is read. The console and the `saga` command show the same
+//! form.
 
 use super::{Fields, JsonShape};
 use serde::Serialize;
@@ -25,7 +26,8 @@ pub struct Form {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Field {
-    /// What names it among all fields of the form: the names that lead to it, with dots between them. Empty for the whole value.
+    /// What names it among all fields of the form: the names that lead to it, with dots between them. Empty for the
+    /// whole value.
     pub path: String,
     /// Its name in the JSON.
     pub name: String,

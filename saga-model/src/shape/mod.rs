@@ -1,7 +1,7 @@
 //! The shape of JSON values: what a type reads, for programs that do not have the type.
 //!
-//! Decides whether a person's text can be such a value, and what to type instead. It refuses no value that the type would read: what cannot be
-//! told of a type is [`JsonShape::Any`].
+//! Decides whether a person's text can be such a value, and what to type instead. It refuses no value that the type
+//! would read: what cannot be told of a type is [`JsonShape::Any`].
 
 pub mod form;
 mod inference;

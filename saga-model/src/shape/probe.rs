@@ -1,7 +1,7 @@
 //! Watches what a type asks for while it is read: the kind of each value, the names of its fields and variants.
 //!
-//! Knows how serde_json answers each of these questions, and no shape. Beside what serde itself and its derives read, it gives a type no values
-//! that somebody made up: such a type may not expect them.
+//! Knows how serde_json answers each of these questions, and no shape. Beside what serde itself and its derives read,
+//! it gives a type no values that somebody made up: such a type may not expect them.
 
 use serde::de::value::StrDeserializer;
 use serde::de::{
@@ -75,8 +75,8 @@ pub(super) enum Answer {
     Tried(Result<(), String>),
 }
 
-/// Goes to a place in a `T`, and says what it asks for there; or, with a text, whether it reads that. Nothing leaves the place: code around it gets
-/// an error.
+/// Goes to a place in a `T`, and says what it asks for there; or, with a text, whether it reads that. Nothing leaves
+/// the place: code around it gets an error.
 pub(super) fn watch<T: DeserializeOwned>(path: &[Inner], text: Option<&str>) -> Answer {
     let answer = RefCell::new(Answer::Lost);
     let text = text.map(str::as_bytes);

@@ -1,6 +1,7 @@
 //! What people type is held to more than what programs write: a mistake that a type would read over is refused.
 //!
-//! Decides which these are: a name that is there twice, a field that the type does not have, and an object written as a list.
+//! Decides which these are: a name that is there twice, a field that the type does not have, and an object written as a
+//! list.
 
 use super::{Fields, JsonShape};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
@@ -8,7 +9,8 @@ use serde_json::{Map, Value};
 use std::fmt;
 
 impl JsonShape {
-    /// What is wrong with a text that somebody typed although the type may read it, in words that never quote it. `whole` names the value.
+    /// What is wrong with a text that somebody typed although the type may read it, in words that never quote it.
+    /// `whole` names the value.
     pub fn mistake(&self, text: &[u8], whole: &str) -> Option<String> {
         let value = match serde_json::from_slice::<Strict>(text) {
             Ok(Strict(value)) => value,

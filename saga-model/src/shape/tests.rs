@@ -327,7 +327,8 @@ fn what_is_wrong_is_named_with_what_to_type() {
     let text = JsonShape::of::<String>();
     assert_eq!(wrong(&text, "17"), "the value has to be a text in quotes, such as `\"...\"`");
     assert_eq!(wrong(&JsonShape::of::<Option<Cents>>(), "\"17\"").matches("or `null`").count(), 1);
-    // Behind a type of somebody's own, too, what has to be there is known; and that type was given no text that it does not expect.
+    // Behind a type of somebody's own, too, what has to be there is known; and that type was given no text that it does
+    // not expect.
     let custom = JsonShape::of::<Standard>();
     assert_eq!(wrong(&custom, r#"{"id":"67e55044-10b1-426f-9247-bb680e5fe0c8"}"#), "`address` is missing");
     assert_eq!(wrong(&JsonShape::of::<Custom>(), "{}"), "`code` is missing");

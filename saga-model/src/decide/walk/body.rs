@@ -1,6 +1,4 @@
-//! The body of a walk: what a script asks for, one after the other or in branches side by side.
-//!
-//! Decides what is asked next from the answers so far, as a user's body would; knows nothing of journals.
+//! A scripted saga body. Like a user's body, it derives its requests from the answers so far, not from the journal.
 
 use super::world::{BEFORE_PIVOT, Script};
 use crate::contract::StepContract;
@@ -11,18 +9,18 @@ use crate::run::CallNumber;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// A body that goes through stages; the branches of a stage go on side by side.
+/// A body that consists of stages. The branches of a stage run concurrently.
 pub(super) struct Body {
     stages: VecDeque<Vec<Branch>>,
-    asked: u32,
+    next_call: u32,
     failed: bool,
     refuses: bool,
 }
 
 #[derive(Default)]
 struct Branch {
-    rest: VecDeque<RequestKind>,
-    asking: Option<Request>,
+    remaining: VecDeque<RequestKind>,
+    pending: Option<Request>,
 }
 
 impl Body {
@@ -35,63 +33,63 @@ impl Body {
             let (limit, reads) = (Some(Limit::After(Duration::from_secs(60))), SignalReader(|_| Ok(None)));
             RequestKind::Signal { name: "go", matching: None, limit, reads }
         };
-        let (mut beside, mut alone) = (Vec::new(), Vec::new());
+        let (mut concurrent, mut sequential) = (Vec::new(), Vec::new());
         if script.branches > 1 {
             let (before, after): (Vec<usize>, Vec<usize>) =
                 script.steps.iter().partition(|index| **index < BEFORE_PIVOT);
-            beside = (0..script.branches).map(|_| Branch::default()).collect();
+            concurrent = (0..script.branches).map(|_| Branch::default()).collect();
             for (number, index) in before.iter().enumerate() {
-                beside[number % script.branches].rest.push_back(step(index));
+                concurrent[number % script.branches].remaining.push_back(step(index));
             }
             if script.waits {
-                beside[script.branches - 1].rest.push_front(wait());
+                concurrent[script.branches - 1].remaining.push_front(wait());
             }
-            alone.extend(after.iter().map(step));
+            sequential.extend(after.iter().map(step));
         } else {
-            alone.extend(script.steps.iter().map(step));
+            sequential.extend(script.steps.iter().map(step));
             if script.waits {
-                alone.insert(alone.len().saturating_sub(1), wait());
+                sequential.insert(sequential.len().saturating_sub(1), wait());
             }
         }
-        let one = |kind| vec![Branch { rest: VecDeque::from([kind]), asking: None }];
-        let stages = [beside].into_iter().chain(alone.into_iter().map(one)).collect();
-        Body { stages, asked: 0, failed: false, refuses: script.refuses }
+        let single_stage = |kind| vec![Branch { remaining: VecDeque::from([kind]), pending: None }];
+        let stages = [concurrent].into_iter().chain(sequential.into_iter().map(single_stage)).collect();
+        Body { stages, next_call: 0, failed: false, refuses: script.refuses }
     }
 
-    /// Asks for all that it can, or returns.
+    /// Returns all pending requests, or the body's result.
     pub(super) fn poll(&mut self) -> BodyState {
         let returned = || Payload::from_bytes(*b"null");
         while let Some(stage) = self.stages.front_mut() {
-            for branch in stage.iter_mut().filter(|branch| branch.asking.is_none()) {
-                branch.asking = branch.rest.pop_front().map(|kind| {
-                    self.asked += 1;
-                    Request { call: CallNumber(self.asked - 1), kind }
+            for branch in stage.iter_mut().filter(|branch| branch.pending.is_none()) {
+                branch.pending = branch.remaining.pop_front().map(|kind| {
+                    self.next_call += 1;
+                    Request { call: CallNumber(self.next_call - 1), kind }
                 });
             }
-            let mut asks: Vec<Request> = stage.iter().filter_map(|branch| branch.asking.clone()).collect();
-            if !asks.is_empty() {
-                asks.sort_by_key(|request| request.call);
-                return BodyState::Pending(asks.into());
+            let mut requests: Vec<Request> = stage.iter().filter_map(|branch| branch.pending.clone()).collect();
+            if !requests.is_empty() {
+                requests.sort_by_key(|request| request.call);
+                return BodyState::Pending(requests.into());
             }
             if self.failed {
-                return BodyState::Returned(Err((returned(), "a step failed".to_owned())), CallNumber(self.asked));
+                return BodyState::Returned(Err((returned(), "a step failed".to_owned())), CallNumber(self.next_call));
             }
             self.stages.pop_front();
         }
         if self.refuses {
-            BodyState::Returned(Err((returned(), "refused".to_owned())), CallNumber(self.asked))
+            BodyState::Returned(Err((returned(), "refused".to_owned())), CallNumber(self.next_call))
         } else {
-            BodyState::Returned(Ok(returned()), CallNumber(self.asked))
+            BodyState::Returned(Ok(returned()), CallNumber(self.next_call))
         }
     }
 
-    /// A branch whose step failed goes no further; the others go on to their ends.
+    /// Delivers an answer. A branch stops when its step fails; the other branches run to completion.
     pub(super) fn answer(&mut self, call: CallNumber, answer: &Answer) {
         let branches = self.stages.front_mut().into_iter().flatten();
-        for branch in branches.filter(|branch| branch.asking.as_ref().is_some_and(|asking| asking.call == call)) {
-            branch.asking = None;
+        for branch in branches.filter(|branch| branch.pending.as_ref().is_some_and(|pending| pending.call == call)) {
+            branch.pending = None;
             if matches!(answer, Answer::Failed(_)) {
-                branch.rest.clear();
+                branch.remaining.clear();
                 self.failed = true;
             }
         }

@@ -1,4 +1,4 @@
-//! What must hold of every decision, whatever journal it follows from. Asked by walks and by the fuzzer, in place of `next`.
+//! Invariants of every decision, for any journal. Walks and the fuzzer call [`ask`] instead of `next`.
 
 use super::super::{Next, Situation, next};
 use crate::contract::{Idempotency, Needs, Reversibility, StepContract};
@@ -6,40 +6,40 @@ use crate::decide::RunSummary;
 use crate::journal::{Action, CallState, End, Entry, Phase, RetryCause, Run, RunPhase, StepState, StepStatus};
 use crate::run::CallNumber;
 
-/// Asks what follows, and holds the answer against what every answer must keep.
+/// Calls `next` and asserts the invariants of its decision.
 pub fn ask(at: &Situation<'_>) -> Next {
     let decided = next(at);
-    assert_eq!(decided, next(at), "the same question has two answers");
+    assert_eq!(decided, next(at), "the decision is not deterministic");
     let run = at.run;
     match &decided {
-        Next::Write(entries) => written(at, entries),
+        Next::Write(entries) => check_write(at, entries),
         Next::Poll | Next::Answer(..) => {
-            assert_eq!(run.phase, RunPhase::Forward, "the body is driven on although nothing may go forward");
-            assert!(run.open_review().is_none(), "the body is driven on beside a question");
+            assert_eq!(run.phase, RunPhase::Forward, "the body is polled after forward work has stopped");
+            assert!(run.open_review().is_none(), "the body is polled while a review is open");
         }
         Next::Suspend { until } | Next::Blocked { until, .. } => {
-            assert!(until.is_none_or(|until| until > at.now), "a rest that is over at once is a busy loop");
+            assert!(until.is_none_or(|until| until > at.now), "suspending until a past time is a busy loop");
         }
-        Next::Ended => assert!(run.ended().is_some(), "over, but not ended"),
-        Next::Diverged(why) => assert!(!why.is_empty()),
+        Next::Ended => assert!(run.ended().is_some(), "`Next::Ended` for an open run"),
+        Next::Diverged(reason) => assert!(!reason.is_empty()),
     }
-    assert_eq!(run.ended().is_some(), decided == Next::Ended, "terminal is terminal");
+    assert_eq!(run.ended().is_some(), decided == Next::Ended, "an ended run must stay ended");
     decided
 }
 
-/// What is decided must fold, one entry after the other, and each entry must be one that may be written there.
-fn written(at: &Situation<'_>, entries: &[Entry]) {
-    assert!(!entries.is_empty(), "a write of nothing is a busy loop");
+/// Asserts that each entry is allowed at its position, and folds.
+fn check_write(at: &Situation<'_>, entries: &[Entry]) {
+    assert!(!entries.is_empty(), "an empty write is a busy loop");
     let mut run = at.run.clone();
     for entry in entries {
-        allowed(at, &run, entry);
+        check_entry(at, &run, entry);
         let applied = run.apply(entry, at.now.max(run.updated));
-        applied.unwrap_or_else(|broken| panic!("what was decided does not fold: {broken}: {entry:?} after {run:#?}"));
+        applied.unwrap_or_else(|broken| panic!("the entry does not fold: {broken}: {entry:?} after {run:#?}"));
         consistent(&run);
     }
 }
 
-fn allowed(at: &Situation<'_>, run: &Run, entry: &Entry) {
+fn check_entry(at: &Situation<'_>, run: &Run, entry: &Entry) {
     let forward = run.phase == RunPhase::Forward;
     let known = |call: CallNumber| -> (&StepState, &'static StepContract) {
         let step = run.step(call).unwrap_or_else(|| panic!("{entry:?} is about a step that was never intended"));
@@ -48,7 +48,7 @@ fn allowed(at: &Situation<'_>, run: &Run, entry: &Entry) {
     };
     match entry {
         Entry::StepIntended { .. } | Entry::WaitStarted { .. } | Entry::ValueDrawn { .. } => {
-            assert!(forward, "{entry:?} although nothing may go forward");
+            assert!(forward, "{entry:?} after forward work has stopped");
         }
         Entry::AttemptStarted { call, phase, .. } => {
             let (step, contract) = known(*call);
@@ -56,12 +56,12 @@ fn allowed(at: &Situation<'_>, run: &Run, entry: &Entry) {
             assert!(step.child.is_none(), "a child is attempted");
             match phase {
                 Phase::Forward => {
-                    sent(forward, step, contract);
-                    let forgotten = super::super::unknown_outcome::is_forgotten(at, step, contract);
-                    assert!(!forgotten, "`{}` is sent again although its key may be forgotten", step.step);
+                    check_retry(forward, step, contract);
+                    let key_expired = super::super::unknown_outcome::has_key_expired(at, step, contract);
+                    assert!(!key_expired, "`{}` is sent again although its key may be forgotten", step.step);
                 }
                 Phase::Check => assert!(contract.verification.is_some(), "`{}` cannot be looked up", step.step),
-                Phase::Undo => undone(step, contract),
+                Phase::Undo => check_undo(step, contract),
             }
         }
         Entry::StepFailed { call, .. } => {
@@ -86,16 +86,15 @@ fn allowed(at: &Situation<'_>, run: &Run, entry: &Entry) {
             assert!(actions.contains(&Action::Escalate) && actions.contains(&Action::Abandon) && !owner.is_empty());
             if let Some(call) = call {
                 let (step, contract) = known(*call);
-                offered(forward, step, contract, actions);
+                check_actions(forward, step, contract, actions);
             }
         }
-        Entry::Ended { end } => ended(at, run, end),
+        Entry::Ended { end } => check_end(at, run, end),
         _ => {}
     }
 }
 
-/// A further forward attempt.
-fn sent(forward: bool, step: &StepState, contract: &StepContract) {
+fn check_retry(forward: bool, step: &StepState, contract: &StepContract) {
     assert!(forward, "`{}` is sent during an unwind", step.step);
     assert_eq!(step.status, StepStatus::Open, "a settled step is sent again");
     assert!(step.undone.is_none() && !step.neutralise, "`{}` is sent again after its undo was called", step.step);
@@ -104,8 +103,7 @@ fn sent(forward: bool, step: &StepState, contract: &StepContract) {
     assert!(!guess, "`{}` may be sent once only, and is sent again on a guess: {step:?}", step.step);
 }
 
-/// A call of an undo.
-fn undone(step: &StepState, contract: &StepContract) {
+fn check_undo(step: &StepState, contract: &StepContract) {
     assert!(step.undone.is_none() && step.consumed_by.is_none() && !step.kept, "nothing is left to undo: {step:?}");
     assert!(!matches!(step.status, StepStatus::Failed { .. }), "what is known not to be there is undone: {step:?}");
     let Reversibility::Compensable { needs } = contract.reversibility else {
@@ -114,8 +112,7 @@ fn undone(step: &StepState, contract: &StepContract) {
     assert!(needs == Needs::Nothing || step.output().is_some(), "the undo of `{}` lacks its output", step.step);
 }
 
-/// There is no "retry everything".
-fn offered(forward: bool, step: &StepState, contract: &StepContract, actions: &[Action]) {
+fn check_actions(forward: bool, step: &StepState, contract: &StepContract, actions: &[Action]) {
     let again = actions.contains(&Action::Retry) && step.undo.started == 0 && !step.neutralise && forward;
     let once = contract.idempotency == Idempotency::NotIdempotent && step.status == StepStatus::Open;
     assert!(!(again && once && step.doubt.is_some()), "a retry of `{}` is offered on a guess", step.step);
@@ -128,11 +125,11 @@ fn offered(forward: bool, step: &StepState, contract: &StepContract, actions: &[
     assert!(!actions.contains(&Action::Compensate) || can_undo, "`{}` cannot be compensated", step.step);
 }
 
-/// Terminal only with evidence.
-fn ended(at: &Situation<'_>, run: &Run, end: &End) {
+/// Asserts that the end of a run accounts for every effect.
+fn check_end(at: &Situation<'_>, run: &Run, end: &End) {
     for (call, step) in run.steps() {
-        let harmless = at.definition.step(&step.step).is_some_and(StepContract::is_read_only);
-        let accounted = step.undone.is_some() || step.consumed_by.is_some() || step.kept || harmless;
+        let is_read_only = at.definition.step(&step.step).is_some_and(StepContract::is_read_only);
+        let accounted = step.undone.is_some() || step.consumed_by.is_some() || step.kept || is_read_only;
         let possible = matches!(step.status, StepStatus::Done { .. }) || step.doubt.is_some() || step.forward.running;
         let possible = possible || step.status == StepStatus::Open && step.child.is_some();
         match end {
@@ -147,7 +144,7 @@ fn ended(at: &Situation<'_>, run: &Run, end: &End) {
     }
 }
 
-/// What the fold keeps to answer quickly is what a walk over the whole run finds, and the head says the same as the run.
+/// Asserts that the fold's indexes match a full scan of the run, and that the summary matches the run.
 pub fn consistent(run: &Run) {
     let open = run.steps().filter(|(_, step)| step.status == StepStatus::Open).map(|(call, _)| call);
     assert!(run.open_steps().map(|(call, _)| call).eq(open));
@@ -161,7 +158,7 @@ pub fn consistent(run: &Run) {
     assert!(run.unsettled_steps().map(|(call, _)| call).eq(unsettled.into_iter().map(|(call, _)| call)));
     let pivot = |(_, step): (CallNumber, &StepState)| step.pivot && step.may_have_an_effect();
     assert!(run.past_pivot() || !run.steps().any(pivot), "an irreversible effect is overlooked");
-    let head = RunSummary::of(run);
-    assert_eq!(head.past_pivot, run.past_pivot() || run.waits_for_parent().is_some());
-    assert_eq!(head.state.is_terminal(), run.ended().is_some());
+    let summary = RunSummary::of(run);
+    assert_eq!(summary.past_pivot, run.past_pivot() || run.waits_for_parent().is_some());
+    assert_eq!(summary.state.is_terminal(), run.ended().is_some());
 }

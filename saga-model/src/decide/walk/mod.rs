@@ -1,13 +1,9 @@
-//! Walks random sagas through random worlds with nothing but the core: no store, no clock, no body.
+//! Random walks: a scripted saga runs against simulated services, with no store, clock or real body.
 //!
-//! A world has a ledger of effects. After every walk: nothing was done twice that may not be, an ended run accounts for every
-//! effect, undo ran in reverse order, and nothing went forward during an unwind. Property tests and the fuzzer both drive it;
-//! where the script comes from it must not know.
-#![allow(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a walk is a proof: it ends with a panic where the core is wrong"
-)]
+//! A walk keeps a ledger of effects. It asserts that no non-idempotent effect is duplicated, that an ended run accounts
+//! for every effect, that undos run in reverse order, and that no forward work happens during an unwind. Property tests
+//! and the fuzzer both supply scripts.
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a walk is a test and reports a violation by panicking")]
 #![doc(hidden)]
 #![cfg_attr(not(feature = "fuzzing"), allow(unreachable_pub, reason = "only the module `fuzzing` exports the walk"))]
 
@@ -28,7 +24,7 @@ use body::Body;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// One walk.
+/// The state of one walk.
 pub struct Walk {
     script: Script,
     definition: &'static Definition,
@@ -36,19 +32,18 @@ pub struct Walk {
     pub run: Run,
     pub journal: Vec<(Entry, Timestamp)>,
     body: Option<Body>,
-    at: BodyState,
-    /// Attempts whose end has not come.
-    under_way: Vec<AttemptStart>,
-    /// The most that were under way at a time.
-    pub(crate) beside: usize,
+    body_state: BodyState,
+    in_flight: Vec<AttemptStart>,
+    /// The highest number of concurrent attempts so far.
+    pub(crate) max_in_flight: usize,
     pub now: Timestamp,
     inbox: Vec<Item>,
     chosen: usize,
-    /// Effects that are there, and how often each was really made.
+    /// The effects that currently exist. `made` counts how often each was applied.
     effects: BTreeMap<CallNumber, u32>,
     made: BTreeMap<CallNumber, u32>,
     undone: Vec<CallNumber>,
-    said: children::Said,
+    messages: children::Messages,
     pub faults: bool,
 }
 
@@ -64,7 +59,7 @@ impl Walk {
             parent: script.child.map(|holds| Parent { run: RunId(Uuid::nil()), call: CallNumber(0), holds }),
         };
         let run = Run::begin(RunId(Uuid::nil()), &first, Timestamp(0)).unwrap();
-        let definition = if script.branches > 1 { world::beside() } else { definition };
+        let definition = if script.branches > 1 { world::with_fork() } else { definition };
         Walk {
             script,
             definition,
@@ -72,24 +67,24 @@ impl Walk {
             run,
             journal: vec![(first, Timestamp(0))],
             body: None,
-            at: BodyState::Unknown,
-            under_way: Vec::new(),
-            beside: 0,
+            body_state: BodyState::Unknown,
+            in_flight: Vec::new(),
+            max_in_flight: 0,
             now: Timestamp(0),
             inbox: Vec::new(),
             chosen: 0,
             effects: BTreeMap::new(),
             made: BTreeMap::new(),
             undone: Vec::new(),
-            said: children::Said::default(),
+            messages: children::Messages::default(),
             faults: true,
         }
     }
 
-    fn choose(&mut self, among: u8) -> u8 {
+    fn choose(&mut self, options: u8) -> u8 {
         let choice = self.script.choices.get(self.chosen).copied().unwrap_or(0);
         self.chosen += 1;
-        if self.faults { choice % among } else { 0 }
+        if self.faults { choice % options } else { 0 }
     }
 
     fn write(&mut self, entry: Entry) {
@@ -98,17 +93,17 @@ impl Walk {
         }
         self.run.apply(&entry, self.now).unwrap_or_else(|broken| panic!("{broken}: {:?}", self.journal));
         self.inbox.retain(|item| !self.run.inbox_taken.contains(&item.number));
-        self.listen(&entry);
+        self.record_messages(&entry);
         self.journal.push((entry, self.now));
         consistent(&self.run);
     }
 
-    /// Everything in memory is gone; the journal stays.
+    /// Discards everything except the journal.
     pub fn crash(&mut self) {
         self.run = refold(&self.journal);
         self.body = None;
-        self.at = BodyState::Unknown;
-        self.under_way.clear();
+        self.body_state = BodyState::Unknown;
+        self.in_flight.clear();
     }
 
     fn perform(&mut self, perform: AttemptStart) {
@@ -116,12 +111,12 @@ impl Walk {
         let step = self.run.step(call).unwrap();
         let contract = self.definition.step(&step.step).unwrap();
         let had_output = step.output().is_some();
-        let asked = self.now;
+        let started = self.now;
         let fail = |class| Outcome::Failed(FailureReport::internal(class, "walk", "walk"), None);
         let choice = self.choose(8);
-        let brought = match phase {
+        let result = match phase {
             Phase::Forward => {
-                // What does not commit with its outcome does not happen.
+                // A transactional effect exists only if it commits together with its outcome.
                 let applies = choice == 0 || !contract.is_transactional() && matches!(choice, 4 | 6);
                 if applies {
                     *self.made.entry(call).or_default() += u32::from(
@@ -149,7 +144,7 @@ impl Walk {
             },
             Phase::Undo => {
                 let without = contract.undo_is_safe_when_absent() && !contract.is_transactional();
-                assert!(had_output || without, "an undo without what it needs");
+                assert!(had_output || without, "the undo lacks the output that it needs");
                 if choice == 0 || !contract.is_transactional() && matches!(choice, 4 | 6) {
                     self.effects.remove(&call);
                     self.undone.push(call);
@@ -164,28 +159,28 @@ impl Walk {
             }
         };
         self.now = self.now.plus(Duration::from_millis(10));
-        for entry in outcome(&self.run, contract, call, phase, brought, asked, 0.5) {
+        for entry in outcome(&self.run, contract, call, phase, result, started, 0.5) {
             self.write(entry);
         }
     }
 
     fn poll(&mut self) {
         let body = self.body.get_or_insert_with(|| Body::of(&self.script, self.contracts));
-        self.at = body.poll();
+        self.body_state = body.poll();
     }
 
-    /// One decision and what follows from it; `true` when the run is over.
+    /// Makes one decision and carries it out. Returns `true` when the run has ended.
     pub(crate) fn step_once(&mut self) -> bool {
-        let mut under_way: Vec<CallNumber> = self.under_way.iter().map(|attempt| attempt.call).collect();
-        under_way.sort_unstable();
+        let mut calls: Vec<CallNumber> = self.in_flight.iter().map(|attempt| attempt.call).collect();
+        calls.sort_unstable();
         let situation = Situation {
             run: &self.run,
             definition: self.definition,
-            body: &self.at,
+            body: &self.body_state,
             inbox: &self.inbox,
             arrived: &[],
             now: self.now,
-            under_way: &under_way,
+            under_way: &calls,
             fresh: children::run_of(CallNumber(self.run.calls.len() as u32)),
             worker: "w",
             permits: Permits::default(),
@@ -195,8 +190,8 @@ impl Walk {
             Next::Write(entries) => {
                 let due = entries.iter().find_map(to_perform);
                 entries.into_iter().for_each(|entry| self.write(entry));
-                self.under_way.extend(due);
-                self.beside = self.beside.max(self.under_way.len());
+                self.in_flight.extend(due);
+                self.max_in_flight = self.max_in_flight.max(self.in_flight.len());
             }
             Next::Poll => self.poll(),
             Next::Answer(call, answer) => {
@@ -205,29 +200,30 @@ impl Walk {
                 }
                 self.poll();
             }
-            Next::Suspend { until } if !self.under_way.is_empty() => {
-                // One of them ends, or time passes before that.
-                let among = self.under_way.len();
-                let which = if among > 1 || until.is_some() { usize::from(self.choose(among as u8 + 1)) } else { 0 };
+            Next::Suspend { until } if !self.in_flight.is_empty() => {
+                // Either one attempt ends, or the timer fires first.
+                let options = self.in_flight.len();
+                let which =
+                    if options > 1 || until.is_some() { usize::from(self.choose(options as u8 + 1)) } else { 0 };
                 match until {
-                    Some(until) if which == among => self.now = until.max(self.now),
+                    Some(until) if which == options => self.now = until.max(self.now),
                     _ => {
-                        let ends = self.under_way.remove(which % among);
+                        let ends = self.in_flight.remove(which % options);
                         self.perform(ends);
                     }
                 }
             }
-            Next::Suspend { .. } if self.relative_speaks() => {}
+            Next::Suspend { .. } if self.deliver_family_message() => {}
             Next::Suspend { until: Some(until) } => self.now = until.max(self.now),
             Next::Suspend { until: None } if self.run.open_review().is_some() => self.answer_review(),
-            Next::Suspend { until: None } => assert!(self.waits_for_relatives(), "rests for ever: {:?}", self.journal),
+            Next::Suspend { until: None } => assert!(self.waits_for_family(), "suspended forever: {:?}", self.journal),
             Next::Blocked { on, .. } => panic!("is blocked on {on:?}, although it needs no permit"),
-            Next::Diverged(why) => panic!("{why}: {:?}", self.journal),
+            Next::Diverged(reason) => panic!("{reason}: {:?}", self.journal),
         }
         false
     }
 
-    /// Drives until the run is over; a person answers every review with an action that it offers, truthfully.
+    /// Drives the run to its end. A simulated operator settles each review truthfully, with an offered action.
     pub fn drive(&mut self) {
         for _ in 0..2_000 {
             if self.choose(40) == 39 && !self.run.past_pivot() && self.run.phase == RunPhase::Forward {
@@ -245,7 +241,7 @@ impl Walk {
     fn answer_review(&mut self) {
         let Some(review) = self.run.open_review().cloned() else { return };
         assert!(review.actions.contains(&Action::Abandon) && review.actions.contains(&Action::Escalate));
-        let there = review.call.is_some_and(|call| self.effects.contains_key(&call));
+        let is_applied = review.call.is_some_and(|call| self.effects.contains_key(&call));
         let pick = usize::from(self.choose(6));
         let wanted: Vec<Action> = review
             .actions
@@ -253,8 +249,8 @@ impl Walk {
             .copied()
             .filter(|action| match action {
                 Action::Escalate => false,
-                Action::MarkApplied => there,
-                Action::MarkNotApplied | Action::MarkUndone => !there,
+                Action::MarkApplied => is_applied,
+                Action::MarkNotApplied | Action::MarkUndone => !is_applied,
                 _ => true,
             })
             .collect();
@@ -274,7 +270,7 @@ impl Walk {
     }
 
     pub fn check(&self) {
-        self.check_said();
+        self.check_messages();
         for (call, times) in &self.made {
             let step = self.run.step(*call).unwrap();
             let contract = self.definition.step(&step.step).unwrap();

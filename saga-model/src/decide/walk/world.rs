@@ -1,4 +1,4 @@
-//! The steps that a walk may use, one for each class that behaves differently, and the script that a walk follows.
+//! The steps that a walk can use, one for each distinct kind of contract, and the script that it follows.
 
 use crate::contract::{
     DEFAULT_CHECKS, DEFAULT_TIMEOUT, Idempotency, Names, Needs, OnUnknown, Retry, Reversibility, StepContract,
@@ -56,7 +56,7 @@ fn contracts() -> Vec<StepContract> {
         contract("kept", Kept, NotIdempotent, true),
         contract("look", ReadOnly, Idempotent, false),
         StepContract::child("child", false),
-        // Pivots stand last: only the end of a script may use them, and only retriable steps may follow.
+        // Pivots come last: only the end of a script may use them, and only retriable steps may follow.
         contract("pivot_by_key", Irreversible, ByKey, false),
         contract("pivot_verified", Irreversible, NotIdempotent, true),
         contract("pivot_local", Irreversible, Transactional, false),
@@ -66,53 +66,53 @@ fn contracts() -> Vec<StepContract> {
     ]
 }
 
-/// So many contracts may stand before a pivot; then the pivots follow, then what may come after one.
+/// The number of contracts that may precede a pivot. They come first in the list of contracts.
 pub const BEFORE_PIVOT: usize = 9;
-/// So many pivots there are.
+/// The number of pivot contracts, which come second.
 pub const PIVOTS: usize = 4;
-/// So many contracts may stand behind one.
+/// The number of contracts that may follow a pivot, which come last.
 pub const AFTER_PIVOT: usize = 2;
 
-/// What a walk does: which steps one after the other, and every choice of the world on the way.
+/// The input of a walk: its steps, and every random choice of the simulated services.
 #[derive(Debug, Clone)]
 pub struct Script {
     pub steps: Vec<usize>,
-    /// In how many branches the steps before the pivot go on side by side; 1 for one after the other.
+    /// The number of concurrent branches before the pivot; 1 for a sequential body.
     pub branches: usize,
     pub waits: bool,
-    /// Whether the run is a child, and if so, whether its parent may have it undone after it completed. Not if there is a pivot.
+    /// `Some` if the run is a child. The flag is `Parent::holds`, and is false if the script has a pivot.
     pub child: Option<bool>,
     pub refuses: bool,
     pub choices: Vec<u8>,
 }
 
-/// The same definition with branches in it: then a body is asked for more although something of it rests.
-pub(super) fn beside() -> &'static Definition {
-    static BESIDE: OnceLock<Definition> = OnceLock::new();
-    BESIDE.get_or_init(|| {
-        let (_, one_by_one) = world();
+/// Returns the definition with an added fork, so that the body is polled while other calls are suspended.
+pub(super) fn with_fork() -> &'static Definition {
+    static WITH_FORK: OnceLock<Definition> = OnceLock::new();
+    WITH_FORK.get_or_init(|| {
+        let (_, sequential) = world();
         let fork = Node { kind: NodeKind::Fork, first: 0, edges: 0 };
-        let nodes: Vec<Node> = one_by_one.nodes.iter().copied().chain([fork]).collect();
-        Definition { nodes: nodes.leak(), ..*one_by_one }
+        let nodes: Vec<Node> = sequential.nodes.iter().copied().chain([fork]).collect();
+        Definition { nodes: nodes.leak(), ..*sequential }
     })
 }
 
-fn called(contract: &'static StepContract) -> NodeKind {
+fn node_kind(contract: &'static StepContract) -> NodeKind {
     if contract.module != "a child" {
         return NodeKind::Step(contract);
     }
-    let machine =
+    let definition =
         Definition { name: contract.name, version: 1, owner: "walkers", deadline: None, nodes: &[], edges: &[] };
-    NodeKind::Child { contract, definition: Box::leak(Box::new(machine)) }
+    NodeKind::Child { contract, definition: Box::leak(Box::new(definition)) }
 }
 
-/// The contracts, and a definition that has them all. Made once: a fuzzer asks for it a million times.
+/// Returns the contracts and a definition that has them all. They are cached, because the fuzzer calls this constantly.
 pub fn world() -> (&'static [StepContract], &'static Definition) {
     static WORLD: OnceLock<(&'static [StepContract], Definition)> = OnceLock::new();
     let (contracts, definition) = WORLD.get_or_init(|| {
         let contracts: &'static [StepContract] = contracts().leak();
         let nodes: Vec<Node> =
-            contracts.iter().map(|contract| Node { kind: called(contract), first: 0, edges: 0 }).collect();
+            contracts.iter().map(|contract| Node { kind: node_kind(contract), first: 0, edges: 0 }).collect();
         let nodes = nodes.leak();
         (contracts, Definition { name: "walk", version: 1, owner: "walkers", deadline: None, nodes, edges: &[] })
     });

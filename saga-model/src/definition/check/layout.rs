@@ -1,8 +1,8 @@
 //! The structure of a definition: which nodes call the same step, and how branches and blocks nest.
 //!
-//! Nodes come in the order of the text, so each scope is a range of nodes: from a fork to its last `Joined`, or from the
-//! first to the last mark of an `undo_on_error!` block. The fields are arrays of numbers, because the compiler checks
-//! each element of any other array when it stores a constant.
+//! Nodes come in the order of the text, so each scope is a range of nodes: from a fork to its last `Joined`, or from
+//! the first to the last mark of an `undo_on_error!` block. The fields are arrays of numbers, because the compiler
+//! checks each element of any other array when it stores a constant.
 
 use crate::contract::StepName;
 use crate::definition::const_str::same_text;

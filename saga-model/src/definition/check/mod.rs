@@ -1,4 +1,5 @@
-//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and asks it at each of the user's calls.
+//! The compile-time checks of a definition. `#[saga]` evaluates [`Checked`] once, and asks it at each of the user's
+//! calls.
 //!
 //! Everything here is a `const fn`. Constant evaluation is slow and has a budget, so each analysis is a few passes over
 //! the nodes, with sets of nodes as its values. `rules` finds errors, `warnings` what may be right and seldom is, and
@@ -175,8 +176,8 @@ impl Checked {
         }
     }
 
-    /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other types: a
-    /// run's inbox knows signals by name only.
+    /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other
+    /// types: a run's inbox knows signals by name only.
     #[track_caller]
     pub const fn signal_apart_from(&self, index: usize, mut others: &[usize]) {
         let name = self.signal(self.span(index).0);
@@ -220,7 +221,8 @@ impl Violation {
     }
 }
 
-/// The step that `requires(..)` names; no name where it is none, which [`can_be_required`] reports. Used by generated code.
+/// The step that `requires(..)` names; no name where it is none, which [`can_be_required`] reports. Used by generated
+/// code.
 pub const fn required(node: NodeKind) -> StepName {
     match node {
         NodeKind::Step(contract) | NodeKind::Child { contract, .. } => contract.id(),

@@ -85,7 +85,8 @@ impl Checked {
         has_a_later_one && !nodes_where!(definition, kind if kind.undoes().is_some()).meets(inside)
     }
 
-    /// Whether the block at `index` undoes an effect before it has made one, and the saga may go on after it has failed.
+    /// Whether the block at `index` undoes an effect before it has made one, and the saga may go on after it has
+    /// failed.
     #[doc(hidden)]
     pub const fn undoes_an_outer_effect(&self, index: usize) -> bool {
         let (definition, layout, block) = (self.definition, &self.analysis.layout, self.span(index).0);

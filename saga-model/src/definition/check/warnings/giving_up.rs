@@ -12,8 +12,8 @@ use crate::definition::notes::{Note, noted};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether the body or a branch gives up at `index`, and keeps an effect that it has made for work that it now leaves
-    /// undone. For a part, these are the places at which it gives up with the effects of its caller.
+    /// Whether the body or a branch gives up at `index`, and keeps an effect that it has made for work that it now
+    /// leaves undone. For a part, these are the places at which it gives up with the effects of its caller.
     #[doc(hidden)]
     pub const fn gives_up(&self, index: usize, names_a_failure: bool) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
@@ -179,8 +179,8 @@ impl Checked {
         kept
     }
 
-    /// Of the nodes that are `leading` to `place`: the waits for a signal, and the calls that lead there only if they are
-    /// refused. A refused mail spoils nothing.
+    /// Of the nodes that are `leading` to `place`: the waits for a signal, and the calls that lead there only if they
+    /// are refused. A refused mail spoils nothing.
     const fn setbacks(&self, place: usize, leading: NodeSet) -> NodeSet {
         let (definition, without_refusals) = (self.definition, self.leading_to(place, Follow::Done));
         let harmless =

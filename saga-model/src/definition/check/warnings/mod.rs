@@ -1,5 +1,6 @@
 //! The conditions of the warnings that follow from the flow of a definition. `#[saga]` has their texts, because only a
-//! macro can emit a warning. Each takes a node as it was written, so the call of a part stands for all nodes of the part.
+//! macro can emit a warning. Each takes a node as it was written, so the call of a part stands for all nodes of the
+//! part.
 
 mod failures;
 mod giving_up;

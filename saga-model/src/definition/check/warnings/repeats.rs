@@ -9,8 +9,8 @@ use crate::definition::node_set::{Follow, NodeSet, nodes_where};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round only
-    /// after a refusal, or if the macro says that it `is_a_retry`.
+    /// Whether a call here has completed in a loop that retries, and then repeats it. A loop retries if it goes round
+    /// only after a refusal, or if the macro says that it `is_a_retry`.
     #[doc(hidden)]
     pub const fn is_retried_after_completion(&self, index: usize, is_a_retry: bool) -> bool {
         let effects =
@@ -18,8 +18,8 @@ impl Checked {
         self.outlasts_an_iteration(effects, index, is_a_retry)
     }
 
-    /// Whether a compensable step here stays when a search goes on to its next item. The flow cannot tell what a child or
-    /// a race has found, nor on which path a part has returned, so only a step counts that is always called.
+    /// Whether a compensable step here stays when a search goes on to its next item. The flow cannot tell what a child
+    /// or a race has found, nor on which path a part has returned, so only a step counts that is always called.
     #[doc(hidden)]
     pub const fn is_kept_by_a_search(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
@@ -37,8 +37,8 @@ impl Checked {
         self.outlasts_an_iteration(certain, index, true) && !self.is_retried_after_completion(index, false)
     }
 
-    /// Whether a loop repeats an `all!` here whose branches handle their own refusals. Without a signal, only those results
-    /// can end the loop early, so it is a retry.
+    /// Whether a loop repeats an `all!` here whose branches handle their own refusals. Without a signal, only those
+    /// results can end the loop early, so it is a retry.
     #[doc(hidden)]
     pub const fn retries_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -82,8 +82,8 @@ impl Checked {
         false
     }
 
-    /// Whether the turn ends here only because of a refusal after an irreversible or a kept step, and the next turn repeats that
-    /// step: it has the same input, or no input avoids the step.
+    /// Whether the turn ends here only because of a refusal after an irreversible or a kept step, and the next turn
+    /// repeats that step: it has the same input, or no input avoids the step.
     #[doc(hidden)]
     pub const fn retries_a_pivot(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, happy) = (self.definition, self.without_refusals());
@@ -108,7 +108,8 @@ impl Checked {
         false
     }
 
-    /// Whether a pivot is called for each item, and the turn ends at `index` whatever its results are, unless the saga does.
+    /// Whether a pivot is called for each item, and the turn ends at `index` whatever its results are, unless the saga
+    /// does.
     #[doc(hidden)]
     pub const fn repeats_all_items(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -129,8 +130,8 @@ impl Checked {
         false
     }
 
-    /// Whether the turn that ends here has passed a pivot, and only its input decides whether the saga completes. The macro
-    /// asks this where the next turn gets the same input.
+    /// Whether the turn that ends here has passed a pivot, and only its input decides whether the saga completes. The
+    /// macro asks this where the next turn gets the same input.
     #[doc(hidden)]
     pub const fn never_advances(&self, index: usize) -> bool {
         let definition = self.definition;
@@ -182,7 +183,8 @@ impl Checked {
         false
     }
 
-    /// Whether the turn that ends here is followed by the same turn, or by turns without an end, with no wait in between.
+    /// Whether the turn that ends here is followed by the same turn, or by turns without an end, with no wait in
+    /// between.
     #[doc(hidden)]
     pub const fn spins(&self, index: usize, has_same_input: bool) -> bool {
         let (definition, end) = (self.definition, self.span(index).0);

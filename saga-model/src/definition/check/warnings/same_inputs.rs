@@ -11,8 +11,8 @@ use crate::definition::notes::{Inputs, Note};
 use crate::definition::{NodeKind, Returned};
 
 impl Checked {
-    /// Whether a call here has the step and the inputs of an earlier one whose effect is there. A call whose value is used
-    /// may be intended, unless `is_a_copy` says that the whole part is called again with the same arguments.
+    /// Whether a call here has the step and the inputs of an earlier one whose effect is there. A call whose value is
+    /// used may be intended, unless `is_a_copy` says that the whole part is called again with the same arguments.
     #[doc(hidden)]
     pub const fn repeats_a_call(&self, index: usize, is_a_copy: bool) -> bool {
         let (layout, start) = (&self.analysis.layout, self.span(index).0);
@@ -39,8 +39,8 @@ impl Checked {
         false
     }
 
-    /// Whether a call here is made for every item of a loop or an `all!`, with variables that do not depend on the item.
-    /// A loop that waits is left alone: instalments have the same amount.
+    /// Whether a call here is made for every item of a loop or an `all!`, with variables that do not depend on the
+    /// item. A loop that waits is left alone: instalments have the same amount.
     #[doc(hidden)]
     pub const fn repeats_for_each_item(&self, index: usize) -> bool {
         let definition = self.definition;
@@ -111,7 +111,8 @@ impl Checked {
         None
     }
 
-    /// The first node of the innermost loop or `all!` around a call, and its other nodes, if every iteration makes the call.
+    /// The first node of the innermost loop or `all!` around a call, and its other nodes, if every iteration makes the
+    /// call.
     const fn iteration_around(&self, call: usize) -> Option<(usize, NodeSet)> {
         let (definition, layout) = (self.definition, &self.analysis.layout);
         let next = definition.successors(call, Follow::Done);

@@ -24,7 +24,8 @@ impl Checked {
             && definition.after(joins, Follow::Possible).without(layout.inside(fork)).meets(calls)
     }
 
-    /// Whether a branch of a `join!` here can fail before it has waited for anything, while another one waits without a limit.
+    /// Whether a branch of a `join!` here can fail before it has waited for anything, while another one waits without a
+    /// limit.
     #[doc(hidden)]
     pub const fn waits_after_a_failure(&self, index: usize) -> bool {
         let (definition, layout) = (self.definition, &self.analysis.layout);
@@ -102,7 +103,8 @@ impl Checked {
         first.and(nodes).meets(noted!(self.notes, Note::Matches))
     }
 
-    /// Whether a branch of a race takes a signal here and may still lose, and the saga then waits for that signal again.
+    /// Whether a branch of a race takes a signal here and may still lose, and the saga then waits for that signal
+    /// again.
     #[doc(hidden)]
     pub const fn may_lose_a_signal(&self, index: usize) -> bool {
         let (definition, layout, nodes) = (self.definition, &self.analysis.layout, self.nodes(index));
