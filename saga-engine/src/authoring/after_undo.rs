@@ -1,4 +1,4 @@
-//! What `after_undo` in `#[saga(..)]` is given, and what it gives.
+//! The argument and the result of the `after_undo` closure in `#[saga(..)]`.
 
 use super::inputs::InputReader;
 use saga_model::exchange::{DecodeError, EncodeError};
@@ -6,28 +6,30 @@ use saga_model::journal::Cause;
 use saga_model::payload::Payload;
 use serde::{Deserialize, Serialize};
 
-/// Why a run was undone: the parameter of the closure in `#[saga(after_undo = |why| ..)]`. It can be an input of a saga or of a step.
+/// The reason that a run was undone.
+///
+/// The closure in `#[saga(after_undo = |reason| ..)]` receives it, and can pass it on as an input of a saga or a step.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum UndoReason {
     /// The body returned an error.
     Refused {
-        /// The text of the error.
+        /// The error's `Display` output.
         message: String,
     },
-    /// A caller or the run's parent cancelled it.
+    /// A caller or the parent run cancelled the run.
     Cancelled {
-        /// Who.
+        /// The name of the caller that cancelled the run.
         by: String,
-        /// Why.
+        /// The reason that the caller gave.
         reason: String,
     },
     /// The saga's deadline passed.
     DeadlineExceeded,
-    /// A person decided it in a review.
+    /// A person chose to undo the run in a review.
     Decided {
-        /// Who.
+        /// The name of that person.
         by: String,
     },
 }
@@ -43,10 +45,10 @@ impl UndoReason {
     }
 }
 
-/// Makes the start of the saga that follows, from the inputs of the undone run. Used by generated code.
+/// Builds the start of the follow-up saga from the inputs of the undone run. Used by generated code.
 pub type AfterUndo = fn(&InputReader<'_>, UndoReason) -> Result<AnyStart, DecodeError>;
 
-/// The start of a saga, without its type. Used by generated code.
+/// A type-erased [`Start`](super::Start). Used by generated code.
 #[derive(Debug)]
 pub struct AnyStart {
     pub(crate) saga: &'static str,

@@ -1,7 +1,9 @@
-//! Macros that write a method for each number of inputs: that is what costs a user's compiler least, and what lets it speak of the function that does
-//! not fit. Whoever calls them has the names that the methods use.
+//! Macros that generate one method per number of inputs.
+//!
+//! Separate methods are the cheapest for the user to compile, and let the compiler name the function whose signature
+//! does not match. The caller must import the names that the generated methods use.
 
-/// Hands names to a macro that writes a method for each number of inputs, and what else it needs for that.
+/// Invokes `$method!` once for each number of inputs from 0 to 12, with the matching name and the remaining tokens.
 macro_rules! by_number_of_inputs {
     ($method:ident! $n0:ident $n1:ident $n2:ident $n3:ident $n4:ident $n5:ident $n6:ident $n7:ident $n8:ident $n9:ident $n10:ident
      $n11:ident $n12:ident $($rest:tt)*) => {
@@ -22,8 +24,10 @@ macro_rules! by_number_of_inputs {
 }
 pub(crate) use by_number_of_inputs;
 
-/// A method that offers one kind of function: for which act it is, what it is given besides the inputs, what it answers, and what makes an
-/// attempt of that.
+/// Generates a method that offers a step function to an `Attempt`.
+///
+/// The arguments are the operation that the function serves, its parameters besides the inputs, its return type, and
+/// the adapter that turns its future into an `OperationFuture`.
 macro_rules! offer {
     ($name:ident ($($input:ident: $Input:ident),*)
      for $act:pat => $cx:ident $($made:ident: $Made:ty)?, answers<$($generic:ident: $bound:path),*> $Answer:ty, $prepare:expr) => {
@@ -52,7 +56,7 @@ macro_rules! offer {
 }
 pub(crate) use offer;
 
-/// The same for an undo, which says by its own parameters in which form it takes its context and what was made.
+/// Like `offer!`, for an undo. The undo's signature selects the types of its context and of the step's output.
 macro_rules! undo {
     ($name:ident ($($input:ident: $Input:ident),*) for $act:pat => $cx:ident, $Made:ty = $made:expr $(, $Form:ident: $bound:path)?) => {
         #[doc(hidden)]
@@ -66,7 +70,7 @@ macro_rules! undo {
             Function: Future<Output = Result<(), Error>> + Send + 'a,
         {
             match self.act {
-                $act => self.found(|_inputs| Ok(undone(function(Cx::of($cx) $(, $input.read(_inputs)?)*, $made)))),
+                $act => self.found(|_inputs| Ok(adapt_undo(function(Cx::of($cx) $(, $input.read(_inputs)?)*, $made)))),
                 Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*
                     Ok(None)
@@ -77,7 +81,7 @@ macro_rules! undo {
     };
 }
 
-/// The same for a check, which says in which form it takes its context.
+/// Like `offer!`, for a check. The check's signature selects the type of its context.
 macro_rules! check {
     ($name:ident ($($input:ident: $Input:ident),*)) => {
         #[doc(hidden)]
@@ -92,7 +96,7 @@ macro_rules! check {
         {
             match self.act {
                 Operation::Check(cx) => {
-                    self.found(|_inputs| Ok(checked::<S, _>(function(Cx::of(cx) $(, $input.read(_inputs)?)*))))
+                    self.found(|_inputs| Ok(adapt_check::<S, _>(function(Cx::of(cx) $(, $input.read(_inputs)?)*))))
                 }
                 Operation::Read => self.found(|_inputs| {
                     $($input.read(_inputs)?;)*

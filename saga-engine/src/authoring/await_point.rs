@@ -1,9 +1,9 @@
-//! What stands at an awaited place of a body, as `#[saga]` asks the compiler.
+//! Compile-time classification of the expressions that a saga body awaits.
 //!
-//! Every step and every wait is also a *type* of the same name. `#[saga]` imports the awaited path under a fixed name over a
-//! glob import of [`fallback`]: if the path is only a function, the import brings no type, the fallback is found instead,
-//! and the machine gets a `NotJournaled` node that our own message reports. If there is nothing of that name at all, the fallback
-//! *value* is found as well, and we leave it to rustc to say so.
+//! Every step and every wait is also a *type* of the same name. `#[saga]` imports each awaited path under a fixed name
+//! that shadows a glob import of [`fallback`]. If the path is a plain function, the import brings no type, so the
+//! fallback type is used and the definition gets a `NotJournaled` node, which our own diagnostic reports. If the path
+//! does not resolve at all, the fallback *value* is used too, and the error is left to rustc.
 
 use super::environment::FindsEnvironment;
 use super::saga_type::{SagaType, SignalShape};
@@ -16,21 +16,21 @@ use saga_model::exchange::SignalReader;
 use saga_model::shape::JsonShape;
 use std::marker::PhantomData;
 
-/// Something that may be awaited in a body.
+/// Something that a saga body may await.
 pub trait Site {
-    /// Its place in the machine. That of a saga says that it is none: a saga is not called like a step.
+    /// The node in the definition. The default is an error node, for a saga that is called like a step.
     const NODE: NodeKind = NodeKind::NotJournaled("saga");
-    /// A step's short form. A wait's is like one that can do no harm; where it is none, what stands there is a fault.
+    /// The compact encoding of a step's contract. A wait is encoded like a harmless step. Empty for an error node.
     const OUTLINE: &'static str = "";
 }
 
-/// A site whose needs an engine with environment `P` meets.
+/// A [`Site`] that an engine with environment `P` can run.
 #[diagnostic::on_unimplemented(
     message = "an engine with environment `{P}` cannot run `{Self}`",
     label = "a step of this saga needs an environment that `{P}` does not provide"
 )]
 pub trait SiteOn<P>: Site {
-    /// Adds it to the steps an engine can run, if it is one.
+    /// Adds the site to `table` if it is a step.
     fn register(table: &mut StepTable<P>) {
         let _ = table;
     }
@@ -70,7 +70,7 @@ waits! {
     now "w--NO" => NodeKind::NOW;
     /// The type behind [`crate::authoring::new_uuid()`].
     new_uuid "w--UU" => NodeKind::NEW_UUID;
-    /// The type behind [`crate::authoring::undo()`]. The order rules look at it as at a step that requires others.
+    /// The type behind [`crate::authoring::undo()`]. The order rules treat it as a step that requires other steps.
     undo "w-!UD" => NodeKind::UNDO;
     /// The type behind [`crate::authoring::since()`].
     since "w--SV" => NodeKind::Value(saga_model::definition::SINCE);
@@ -78,9 +78,9 @@ waits! {
     show_state "w--SS" => NodeKind::Value(saga_model::definition::SHOWS);
     /// The type behind [`crate::authoring::answer_request()`].
     answer_request "w--AR" => NodeKind::Value(saga_model::definition::ANSWERS);
-    /// The type behind [`crate::authoring::again()`]. `#[saga]` asks for it only where it is misused.
+    /// The type behind [`crate::authoring::again()`]. `#[saga]` refers to it only when `again` is misused.
     again "" => NodeKind::NotJournaled("again");
-    /// What stands where a body awaits something that is neither a step nor a wait.
+    /// The type of an awaited expression that is neither a step nor a wait.
     NotAStep "" => NodeKind::NotJournaled("");
 }
 
@@ -90,9 +90,9 @@ waits! {
 pub struct signal<M>(PhantomData<fn() -> M>);
 
 impl<M: Signal> signal<M> {
-    /// Its place in the machine. Found before that of [`NotASignal`], which stands in where `M` is no signal.
+    /// The node in the definition. Takes precedence over [`NotASignal::NODE`].
     pub const NODE: NodeKind = NodeKind::Signal { name: M::NAME, bounded: true };
-    /// Its name and its shape. Found before that of [`NotASignal`] likewise.
+    /// The signal's name and shape. Takes precedence over [`NotASignal::SHAPE`].
     pub const SHAPE: SignalShape =
         SignalShape { name: M::NAME, shape: M::shape, reads: SignalReader(super::waits::reads::<M>), form: M::FORM };
 }
@@ -101,7 +101,7 @@ impl<M: Signal> signal<M> {
 #[allow(non_camel_case_types)]
 pub type request<M> = signal<M>;
 
-/// Stands in where the awaited type is no signal: the body itself says so, and once is enough.
+/// Fallback for an awaited type that is not a signal. The body already reports that error, so this avoids a duplicate.
 pub trait NotASignal {
     /// A wait without a name.
     const NODE: NodeKind = NodeKind::Signal { name: "", bounded: true };
@@ -119,13 +119,13 @@ pub struct child<S>(PhantomData<fn() -> S>);
 
 impl<S: SagaType> child<S> {
     const CONTRACT: StepContract = StepContract::child(S::DEFINITION.name, S::DEFINITION.has_pivot());
-    /// Its place in the machine. Found before that of [`NotAChild`], which stands in where `S` is no saga.
+    /// The node in the definition. Takes precedence over [`NotAChild::NODE`].
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
 }
 
-/// Stands in where the child is no saga: the body itself says so, and once is enough.
+/// Fallback for a child that is not a saga. The body already reports that error, so this avoids a duplicate.
 pub trait NotAChild {
-    /// Something without a fault.
+    /// A node that breaks no rule.
     const NODE: NodeKind = NodeKind::Sleep;
 }
 
@@ -138,7 +138,7 @@ pub struct start_detached<S>(PhantomData<fn() -> S>);
 
 impl<S: SagaType> start_detached<S> {
     const CONTRACT: StepContract = StepContract::detached(S::DEFINITION.name);
-    /// Its place in the machine. Found before that of [`NotAChild`] likewise.
+    /// The node in the definition. Takes precedence over [`NotAChild::NODE`].
     pub const NODE: NodeKind = NodeKind::Child { contract: &Self::CONTRACT, definition: &S::DEFINITION };
 }
 
@@ -151,15 +151,15 @@ macro_rules! fallbacks {
     )*};
 }
 
-/// Names for awaited paths that turn out to be no types. Never used by hand.
+/// Fallback names for awaited paths that are not types. Used by generated code.
 #[allow(non_camel_case_types, non_upper_case_globals, missing_docs)]
 pub mod fallback {
     pub use super::{NotAChild, NotASignal};
 
     fallbacks! { __s0 __s1 __s2 __s3 __s4 __s5 __s6 __s7 }
 
-    /// For a body that awaits more than these. By themselves, because the compiler copies each name of a module to wherever all of it is
-    /// imported.
+    /// Further names, for a body with more than eight awaited paths. They are in a separate module because each name
+    /// adds to the compile time of every glob import.
     pub mod more {
         fallbacks! {
             __s8 __s9 __s10 __s11 __s12 __s13 __s14 __s15 __s16 __s17 __s18 __s19 __s20 __s21 __s22 __s23 __s24 __s25

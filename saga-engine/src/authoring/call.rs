@@ -1,4 +1,4 @@
-//! A call of a step in a body: named, must be awaited, asks once and is answered once.
+//! The future that a call of a step returns.
 
 use super::evidence::{Done, recorded as evidence};
 use super::inputs::InputWriter;
@@ -10,7 +10,7 @@ use std::marker::PhantomData;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-/// A call of step `S`. It does nothing until it is awaited.
+/// A call of the step `S`. It does nothing until it is awaited.
 #[must_use = "a step that is not awaited does not run: add `.await`"]
 #[derive(Debug)]
 pub struct Call<'a, S: Step> {
@@ -22,40 +22,40 @@ pub struct Call<'a, S: Step> {
 #[derive(Debug)]
 enum CallState {
     Ready(InputWriter),
-    Asked(CallNumber),
-    Over,
+    Submitted(CallNumber),
+    Finished,
 }
 
 impl CallState {
-    /// Asks for the step at the first poll. Returns the answer at the poll that finds it.
+    /// Submits the request on the first poll, and returns the answer once it is available.
     fn advance(&mut self, saga: &Saga, step: &'static str) -> Option<(CallNumber, Answer)> {
-        match std::mem::replace(self, CallState::Over) {
+        match std::mem::replace(self, CallState::Finished) {
             CallState::Ready(inputs) => match inputs.finish() {
-                Ok(inputs) => *self = CallState::Asked(saga.exchange.ask(RequestKind::Step { name: step, inputs })),
+                Ok(inputs) => *self = CallState::Submitted(saga.exchange.ask(RequestKind::Step { name: step, inputs })),
                 Err(source) => {
                     let call = saga.exchange.next_call();
                     saga.exchange.fail(BodyFault::Inputs { call, step, source });
                 }
             },
-            CallState::Asked(call) => match saga.exchange.take_answer(call) {
+            CallState::Submitted(call) => match saga.exchange.take_answer(call) {
                 Some(answer) => return Some((call, answer)),
-                None => *self = CallState::Asked(call),
+                None => *self = CallState::Submitted(call),
             },
-            CallState::Over => {}
+            CallState::Finished => {}
         }
         None
     }
 }
 
 impl<'a, S: Step> Call<'a, S> {
-    /// A call with its inputs, which `write` has written.
+    /// Creates a call whose inputs `write` serializes.
     pub(super) fn with(saga: &'a mut Saga, write: impl FnOnce(&mut InputWriter)) -> Self {
         let mut inputs = InputWriter::new(saga.exchange.run());
         write(&mut inputs);
         Call { saga, state: CallState::Ready(inputs), step: PhantomData }
     }
 
-    fn answered(&self, call: CallNumber, answer: Answer) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
+    fn decode_answer(&self, call: CallNumber, answer: Answer) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
         let recorded = |source| BodyFault::Recorded { call, source };
         match answer {
             Answer::Done(output) => Ok(Ok(evidence(self.saga.exchange.run(), call, output.read().map_err(recorded)?))),
@@ -76,7 +76,7 @@ impl<S: Step> Future for Call<'_, S> {
     fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
         let Call { saga, state, .. } = &mut *self;
         if let Some((call, answer)) = state.advance(saga, S::CONTRACT.name) {
-            match self.answered(call, answer) {
+            match self.decode_answer(call, answer) {
                 Ok(result) => return Poll::Ready(result),
                 Err(fault) => self.saga.exchange.fail(fault),
             }

@@ -1,24 +1,25 @@
-//! What happens to the steps of a part or of branches that fail half-way: [`undo_on_error!`](crate::undo_on_error) undoes
-//! them, and [`Compound`] lets the simulator see where a body keeps them.
+//! Partial failure of a part or of branches. [`undo_on_error!`](crate::undo_on_error) undoes their completed steps, and
+//! [`Compound`] lets the simulator detect a body that keeps them.
 
 use saga_model::exchange::{Saga, Scope};
 use std::sync::Arc;
 
-/// Runs a block, and undoes the block's own steps if it returns `Err`. Only then does the body go on.
+/// Runs a block and, if it returns `Err`, undoes the block's steps before the body continues.
 ///
-/// An `Err` from a step or a child means that no effect is left. An `Err` from a part, `join!`, `all!` or `first!` does not: the
-/// steps that have completed stay until the whole saga is undone. Wrap the call in this macro before you retry it, or go on in
-/// another way.
+/// An `Err` from a step or a child means that it left no effect. An `Err` from a part, `join!`, `all!` or `first!` does
+/// not: their completed steps stay in effect until the whole saga is undone. Wrap such a call in this macro before you
+/// retry it or fall back to an alternative.
 ///
-/// The block is written like a branch of [`join!`](crate::join): it ends in a `Result` with the saga's error, and `?` and `return` leave
-/// the block. An effect that cannot be undone may only come where the block can no longer fail. Only inside `#[saga]` and `#[part]`.
+/// The block is written like a branch of [`join!`](crate::join): it evaluates to a `Result` with the saga's error type,
+/// and `?` and `return` leave only the block. An effect that cannot be undone is allowed only where the block can no
+/// longer fail. The macro works only inside `#[saga]` and `#[part]`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, StepCx, saga, sleep, step, time::hours, undo_on_error};
 /// # #[step(compensable(undo = cancel), idempotent)]
 /// # pub async fn book(_cx: &StepCx, _what: &str) -> Result<u64, PlainFailure> { Ok(1) }
 /// # pub async fn cancel(_: &StepCx, _what: &str, _made: Option<&u64>) -> Result<(), PlainFailure> { Ok(()) }
-/// #[saga(version = 1, owner = "travel desk")]
+/// #[saga(version = 1, owner = "travel")]
 /// pub async fn trip(cx: &mut Saga) -> Result<(), PlainFailure> {
 ///     let by_air = undo_on_error!(cx, {
 ///         book(cx, "flight").await?;
@@ -57,16 +58,16 @@ pub struct Compound {
 }
 
 impl Compound {
-    /// Collects the calls that are made with this handle from now on.
+    /// Starts collecting the calls that are made through `saga`.
     pub fn begin(saga: &mut Saga) -> Compound {
         let scope = saga.exchange.enter_scope();
         Compound { saga: saga.branch(), scope }
     }
 
-    /// Passes the result on.
+    /// Returns `result` unchanged, and marks the collected calls as failed if it is an error.
     ///
     /// # Errors
-    /// When it is given one.
+    /// Returns the error in `result`.
     pub fn end<T, E>(self, result: Result<T, E>) -> Result<T, E> {
         if result.is_err() {
             self.saga.exchange.note_failed(self.scope.take_calls());

@@ -1,4 +1,4 @@
-//! The context that a step's function gets: its environment, its key, its time limit and its fence.
+//! The contexts that steps, checks and undos receive.
 
 use saga_model::key::{KeyForm, KeyTarget};
 use saga_model::run::{CallNumber, RunId};
@@ -11,28 +11,29 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// The context of one attempt: the engine gives it to a step's function and to its check. An undo may take it too; [`UndoCx`] is safer there.
-/// `E` is the step's environment.
+/// The context of one attempt of a step or of its check. `E` is the step's environment.
+///
+/// An undo may take a `StepCx` too, but [`UndoCx`] is safer there.
 pub struct StepCx<E = ()> {
-    /// The same, as an undo sees it.
+    /// The data lives in an `UndoCx` so that an undo can borrow either view.
     undo: UndoCx<E>,
 }
 
 /// The context of one attempt of an undo: `cx: &UndoCx<YourEnvironment>`.
 ///
-/// It has the key of the effect, [`UndoCx::effect_key`], and no `key()`: a [`StepCx`] has both, and in an undo its `key()` is that of the undo itself, which
-/// names no effect.
+/// Unlike [`StepCx`], it has no `key()` method. In an undo, [`StepCx::key`] returns the undo's own key, which is easy
+/// to mistake for the key of the effect. Use [`UndoCx::effect_key`] to identify the effect.
 pub struct UndoCx<E = ()> {
     env: Arc<dyn EnvironmentOf<E>>,
     attempt: AttemptCx,
 }
 
-/// What an undo knows of the output of its step.
+/// The output of a step, as its undo receives it.
 #[derive(Debug)]
 pub enum Made<'a, T> {
-    /// The output.
+    /// The step returned this output.
     Known(&'a T),
-    /// The reply was lost. The effect may be there all the same: undo it by [`UndoCx::effect_key`].
+    /// The reply was lost, but the effect may exist. Identify it by [`UndoCx::effect_key`].
     Unknown,
 }
 
@@ -44,14 +45,14 @@ impl<T> Clone for Made<'_, T> {
 
 impl<T> Copy for Made<'_, T> {}
 
-/// What an undo may take as its context.
+/// A type that an undo may take as its context.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` as its context",
     label = "this undo has another context",
     note = "an undo is a plain `async fn`, not a step: write `async fn undo(cx: &UndoCx<{E}>, ..)`, with what the step takes, and then `made: Made<'_, Output>`; an undo and its step work in the same environment, so if it needs more, let both take the engine's whole one"
 )]
 pub trait UndoContext<'a, E> {
-    /// The context in that form.
+    /// Converts the attempt's context to this type.
     fn of(cx: &'a StepCx<E>) -> Self;
 }
 
@@ -67,14 +68,14 @@ impl<'a, E> UndoContext<'a, E> for &'a UndoCx<E> {
     }
 }
 
-/// What a check may take as its context.
+/// A type that a check may take as its context.
 #[diagnostic::on_unimplemented(
     message = "a check cannot take `{Self}` as its context",
     label = "this check is no plain function with the context of its step",
     note = "a check is a plain `async fn`, not a step: write `async fn find(cx: &StepCx<{E}>, ..) -> Result<Found<Output>, Error>`, with what the step takes; a check and its step work in the same environment, so if it needs more, let both take the engine's whole one"
 )]
 pub trait CheckContext<'a, E> {
-    /// The context in that form.
+    /// Converts the attempt's context to this type.
     fn of(cx: &'a StepCx<E>) -> Self;
 }
 
@@ -90,14 +91,14 @@ impl<'a, E> CheckContext<'a, E> for &'a UndoCx<E> {
     }
 }
 
-/// What an undo may take for the output of its step.
+/// A type in which an undo may take the output of its step.
 #[diagnostic::on_unimplemented(
     message = "an undo cannot take `{Self}` for what its step made",
     label = "the last parameter of this undo is not what the step made",
     note = "the reply may have been lost, so write `made: Made<'_, {T}>`, or `made: Option<&{T}>`; with `needs = output` it is `made: &{T}`"
 )]
 pub trait UndoOutput<'a, T> {
-    /// The output in that form.
+    /// Converts the output, which is `None` if it is unknown.
     fn of(made: Option<&'a T>) -> Self;
 }
 
@@ -113,7 +114,7 @@ impl<'a, T> UndoOutput<'a, T> for Made<'a, T> {
     }
 }
 
-/// Hands out a borrowed environment; hides the type of the whole.
+/// Borrows a step's environment `E` and hides the type of the engine's whole environment.
 pub(crate) trait EnvironmentOf<E>: Send + Sync {
     fn get(&self) -> &E;
 }
@@ -154,21 +155,21 @@ impl AttemptCx {
     }
 }
 
-/// Whether a cancel of the run was accepted while an attempt goes on. Most never hear of one: it is small.
+/// Set when the run is cancelled during an attempt. Kept small because every attempt has one and few need it.
 #[derive(Debug, Default)]
 pub(crate) struct CancelFlag {
-    is: AtomicBool,
+    is_set: AtomicBool,
     notify: Notify,
 }
 
 impl CancelFlag {
     pub(crate) fn set(&self) {
-        self.is.store(true, Ordering::Release);
+        self.is_set.store(true, Ordering::Release);
         self.notify.notify_waiters();
     }
 }
 
-/// Where the run is kept, for a step that works in the same place. What that is, only the engine knows.
+/// The engine's store, type-erased. A transactional step compares it with the store in its environment.
 #[derive(Clone)]
 pub(crate) struct StoreRef(pub(crate) Arc<dyn Any + Send + Sync>);
 
@@ -180,21 +181,22 @@ impl StoreRef {
 
 impl fmt::Debug for StoreRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Home")
+        f.write_str("StoreRef")
     }
 }
 
-/// Proves that this worker may still act for the run. Send the epoch to the other side: it can then refuse the late request of a worker that
-/// has lost the run.
+/// A fencing token for the worker's lease on a run.
+///
+/// Send the epoch to the remote service, so that it can reject a late request from a worker that has lost the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Fence {
-    /// Each claim of the run raises it. The other side should refuse an epoch that is smaller than one it has seen.
+    /// Increases with each claim of the run. The remote service should reject an epoch lower than one it has seen.
     pub epoch: u64,
     /// The end of this worker's lease, unless the worker renews it.
     pub deadline: std::time::Instant,
 }
 
-/// Of a context with one key. An undo has two, and says so where somebody asks it for `key()` as in a step.
+/// Never implemented. The bound produces a helpful error when an undo calls `key()` as a step would.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "an undo has two keys: write `effect_key()` to name the effect of the step, or `undo_key()` for a request of the undo itself",
@@ -219,71 +221,72 @@ impl<E> UndoCx<E> {
         self.undo_key_in(form)
     }
 
-    /// The environment of the step: your clients, pools and settings.
+    /// Returns the step's environment: your clients, pools and settings.
     pub fn env(&self) -> &E {
         self.env.get()
     }
 
-    /// The key under which the step sent its effect, also where its reply was lost.
+    /// Returns the idempotency key that the step sent with its effect. It is available even if the reply was lost.
     pub fn effect_key(&self) -> &str {
         &self.attempt.effect_key
     }
 
-    /// The idempotency key of the undo itself, for a service that wants one with each request. It names no effect.
+    /// Returns the idempotency key of the undo's own request. It does not identify the step's effect.
     pub fn undo_key(&self) -> &str {
         &self.attempt.key
     }
 
-    /// [`UndoCx::effect_key`] in another form. Use the form in which the step sent it. The key of an adopted effect is
-    /// returned unchanged.
+    /// Returns [`UndoCx::effect_key`] in another form. Use the form in which the step sent it.
+    ///
+    /// The key of an adopted effect is returned unchanged.
     pub fn effect_key_in(&self, form: KeyForm) -> String {
         self.attempt.effect_target().key_in(&self.attempt.effect_key, form)
     }
 
-    /// [`UndoCx::undo_key`] in another form, for a service that does not accept the long one.
+    /// Returns [`UndoCx::undo_key`] in another form, for a service that does not accept the long one.
     pub fn undo_key_in(&self, form: KeyForm) -> String {
         self.attempt.target().key_in(&self.attempt.key, form)
     }
 
-    /// The ID of the run.
+    /// Returns the ID of the run.
     pub fn run(&self) -> RunId {
         self.attempt.run
     }
 
-    /// The tenant of the run; empty if it has none.
+    /// Returns the run's tenant, or an empty string if it has none.
     pub fn tenant(&self) -> &str {
         &self.attempt.tenant
     }
 
-    /// The number of the call that is undone.
+    /// Returns the number of the call that is being undone.
     pub fn call(&self) -> CallNumber {
         self.attempt.call
     }
 
-    /// The number of this attempt: 1 for the first.
+    /// Returns the number of this attempt, starting at 1.
     pub fn attempt(&self) -> u32 {
         self.attempt.attempt
     }
 
-    /// The fence of this attempt, for a system that can refuse late requests.
+    /// Returns the fencing token, for a service that can reject late requests.
     pub fn fence(&self) -> Fence {
         self.attempt.fence
     }
 
-    /// The time that this attempt has left. After that, its outcome counts as unknown.
+    /// Returns the time until this attempt times out. The outcome of a timed-out attempt is unknown.
     pub fn time_left(&self) -> Duration {
         self.attempt.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// The tracing span of this attempt. It has the run, the step and the attempt as fields.
+    /// Returns this attempt's tracing span, whose fields include the run, the step and the attempt.
     pub fn span(&self) -> &tracing::Span {
         &self.attempt.span
     }
 
-    /// Begins to read a blob, one checked piece at a time.
+    /// Opens a blob for streaming. Each chunk is verified as it is read.
     ///
     /// # Errors
-    /// When the engine has no blob store, that does not answer, or the blob is missing or damaged.
+    /// Fails if the engine has no blob store, the blob store is unavailable, or the blob is missing or corrupt.
     pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
         BlobReader::open(self.attempt.blobs.clone(), blob).await
     }
@@ -294,102 +297,107 @@ impl<E> StepCx<E> {
         StepCx { undo: UndoCx { env, attempt } }
     }
 
-    /// Where the run is kept.
     pub(crate) fn store(&self) -> &StoreRef {
         &self.undo.attempt.store
     }
 
-    /// The environment of the step: your clients, pools and settings.
+    /// Returns the step's environment: your clients, pools and settings.
     pub fn env(&self) -> &E {
         self.undo.env()
     }
 
-    /// The idempotency key of this call. Send it to the other side, so that it carries out a repeated request only once. It is `run:call:step`,
-    /// the same for all attempts, restarts and workers. An undo has its own key.
+    /// Returns the idempotency key of this call. Send it to the remote service, so that a retry takes effect only once.
+    ///
+    /// The key has the form `run:call:step` and is the same across attempts, restarts and workers. An undo has its own
+    /// key.
     pub fn key(&self) -> &str {
         &self.undo.attempt.key
     }
 
-    /// The key under which the step sent its effect. Use it in an undo or a check to name that effect. In the step itself it is the same as
-    /// [`StepCx::key`].
+    /// Returns the idempotency key that the step sent with its effect.
+    ///
+    /// Use it in an undo or a check to identify that effect. In the step itself it equals [`StepCx::key`].
     pub fn effect_key(&self) -> &str {
         &self.undo.attempt.effect_key
     }
 
-    /// [`StepCx::key`] in another form, for a service that does not accept the long one. Use it instead of truncating or
-    /// hashing the key: it is distinct for every call and undo, and reports, reconciliation and search resolve it.
+    /// Returns [`StepCx::key`] in another form, for a service that does not accept the long one.
     ///
-    /// The key of an adopted effect is returned unchanged, because the other side knows the effect by it.
+    /// Use it instead of truncating or hashing the key: it is distinct for every call and undo, and reports,
+    /// reconciliation and search resolve it. The key of an adopted effect is returned unchanged, because the remote
+    /// service knows the effect by it.
     pub fn key_in(&self, form: KeyForm) -> String {
         self.undo.undo_key_in(form)
     }
 
-    /// [`StepCx::effect_key`] in another form. Use the form in which the step sent it.
+    /// Returns [`StepCx::effect_key`] in another form. Use the form in which the step sent it.
     pub fn effect_key_in(&self, form: KeyForm) -> String {
         self.undo.effect_key_in(form)
     }
 
-    /// The ID of the run.
+    /// Returns the ID of the run.
     pub fn run(&self) -> RunId {
         self.undo.attempt.run
     }
 
-    /// The tenant of the run; empty if it has none.
+    /// Returns the run's tenant, or an empty string if it has none.
     pub fn tenant(&self) -> &str {
         &self.undo.attempt.tenant
     }
 
-    /// The number of this call in the run.
+    /// Returns the number of this call within the run.
     pub fn call(&self) -> CallNumber {
         self.undo.attempt.call
     }
 
-    /// The number of this attempt: 1 for the first.
+    /// Returns the number of this attempt, starting at 1.
     pub fn attempt(&self) -> u32 {
         self.undo.attempt.attempt
     }
 
-    /// The fence of this attempt, for a system that can refuse late requests.
+    /// Returns the fencing token, for a service that can reject late requests.
     pub fn fence(&self) -> Fence {
         self.undo.attempt.fence
     }
 
-    /// The time that this attempt has left. After that, its outcome counts as unknown.
+    /// Returns the time until this attempt times out. The outcome of a timed-out attempt is unknown.
     pub fn time_left(&self) -> Duration {
         self.undo.attempt.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// Whether somebody has cancelled the run. Always `false` in an undo: a cancel does not stop an undo.
+    /// Returns whether the run was cancelled. Always `false` in an undo, because cancelling does not stop an undo.
     pub fn is_cancelled(&self) -> bool {
-        self.undo.attempt.cancelled.is.load(Ordering::Acquire)
+        self.undo.attempt.cancelled.is_set.load(Ordering::Acquire)
     }
 
-    /// Waits until somebody cancels the run. If nobody does, it never returns.
+    /// Waits until the run is cancelled, which may be never.
     pub async fn cancelled(&self) {
-        // Listens before it looks: what is said in between is heard.
+        // Register before checking the flag, so that a cancellation in between is not missed.
         let notify = self.undo.attempt.cancelled.notify.notified();
         if !self.is_cancelled() {
             notify.await;
         }
     }
 
-    /// The tracing span of this attempt. It has the run, the step and the attempt as fields.
+    /// Returns this attempt's tracing span, whose fields include the run, the step and the attempt.
     pub fn span(&self) -> &tracing::Span {
         &self.undo.attempt.span
     }
 
-    /// Begins to read a blob, one checked piece at a time.
+    /// Opens a blob for streaming. Each chunk is verified as it is read.
     ///
     /// # Errors
-    /// When the engine has no blob store, that does not answer, or the blob is missing or damaged.
+    /// Fails if the engine has no blob store, the blob store is unavailable, or the blob is missing or corrupt.
     pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
         BlobReader::open(self.undo.attempt.blobs.clone(), blob).await
     }
 
-    /// Begins to write a blob of any size. It belongs to this run and is removed with it, so writing one is no effect that needs an undo.
+    /// Creates a writer for a blob of any size.
+    ///
+    /// The blob belongs to this run and is removed with it, so writing one needs no undo.
     ///
     /// # Errors
-    /// When the engine has no blob store.
+    /// Fails if the engine has no blob store.
     pub fn write_blob(&self) -> Result<BlobWriter, BlobError> {
         self.undo.attempt.blobs.clone().map(BlobWriter::new).ok_or(BlobError::NotSet)
     }

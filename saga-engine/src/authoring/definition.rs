@@ -1,7 +1,8 @@
-//! From what `#[saga]` writes down to the machine: read only where it is asked for, because each constant costs the user's compiler time.
+//! Builds a saga's definition from the outline that `#[saga]` generates, and checks its order rules at compile time.
 //!
-//! Decides which sagas need no walk: one without a pivot, or whose only pivot comes last, and whose steps require no others, cannot
-//! break an order rule. What the rules are is decided in `definition`.
+//! Each constant costs the user compile time, so definitions are evaluated lazily. The graph is not walked at all if no
+//! step requires another and the saga has no pivot, or a single pivot that comes last: such a saga cannot break an
+//! order rule. The rules themselves are in `saga_model::definition`.
 
 use super::await_point::{Site, SiteOn};
 use super::saga_type::{MachineOf, SagaType};
@@ -10,7 +11,7 @@ use saga_model::definition::notes::Note;
 use saga_model::definition::outline::{self, Chain};
 use saga_model::definition::{Checked, Definition, NodeKind};
 
-/// How many states and transitions a saga has.
+/// Builds a definition with the given numbers of states and transitions.
 #[derive(Debug)]
 pub struct Machine<const STATES: usize, const TRANSITIONS: usize>;
 
@@ -24,29 +25,29 @@ impl<S: SagaType, const STATES: usize, const TRANSITIONS: usize> MachineOf<S> fo
     const SOUND: bool = Checked::of(&<Self as MachineOf<S>>::DEFINITION).is_sound();
 }
 
-/// A body as the order rules are checked on it, where more can be told of it than its fingerprint covers.
+/// An analysis of a body for the order rules. It may be more precise than the one that the fingerprint covers.
 pub trait Reading: Sized + 'static {
-    /// Its machine, in short.
+    /// The compact encoding of the graph.
     const OUTLINE: &'static str;
-    /// Its steps, each once.
+    /// The distinct steps.
     const STEPS: Chain<NodeKind>;
-    /// What it awaits besides steps, in the order of the text.
+    /// The awaited expressions other than steps, in source order.
     const WAITS: &'static [NodeKind] = &[];
-    /// What the macro knows beyond the machine.
+    /// Facts about the body that the graph does not express.
     const NOTES: &'static [Note] = &[];
-    /// The same of each call of a part, in the order of the text.
+    /// The notes of each called part, in source order.
     const NOTES_OF_PARTS: &'static [&'static [Note]] = &[];
-    /// What reads that.
+    /// The type that builds the definition.
     type Machine: Read<Self>;
 }
 
-/// The machine of a [`Reading`].
+/// Builds the definition of a [`Reading`].
 pub trait Read<R> {
-    /// As a value.
+    /// The decoded definition.
     const MACHINE: Definition;
-    /// Its notes, with those of its parts.
+    /// The notes of the body and of its parts.
     const NOTES: &'static [Note];
-    /// Walked.
+    /// The result of checking the order rules.
     const CHECKED: Checked;
 }
 
@@ -60,39 +61,41 @@ impl<R: Reading, const STATES: usize, const TRANSITIONS: usize> Read<R> for Mach
     const CHECKED: Checked = Checked::with_notes(&<Self as Read<R>>::MACHINE, R::NOTES);
 }
 
-/// What `#[saga]` asks at each awaited place of a body: nothing where no rule can be broken.
+/// The order checks that `#[saga]` runs at each await point. They do nothing if the saga cannot break a rule.
 #[derive(Debug, Clone, Copy)]
 pub struct Order(Option<&'static Checked>);
 
 impl Order {
-    /// Looks whether the machine has to be walked. Asks nothing of its steps unless `known`: whether there is anything of each awaited name.
-    /// If not, rustc says so, and what follows from it is not reported on top.
+    /// Checks the saga, and walks its graph only if necessary.
+    ///
+    /// `known` is whether every awaited name resolves. If one does not, rustc reports it, and the checks are skipped to
+    /// avoid follow-on errors.
     pub const fn of<S: SagaType, Awaited: Steps>(known: bool) -> Order {
-        if !known { Order(None) } else { looked_at::<S, Awaited>() }
+        if !known { Order(None) } else { check_unless_trivial::<S, Awaited>() }
     }
 
-    /// The same for a body that is read more precisely than its fingerprint covers it.
+    /// Like [`Order::of`], for a body whose analysis is more precise than its fingerprint.
     pub const fn read<R: Reading>(known: bool) -> Order {
-        if !known { Order(None) } else { precise::<R>() }
+        if !known { Order(None) } else { check_reading::<R>() }
     }
 
-    /// Ends the compilation if node `index` is at fault; `words` are the user's own at this place.
+    /// Fails the build if node `index` breaks a rule. `source` is the user's code at that node.
     #[track_caller]
-    pub const fn at(self, index: usize, words: &str) {
+    pub const fn at(self, index: usize, source: &str) {
         if let Order(Some(checked)) = self {
-            checked.at(index, words);
+            checked.at(index, source);
         }
     }
 
-    /// The same in a part, for the faults that do not depend on where it is called.
+    /// Like [`Order::at`] inside a part, for the rules that do not depend on the call site.
     #[track_caller]
-    pub const fn in_part(self, index: usize, words: &str) {
+    pub const fn in_part(self, index: usize, source: &str) {
         if let Order(Some(checked)) = self {
-            checked.in_part(index, words);
+            checked.in_part(index, source);
         }
     }
 
-    /// Ends the compilation if one of the `names` in the expression of a label is redacted.
+    /// Fails the build if a label expression uses one of `names` that is redacted.
     #[track_caller]
     pub const fn label_of(self, names: &[&str]) {
         if let Order(Some(checked)) = self {
@@ -100,7 +103,7 @@ impl Order {
         }
     }
 
-    /// Ends the compilation if the turn that ends at node `index` may leave an undo open.
+    /// Fails the build if the turn that ends at node `index` may leave an effect that still needs its undo.
     #[track_caller]
     pub const fn turn_ends(self, index: usize) {
         if let Order(Some(checked)) = self {
@@ -108,7 +111,7 @@ impl Order {
         }
     }
 
-    /// Ends the compilation if the signal awaited at node `index` has the name of one at `others`, which are of other types.
+    /// Fails the build if the signal at node `index` shares its name with a signal of another type at one of `others`.
     #[track_caller]
     pub const fn signal_apart_from(self, index: usize, others: &[usize]) {
         if let Order(Some(checked)) = self {
@@ -117,7 +120,7 @@ impl Order {
     }
 }
 
-/// Passes the conditions of warnings on to [`Checked`].
+/// Forwards the conditions of warnings to [`Checked`].
 macro_rules! conditions {
     ($($name:ident($($more:ident: $type:ty)?);)*) => {
         #[allow(missing_docs, reason = "`Checked` documents them")]
@@ -161,27 +164,27 @@ conditions! {
     never_answers();
 }
 
-// Functions of their own: the compiler evaluates all constants of a function before it begins it.
+// These are separate functions because the compiler evaluates all of a function's constants before running it.
 
-const fn looked_at<S: SagaType, Awaited: Steps>() -> Order {
-    if cannot_be_broken(Awaited::OUTLINES, S::WAITS, S::OUTLINE) { Order(None) } else { walked::<S>() }
+const fn check_unless_trivial<S: SagaType, Awaited: Steps>() -> Order {
+    if cannot_be_broken(Awaited::OUTLINES, S::WAITS, S::OUTLINE) { Order(None) } else { check_graph::<S>() }
 }
 
-const fn precise<R: Reading>() -> Order {
+const fn check_reading<R: Reading>() -> Order {
     Order(Some(&R::Machine::CHECKED))
 }
 
-const fn walked<S: SagaType>() -> Order {
-    if S::Machine::SOUND { Order(None) } else { doubtful::<S>() }
+const fn check_graph<S: SagaType>() -> Order {
+    if S::Machine::SOUND { Order(None) } else { with_findings::<S>() }
 }
 
-const fn doubtful<S: SagaType>() -> Order {
+const fn with_findings<S: SagaType>() -> Order {
     Order(Some(&S::Machine::CHECKED))
 }
 
-/// `outline` begins with a mark for each step.
+/// Returns whether the saga is too simple to break an order rule. `outline` starts with one byte per step.
 const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> bool {
-    // A child may have a pivot; of two signals one may have the other's name.
+    // A child may have a pivot, and two signals may share a name.
     let harmless = matches!(waits, [] | [NodeKind::Signal { bounded: true, .. }]);
     if !harmless {
         return false;
@@ -189,7 +192,7 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
     let (mut step, mut pivots) = (0, 0);
     while step < steps.len() {
         let [class, _, requires, name @ ..] = steps[step].as_bytes() else { return false };
-        // It requires others, or can be undone only for a time.
+        // The step requires other steps, or its undo expires.
         if *requires != b'-' {
             return false;
         }
@@ -201,7 +204,7 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
         }
         let mut earlier = 0;
         while earlier < step {
-            // Names that look alike are compared in the walk.
+            // Names that may be equal are left to the walk, which compares them in full.
             let other = steps[earlier].as_bytes();
             if name[0] == other[3] && name[1] == other[4] {
                 return false;
@@ -213,22 +216,22 @@ const fn cannot_be_broken(steps: &[&str], waits: &[NodeKind], outline: &str) -> 
     true
 }
 
-/// The steps of a saga, each once: a tuple, or several in [`More`].
+/// The distinct steps of a saga: a tuple, or several tuples chained with [`More`].
 pub trait Steps {
-    /// Their places in a machine.
+    /// The steps' nodes in the definition.
     const NODES: Chain<NodeKind>;
-    /// Their short forms. For more than one tuple holds one that says nothing, so that the machine is walked.
+    /// The steps' compact contracts. The default, used by [`More`], forces a walk of the graph.
     const OUTLINES: &'static [&'static str] = &[""];
 }
 
-/// The places of steps. A call, because constants that are only named are evaluated wherever the compiler looks at them.
+/// Returns the steps' nodes. This is a function because the compiler evaluates a named constant wherever it sees it.
 pub const fn nodes<S: Steps>() -> Chain<NodeKind> {
     S::NODES
 }
 
 /// Steps that an engine with environment `P` can run.
 pub trait StepsOn<P>: Steps {
-    /// Adds them to those that it can run.
+    /// Adds the steps to `table`.
     fn register(table: &mut StepTable<P>);
 }
 

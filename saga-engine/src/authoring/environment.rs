@@ -1,13 +1,13 @@
-//! Which environment an engine has, and which one a step needs: checked when the engine is built.
+//! The compile-time check that an engine's environment provides what its steps need.
 
-/// That an engine's environment provides `E` to the steps that need it. Derive it with `#[derive(Environment)]`.
+/// An engine environment that provides an `E` to the steps that need one. Derive it with `#[derive(Environment)]`.
 #[diagnostic::on_unimplemented(
     message = "the engine's environment `{Self}` does not provide `{E}`",
     label = "a step of this saga needs `{E}`",
     note = "add a field of type `{E}` to `{Self}` and `#[derive(typed_sagas::Environment)]`, or implement `Provides<{E}>` for it; if the field is an `Arc<{E}>`, the step takes `StepCx<Arc<{E}>>`; a simulation is given its environment with `.environment(..)`"
 )]
 pub trait Provides<E>: Send + Sync + 'static {
-    /// The part of the environment.
+    /// Returns the part of the environment that has type `E`.
     fn provide(&self) -> &E;
 }
 
@@ -24,7 +24,7 @@ pub trait FindsEnvironment<E, P> {
     fn find(engine: &P) -> &E;
 }
 
-/// For a step that names an environment.
+/// The lookup for a step that names an environment.
 #[derive(Debug)]
 pub enum ProvidedEnvironment {}
 
@@ -34,7 +34,7 @@ impl<E, P: Provides<E>> FindsEnvironment<E, P> for ProvidedEnvironment {
     }
 }
 
-/// For a step that takes a plain `&StepCx`. It runs in every engine.
+/// The lookup for a step that takes a plain `&StepCx`, and so runs in any engine.
 #[derive(Debug)]
 pub enum NoEnvironment {}
 

@@ -1,4 +1,4 @@
-//! Evidence that a step completed in this run. Only the runtime makes it: a journaled outcome is the only way to hold one.
+//! Evidence that a step completed in this run. It can only be created from a journaled outcome.
 
 use super::inputs::{InputReader, InputWriter};
 use super::step::Step;
@@ -13,17 +13,18 @@ use std::ops::Deref;
 ///
 /// Take it as a parameter of a later step, and the compiler checks the order of the steps:
 /// - A step with a `&Done<S>` parameter can only run after `S`.
-/// - A step with a `Done<S>` parameter also **consumes** it: once that step is confirmed, the engine no longer undoes `S`.
+/// - A step with a `Done<S>` parameter also **consumes** it: once that step is confirmed, the engine no longer undoes
+///   `S`.
 ///
-/// Only the engine can make a `Done`: it has no constructor and no `Clone`, and cannot be written to a journal. So ordinary ownership rules cover order, branches
-/// and use after consumption.
+/// Only the engine can create a `Done`: it has no constructor, is not `Clone`, and cannot be serialized. Rust's
+/// ownership rules therefore enforce the order of steps, across branches too, and prevent use after consumption.
 pub struct Done<S: Step> {
     run: RunId,
     call: CallNumber,
     output: S::Output,
 }
 
-/// Makes evidence of a recorded output. No associated function: the compiler would suggest it to whoever tries to forge one.
+/// Creates evidence from a recorded output. A free function, so that the compiler never suggests it as a constructor.
 pub(crate) fn recorded<S: Step>(run: RunId, call: CallNumber, output: S::Output) -> Done<S> {
     Done { run, call, output }
 }
@@ -43,7 +44,7 @@ impl<S: Step> Done<S> {
     }
 }
 
-/// Evidence that could be kept. There is none: whoever puts evidence into a type that is journaled is told so, by the derives of serde.
+/// Never implemented. The bound produces a helpful error when a type that contains evidence derives serde's traits.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "evidence cannot be part of another type",
@@ -54,13 +55,13 @@ pub trait Kept {}
 
 impl<S: Step + Kept> Serialize for Done<S> {
     fn serialize<W: serde::Serializer>(&self, _writer: W) -> Result<W::Ok, W::Error> {
-        Err(serde::ser::Error::custom("evidence cannot be kept"))
+        Err(serde::ser::Error::custom("evidence cannot be serialized"))
     }
 }
 
 impl<'de, S: Step + Kept> Deserialize<'de> for Done<S> {
     fn deserialize<R: serde::Deserializer<'de>>(_reader: R) -> Result<Self, R::Error> {
-        Err(serde::de::Error::custom("evidence cannot be kept"))
+        Err(serde::de::Error::custom("evidence cannot be deserialized"))
     }
 }
 
@@ -81,7 +82,7 @@ where
     }
 }
 
-/// Writes the output, as it would be written itself.
+/// Formats the output.
 impl<S: Step> fmt::Display for Done<S>
 where
     S::Output: fmt::Display,
@@ -92,26 +93,26 @@ where
 }
 
 impl<S: Step> fmt::Debug for Done<S> {
-    /// Without the output: payloads stay out of logs.
+    /// Omits the output, to keep payloads out of logs.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Done<{}>(call {} of {})", S::CONTRACT.name, self.call, self.run)
     }
 }
 
-/// How evidence stands in the inputs.
+/// The serialized form of evidence in a call's inputs.
 #[derive(Serialize, Deserialize)]
 struct Reference {
     done: CallNumber,
 }
 
 impl InputWriter {
-    /// Writes evidence that is needed and stays.
+    /// Writes borrowed evidence.
     pub(super) fn needs<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
         self.needs.push(done.call());
     }
 
-    /// Writes evidence that is consumed: when this call is confirmed, its undo obligation is discharged.
+    /// Writes consumed evidence. Once this call is confirmed, the consumed step is no longer undone.
     pub(super) fn consumes<S: Step>(&mut self, name: &'static str, done: &Done<S>) {
         self.evidence(name, done);
         self.consumes.push(done.call());
@@ -126,12 +127,10 @@ impl InputWriter {
 }
 
 impl InputReader<'_> {
-    /// Lends evidence.
     pub(super) fn lent_done<S: Step>(&self, name: &'static str) -> Result<&Done<S>, DecodeError> {
         self.lend(name, self.done::<S>(name)?)
     }
 
-    /// Reads evidence.
     pub(super) fn done<S: Step>(&self, name: &'static str) -> Result<Done<S>, DecodeError> {
         let Reference { done: call } = self.recalled(name, decoded)?;
         let (_, payload) =

@@ -1,4 +1,4 @@
-//! What a step may declare besides its contract: what its effect is worth, its limit, and where people find the effect. Used by generated code.
+//! Optional step declarations: amount, approval threshold, limit and link. Used by generated code.
 
 use super::inputs::InputReader;
 use saga_model::contract::Limit;
@@ -8,10 +8,10 @@ use saga_model::journal::Amount;
 /// Computes the amount of a call from its inputs.
 pub type Worth = fn(&InputReader<'_>) -> Result<Amount, DecodeError>;
 
-/// The name of a saga's `alone`, and what computes its value from the inputs.
+/// The name of a saga's `alone` key, and the function that computes its value from the inputs.
 pub type Alone = (&'static str, fn(&InputReader<'_>) -> Result<String, DecodeError>);
 
-/// All of that.
+/// The declarations of a step that are not part of its contract.
 #[derive(Debug, Clone, Copy)]
 pub struct Extras {
     /// `worth(..)`.
@@ -24,13 +24,13 @@ pub struct Extras {
     pub link: Option<&'static str>,
 }
 
-/// A type that an amount may have.
+/// An integer type that can express an amount.
 #[diagnostic::on_unimplemented(
     message = "an amount cannot be a `{Self}`",
     label = "give a whole number of the currency's smallest unit, such as cents, of up to 64 bits"
 )]
 pub trait WholeNumber {
-    /// Without its sign.
+    /// Returns the absolute value.
     fn units(&self) -> u64;
 }
 

@@ -1,6 +1,6 @@
 //! The functions that generated code calls, one for each number of inputs.
 //!
-//! Decides nothing. They are free functions, because at one that belongs to a type a user's compiler checks that type once more.
+//! They are free functions because calling an associated function makes the user's compiler check its type again.
 
 use super::arity::by_number_of_inputs;
 use super::call::Call;
@@ -12,7 +12,7 @@ use super::step::Step;
 use saga_model::exchange::{DecodeError, Failure, Saga};
 use std::marker::PhantomData;
 
-/// Calls a step and starts a saga: the forms of the inputs, and then the values, each of which is named like its type.
+/// Generates a function that calls a step or starts a saga. It takes each input's `Input` form, and then the values.
 macro_rules! with {
     ($name:ident ($($input:ident: $Input:ident),*) $Of:ident: $Kind:ident => $With:ty, $($saga:ident: $Saga:ty)?) => {
         #[allow(clippy::too_many_arguments, missing_docs, non_snake_case, reason = "as many as the user's function has")]
@@ -37,7 +37,7 @@ by_number_of_inputs! {
     Of: SagaType => Start<Of>,
 }
 
-/// Begins the body of a saga.
+/// Generates a function that creates the future of a saga's body.
 macro_rules! begin {
     ($name:ident ($($input:ident: $Input:ident),*)) => {
         #[allow(clippy::too_many_arguments, missing_docs, reason = "as many as the user's function has")]
@@ -49,7 +49,7 @@ macro_rules! begin {
         ) -> Begun<'a, Of> {
             if let Some(_shapes) = _inputs.shapes() {
                 $(_shapes.add($input.shape());)*
-                return Begun(Err(DecodeError::NotAnObject("only its shape was asked for".to_owned())));
+                return Begun(Err(DecodeError::NotAnObject("only the shapes were requested".to_owned())));
             }
             let body = || Ok(function(saga $(, $input.read(_inputs)?)*).boxed());
             Begun(body())
@@ -61,15 +61,15 @@ by_number_of_inputs! {
     begin! begin0 begin1 begin2 begin3 begin4 begin5 begin6 begin7 begin8 begin9 begin10 begin11 begin12
 }
 
-/// The two types of a `Result`, also behind an alias of the user's.
+/// Extracts the two types of a `Result`, even through a type alias.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no `Result`: write `-> Result<Output, Error>`",
     label = "says how it ends"
 )]
 pub trait Ended {
-    /// What is in its `Ok`.
+    /// The `Ok` type.
     type Output;
-    /// What is in its `Err`.
+    /// The `Err` type.
     type Error;
 }
 
@@ -78,11 +78,11 @@ impl<T, E> Ended for Result<T, E> {
     type Error = E;
 }
 
-/// Answers questions about a type in a constant. The compiler finds an inherent constant before that of [`IsNot`].
+/// Tests properties of a type in a constant. An inherent constant takes precedence over the default in [`IsNot`].
 #[derive(Debug)]
 pub struct Is<T>(PhantomData<fn() -> T>);
 
-/// The answers for all other types.
+/// The defaults for types that lack a property.
 #[allow(missing_docs)]
 pub trait IsNot {
     const BOOL: bool = false;
@@ -134,14 +134,14 @@ pub const fn longest(micros: &[u64]) -> u64 {
     if *first > others { *first } else { others }
 }
 
-/// What `after_undo` may name. `F` is the function of the same name.
+/// A saga that `after_undo` may start. `F` is the function of the same name.
 #[diagnostic::on_unimplemented(
     message = "`after_undo` starts a saga, and `{Self}` is not one",
     label = "a step cannot be called here",
     note = "write a saga that calls it, and name that saga here"
 )]
 pub trait FollowsAnUndo<F, Impl> {
-    /// `F`. If `Self` is no saga, the compiler does not know this type, and says nothing about the arguments of the call.
+    /// `F`. If `Self` is not a saga, this type is unknown, which suppresses errors about the call's arguments.
     type Function;
     /// Returns the function.
     fn function(function: F) -> Self::Function;

@@ -1,6 +1,6 @@
-//! The inputs of a call, as they stand in the journal: a JSON object by parameter name; evidence is a reference to its call.
+//! The journaled form of a call's inputs: a JSON object keyed by parameter name.
 //!
-//! Decides that form and nothing else. An output that served as evidence is not copied: it is looked up where it was recorded.
+//! Evidence is stored as a reference to its call, so the output is looked up instead of copied.
 
 use saga_model::exchange::{DecodeError, EncodeError, WrittenInputs};
 use saga_model::journaled::Journaled;
@@ -25,7 +25,6 @@ pub struct InputWriter {
 }
 
 impl InputWriter {
-    /// Begins the inputs of a call in this run.
     pub(super) fn new(run: RunId) -> Self {
         let mut text = Vec::with_capacity(128);
         text.push(b'{');
@@ -69,7 +68,7 @@ impl InputWriter {
     }
 }
 
-/// One input, and the value that was read from it and is lent out: the step's functions take references.
+/// One input. `lent` owns the deserialized value, so that step functions can borrow it.
 #[derive(Debug)]
 struct Member<'a> {
     name: Cow<'a, str>,
@@ -77,7 +76,7 @@ struct Member<'a> {
     lent: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
-/// The members of an object: a step has a handful of inputs.
+/// The members of a JSON object. A `Vec` suffices because a step has few inputs.
 struct Members<'a>(Vec<Member<'a>>);
 
 impl<'de> Deserialize<'de> for Members<'de> {
@@ -104,13 +103,13 @@ impl<'de> Deserialize<'de> for Members<'de> {
     }
 }
 
-/// Reads the journaled inputs of one call back. Used by generated code.
+/// Deserializes the journaled inputs of one call. Used by generated code.
 #[derive(Debug)]
 pub struct InputReader<'a> {
     pub(super) run: RunId,
     members: Vec<Member<'a>>,
     pub(super) evidence: &'a [(CallNumber, Payload)],
-    /// Where nothing is read, and only the shapes of the inputs are asked for.
+    /// Set if the reader only collects the shapes of the inputs.
     shapes: Option<Shapes>,
 }
 
@@ -133,7 +132,7 @@ impl<'a> InputReader<'a> {
         Ok(InputReader { run, members, evidence, shapes: None })
     }
 
-    /// One that has no inputs, and collects their shapes.
+    /// Creates a reader that has no inputs and only collects their shapes.
     pub(super) fn asking() -> Self {
         InputReader {
             run: RunId(uuid::Uuid::nil()),
@@ -157,11 +156,10 @@ impl<'a> InputReader<'a> {
 
     pub(super) fn lend<T: Send + Sync + 'static>(&self, name: &'static str, value: T) -> Result<&T, DecodeError> {
         let lent = self.member(name)?.lent.get_or_init(|| Box::new(value));
-        // Parameters have distinct names: nobody has lent another type under this one.
+        // Parameter names are distinct, so no value of another type is cached under this one.
         lent.downcast_ref().ok_or(DecodeError::Missing(name))
     }
 
-    /// Reads an input.
     pub(super) fn recalled<T>(
         &self,
         name: &'static str,
@@ -170,17 +168,14 @@ impl<'a> InputReader<'a> {
         read(self.member(name)?.text.get().as_bytes()).map_err(|source| DecodeError::Input { name, source })
     }
 
-    /// Lends a text.
     pub(super) fn lent_text(&self, name: &'static str) -> Result<&str, DecodeError> {
         self.lend(name, self.recalled(name, decoded::<String>)?).map(String::as_str)
     }
 
-    /// Lends an input.
     pub(super) fn lent<T: Journaled + Send + Sync + 'static>(&self, name: &'static str) -> Result<&T, DecodeError> {
         self.lend(name, self.recalled(name, T::recall)?)
     }
 
-    /// Lends an input that is a slice.
     pub(super) fn lent_items<T>(&self, name: &'static str) -> Result<&[T], DecodeError>
     where
         T: Journaled + Send + Sync + 'static,
@@ -189,20 +184,20 @@ impl<'a> InputReader<'a> {
     }
 }
 
-/// A way in which an input is taken.
+/// A way to pass an input: by value, by reference or as evidence.
 pub trait Input<'a> {
-    /// What the user's function is given.
+    /// The type that the user's function receives.
     type Given;
 
-    /// Writes it.
+    /// Serializes the input.
     fn write(self, inputs: &mut InputWriter, given: Self::Given);
 
-    /// Reads it back.
+    /// Deserializes the input.
     ///
     /// # Errors
-    /// When the journal was written by other code.
+    /// Fails if the journal was written by incompatible code.
     fn read(self, inputs: &'a InputReader<'a>) -> Result<Self::Given, DecodeError>;
 
-    /// Its name, and the shape of what a person may write in its place.
+    /// Returns the input's name, and the JSON shape that a manually entered value must have.
     fn shape(&self) -> (&'static str, JsonShape);
 }

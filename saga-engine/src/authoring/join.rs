@@ -1,8 +1,7 @@
-//! Branches of a body that go on side by side: [`join!`](crate::join) and [`all!`](crate::all).
+//! Concurrent branches of a body: [`join!`](crate::join) and [`all!`](crate::all).
 //!
-//! Decides when a branch is polled, and which result counts: every branch that has begun is driven to its end, and then the first
-//! `Err` in the order of the text stands for the whole. That order, unlike the order of completion, cannot differ between a
-//! first execution and a replay.
+//! Every started branch runs to completion, and the first `Err` in source order becomes the result. Unlike completion
+//! order, source order is the same in the first execution and in a replay.
 
 use saga_model::exchange::Saga;
 use std::fmt;
@@ -10,14 +9,16 @@ use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-/// Goes through several branches side by side, each a block with the saga's handle, and gives all their outputs, as a tuple.
+/// Runs two to eight branches concurrently, and returns their outputs as a tuple.
 ///
-/// Each block ends in a `Result` with the saga's own error; `?` and `return` leave the block, not the saga. All branches that have begun
-/// are driven to their end, also when one of them fails: no effect is left half way. Then the result is `Ok` with all outputs, or the
-/// first `Err` in the order of the text. Between the branches there is no order: what one of them made is no evidence in another, and a
-/// pivot belongs before or behind the whole, not into a branch.
+/// Each branch is a block that evaluates to a `Result` with the saga's error type. `?` and `return` leave the block,
+/// not the saga. Every started branch runs to completion even if another one fails, so no effect is left half done. The
+/// result is `Ok` with all outputs, or the first `Err` in source order.
 ///
-/// Two to eight branches. For a collection there is [`all!`](crate::all). Only inside `#[saga]`.
+/// Branches are unordered: one branch cannot use evidence from another, and a pivot must come before or after the
+/// `join!`, not inside it.
+///
+/// For a collection, use [`all!`](crate::all). The macro works only inside `#[saga]`.
 ///
 /// ```
 /// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
@@ -27,7 +28,7 @@ use std::task::{Context, Poll};
 /// # #[step(compensable(undo = cancel), idempotent)]
 /// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
 /// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
-/// #[saga(version = 1, owner = "travel desk")]
+/// #[saga(version = 1, owner = "travel")]
 /// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<Full>> {
 ///     let (flight, room) = join!(cx, { Ok(*book(cx, 1).await?) }, { Ok(*book(cx, 2).await?) }).await?;
 ///     Ok(flight + room)
@@ -49,14 +50,14 @@ macro_rules! join {
     };
 }
 
-/// Goes through one branch for each item of a collection, side by side, and gives all outputs in the order of the items.
+/// Runs one branch per item of a collection concurrently, and returns the outputs in the order of the items.
 ///
-/// `all!(cx, item in items => { .. })`, or with at most so many branches under way at a time:
-/// `all!(cx, item in items, at most 4 => { .. })`. What is said of [`join!`](crate::join) holds here too; besides, where a branch has failed, no
-/// further branch begins. A limit of 0 counts as 1. Only inside `#[saga]`.
+/// Write `all!(cx, item in items => { .. })`, or `all!(cx, item in items, at most 4 => { .. })` to limit concurrency. A
+/// limit of 0 is treated as 1. The rules of [`join!`](crate::join) apply, and no further branch starts once one has
+/// failed. The macro works only inside `#[saga]`.
 ///
-/// With `fail fast` before the `=>`, the first `Err` in time stands for the whole. The other branches then lose, as in [`first!`](crate::first): their
-/// waits end, and their steps are undone.
+/// With `fail fast` before the `=>`, the first `Err` to occur becomes the result. The other branches then lose, as in
+/// [`first!`](crate::first): their waits end and their steps are undone.
 ///
 /// ```
 /// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
@@ -66,7 +67,7 @@ macro_rules! join {
 /// # #[step(compensable(undo = cancel), idempotent)]
 /// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
 /// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
-/// #[saga(version = 1, owner = "travel desk")]
+/// #[saga(version = 1, owner = "travel")]
 /// pub async fn tour(cx: &mut Saga, nights: Vec<u32>) -> Result<u64, StepError<Full>> {
 ///     let rooms = all!(cx, night in nights, at most 3 => { Ok(*book(cx, night).await?) }).await?;
 ///     Ok(rooms.iter().sum())
@@ -100,15 +101,15 @@ macro_rules! all {
     }};
 }
 
-type Driven<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
+type BranchFuture<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
 
 /// One branch. Used by generated code.
 pub struct Branch<'a, T, E> {
-    under_way: Option<Driven<'a, T, E>>,
+    in_flight: Option<BranchFuture<'a, T, E>>,
     pub(super) ended: Option<Result<T, E>>,
 }
 
-// Nothing in it is pinned but what is boxed.
+// Only the boxed future is pinned.
 impl<T, E> Unpin for Branch<'_, T, E> {}
 
 impl<T, E> fmt::Debug for Branch<'_, T, E> {
@@ -118,18 +119,18 @@ impl<T, E> fmt::Debug for Branch<'_, T, E> {
 }
 
 impl<'a, T, E> Branch<'a, T, E> {
-    /// A branch that has not begun.
+    /// Creates a branch, which starts when it is first polled.
     pub fn new(future: impl Future<Output = Result<T, E>> + Send + 'a) -> Self {
-        Branch { under_way: Some(Box::pin(future)), ended: None }
+        Branch { in_flight: Some(Box::pin(future)), ended: None }
     }
 
-    /// Drives it on; whether it has ended.
+    /// Polls the branch, and returns whether it has finished.
     pub(super) fn drive(&mut self, context: &mut Context<'_>) -> bool {
-        if let Some(future) = &mut self.under_way
+        if let Some(future) = &mut self.in_flight
             && let Poll::Ready(ended) = future.as_mut().poll(context)
         {
             self.ended = Some(ended);
-            self.under_way = None;
+            self.in_flight = None;
         }
         self.ended.is_some()
     }
@@ -143,11 +144,11 @@ impl<'a, T, E> Branch<'a, T, E> {
 pub trait Branches: Unpin {
     /// All outputs, or the first error.
     type Output;
-    /// Drives all of them on; the outcome once all have ended.
+    /// Polls all branches, and returns the result once all have finished.
     fn drive(&mut self, context: &mut Context<'_>) -> Option<Self::Output>;
 }
 
-/// What [`join!`](crate::join) gives: await it.
+/// The future that [`join!`](crate::join) returns.
 #[must_use = "branches that are not awaited do not run: add `.await`"]
 #[derive(Debug)]
 pub struct Join<B>(B);
@@ -172,7 +173,7 @@ macro_rules! branches {
             type Output = Result<($($output,)+), E>;
             fn drive(&mut self, context: &mut Context<'_>) -> Option<Self::Output> {
                 let ($($branch,)+) = self;
-                // All of them, not up to the first that has not ended.
+                // Poll every branch: do not stop at the first pending one.
                 let ended = [$($branch.drive(context)),+];
                 if ended.contains(&false) {
                     return None;
@@ -195,20 +196,20 @@ branches!(A a, B b, C c, D d, F f, G g);
 branches!(A a, B b, C c, D d, F f, G g, H h);
 branches!(A a, B b, C c, D d, F f, G g, H h, I i);
 
-/// What [`all!`](crate::all) gives: await it.
+/// The future that [`all!`](crate::all) returns.
 #[must_use = "branches that are not awaited do not run: add `.await`"]
 #[derive(Debug)]
 pub struct All<'a, T, E> {
     branches: Vec<Branch<'a, T, E>>,
-    /// Those before it have begun.
-    begun: usize,
-    most: usize,
+    /// The number of branches that have started.
+    started: usize,
+    limit: usize,
 }
 
 impl<'a, T, E> All<'a, T, E> {
-    /// No branches yet, of which at most so many will be under way at a time. Used by generated code.
-    pub fn at_most(most: usize) -> Self {
-        All { branches: Vec::new(), begun: 0, most: most.max(1) }
+    /// Creates an empty set that runs at most `limit` branches at a time. Used by generated code.
+    pub fn at_most(limit: usize) -> Self {
+        All { branches: Vec::new(), started: 0, limit: limit.max(1) }
     }
 
     /// Adds a branch. Used by generated code.
@@ -222,18 +223,18 @@ impl<T, E> Future for All<'_, T, E> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let all = &mut *self;
-        let (mut under_way, mut failed) = (0, false);
-        for branch in &mut all.branches[..all.begun] {
-            under_way += usize::from(!branch.drive(context));
+        let (mut in_flight, mut failed) = (0, false);
+        for branch in &mut all.branches[..all.started] {
+            in_flight += usize::from(!branch.drive(context));
             failed |= branch.failed();
         }
-        while under_way < all.most && !failed && all.begun < all.branches.len() {
-            let branch = &mut all.branches[all.begun];
-            under_way += usize::from(!branch.drive(context));
+        while in_flight < all.limit && !failed && all.started < all.branches.len() {
+            let branch = &mut all.branches[all.started];
+            in_flight += usize::from(!branch.drive(context));
             failed |= branch.failed();
-            all.begun += 1;
+            all.started += 1;
         }
-        if under_way > 0 {
+        if in_flight > 0 {
             return Poll::Pending;
         }
         let ended = all.branches.drain(..).filter_map(|branch| branch.ended);
@@ -241,8 +242,7 @@ impl<T, E> Future for All<'_, T, E> {
     }
 }
 
-/// A handle and an item on their way into a branch: a wrapper, so that they are moved there whatever their type. Used by
-/// generated code.
+/// Moves a handle and an item into a branch's `async` block, even if the item is `Copy`. Used by generated code.
 #[derive(Debug)]
 pub struct Given<T>(Saga, T);
 

@@ -1,4 +1,4 @@
-//! Labels as `#[saga(labels(..))]` declares them: which types they may have, and the conditions that fit each type.
+//! The types that `#[saga(labels(..))]` accepts, and the search filters for each.
 
 use super::inputs::InputReader;
 use saga_model::exchange::DecodeError;
@@ -13,29 +13,29 @@ use uuid::Uuid;
 /// Computes the labels of a run from its inputs. Used by generated code.
 pub type Labels = fn(&InputReader<'_>) -> Result<Vec<(&'static str, Option<LabelValue>)>, DecodeError>;
 
-/// A type that a label may have: `String`, `bool`, `Uuid`, a whole number of up to 64 bits, [`Timestamp`], or an `Option` of one of these.
+/// A label type: `String`, `bool`, `Uuid`, an integer of up to 64 bits, [`Timestamp`], or an `Option` of one of these.
 #[diagnostic::on_unimplemented(
     message = "a label cannot be a `{Self}`",
     label = "give it a `String`, a `bool`, a `Uuid`, a whole number, a `Timestamp`, or an `Option` of one"
 )]
 pub trait Labelled {
-    /// What a search compares it with.
+    /// The type of the value in a search, such as `&str` for a `String` label.
     type Wanted<'a>;
 
-    /// Its value; none if the run does not get the label.
+    /// Returns the value to store, or `None` if the run does not get the label.
     fn value(&self) -> Option<LabelValue>;
 
-    /// The value that a search asks for.
+    /// Converts a search value to its stored form.
     fn wanted(wanted: Self::Wanted<'_>) -> LabelValue;
 }
 
-/// A type of label that can be searched by a range: a number or an instant.
+/// A label type that supports range searches: an integer or a timestamp.
 pub trait Ordered: Labelled {
-    /// Makes a value of this type from a number.
+    /// Converts a number to the stored form of this type.
     #[doc(hidden)]
     const OF: fn(i128) -> LabelValue;
 
-    /// The number that an end of a range stands for.
+    /// Converts a range bound to a number.
     #[doc(hidden)]
     fn number(end: &Self::Wanted<'_>) -> i128;
 }
@@ -108,7 +108,9 @@ copied!(bool, Uuid => |value| LabelValue::Text(value.to_string()));
 ordered!(u8, u16, u32, u64, i8, i16, i32, i64 => LabelValue::Number, i128::from);
 ordered!(Timestamp => time, |instant| instant.0.into());
 
-/// One label of a saga, whose values have the type `T`. `#[saga(labels(customer: String = ..))]` gives the saga a function `customer()` that returns it.
+/// A saga's label with values of type `T`.
+///
+/// `#[saga(labels(customer: String = ..))]` gives the saga a function `customer()` that returns one.
 #[derive(Debug)]
 pub struct Label<T> {
     name: &'static str,
@@ -116,12 +118,12 @@ pub struct Label<T> {
 }
 
 impl<T> Label<T> {
-    /// The label with this name.
+    /// Creates the label with this name.
     pub const fn named(name: &'static str) -> Label<T> {
         Label { name, of: PhantomData }
     }
 
-    /// Only runs whose label has this value.
+    /// Returns a filter for runs whose label equals `value`.
     pub fn is(&self, value: T::Wanted<'_>) -> LabelFilter
     where
         T: Labelled,
@@ -129,7 +131,7 @@ impl<T> Label<T> {
         LabelFilter::is(self.name, T::wanted(value))
     }
 
-    /// Only runs whose label lies in this range.
+    /// Returns a filter for runs whose label lies in `range`.
     pub fn within<'a>(&self, range: impl RangeBounds<T::Wanted<'a>>) -> LabelFilter
     where
         T: Ordered,

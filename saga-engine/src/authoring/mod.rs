@@ -1,7 +1,6 @@
-//! What a user's code touches: steps, evidence, calls, waits, and the type of a whole saga.
+//! The types that steps and saga bodies use: contexts, evidence, calls, waits and branches.
 //!
-//! Decides what may be written in a step and in a body, and turns it into requests. Knows contracts and payloads; knows no
-//! store and no engine: a body only asks, and whoever drives it answers.
+//! A body never talks to a store or an engine. It submits requests, and the driver that polls it answers them.
 
 mod after_undo;
 mod arity;

@@ -1,7 +1,7 @@
-//! The ways in which a function takes an input, each with how that is written to the journal and read back.
+//! The ways to pass an input, and how each is serialized and deserialized. Used by generated code.
 //!
-//! Decides nothing about values. Used by generated code: each function here asks once, at the user's own type, for what such an
-//! input needs, so that the traits behind it need not ask again.
+//! Each constructor checks the trait bounds once, on the user's own type, and stores function pointers. The `Input`
+//! impls therefore need no bounds of their own.
 
 use super::evidence::Done;
 use super::inputs::{Input, InputReader, InputWriter};
@@ -33,41 +33,41 @@ type Write<T> = fn(&T) -> Result<Payload, PayloadError>;
 type Shape = fn() -> JsonShape;
 
 forms! {
-    /// By value.
+    /// An input passed by value.
     Owned<T> { write: Write<T>, read: fn(&[u8]) -> Result<T, PayloadError>, shape: Shape, }
-    /// By reference.
+    /// An input passed by reference.
     Lent<T> {
         write: Write<T>,
         read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r T, DecodeError>,
         shape: Shape,
     }
-    /// As a slice.
+    /// An input passed as a slice.
     Items<T> {
         write: fn(&[T]) -> Result<Payload, PayloadError>,
         read: for<'r> fn(&'r InputReader<'r>, &'static str) -> Result<&'r [T], DecodeError>,
         shape: Shape,
     }
-    /// As evidence that stays.
+    /// Borrowed evidence.
     Needed<S> { step: PhantomData<fn() -> S>, }
-    /// As evidence that is consumed.
+    /// Consumed evidence.
     Consumed<S> { step: PhantomData<fn() -> S>, }
 }
 
-/// As a text.
+/// An input passed as a `&str`.
 #[derive(Debug)]
 pub struct Text(&'static str);
 
-/// `T`.
+/// Describes a parameter of type `T`.
 pub const fn owned<T: Journaled>(name: &'static str) -> Owned<T> {
     Owned { name, write: T::journal, read: T::recall, shape: T::shape }
 }
 
-/// `&T`.
+/// Describes a parameter of type `&T`.
 pub const fn lent<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Lent<T> {
     Lent { name, write: T::journal, read: |inputs, name| inputs.lent(name), shape: T::shape }
 }
 
-/// `&[T]`.
+/// Describes a parameter of type `&[T]`.
 pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> Items<T> {
     Items {
         name,
@@ -77,17 +77,17 @@ pub const fn items<T: Journaled + Send + Sync + 'static>(name: &'static str) -> 
     }
 }
 
-/// `&str`.
+/// Describes a parameter of type `&str`.
 pub const fn text(name: &'static str) -> Text {
     Text(name)
 }
 
-/// `&Done<S>`.
+/// Describes a parameter of type `&Done<S>`.
 pub const fn needed<S: Step>(name: &'static str) -> Needed<S> {
     Needed { name, step: PhantomData }
 }
 
-/// `Done<S>`.
+/// Describes a parameter of type `Done<S>`.
 pub const fn consumed<S: Step>(name: &'static str) -> Consumed<S> {
     Consumed { name, step: PhantomData }
 }

@@ -1,4 +1,4 @@
-//! The trait behind `#[part]`, and the machine of a body that calls parts. Used by generated code.
+//! The trait behind `#[part]`, and the definition of a body that calls parts. Used by generated code.
 
 use super::definition::{Read, Reading};
 use super::saga_type::{MachineOf, SignalShape};
@@ -12,37 +12,37 @@ use std::marker::PhantomData;
     label = "declare it with `#[part]`, or remove it from `parts(..)`"
 )]
 pub trait Part {
-    /// Its body, as fingerprints cover it.
+    /// The analysis of the body that fingerprints cover.
     type Recorded: Reading;
-    /// Its body, as the order rules are checked on it.
+    /// The analysis of the body that the order rules use.
     type Precise: Reading;
-    /// Its call in a recorded reading.
+    /// The node for a call of the part in a recorded analysis.
     const RECORDED: NodeKind = part_node(&<<Self::Recorded as Reading>::Machine as Read<Self::Recorded>>::MACHINE);
-    /// Its call in a precise reading.
+    /// The node for a call of the part in a precise analysis.
     const PRECISE: NodeKind = part_node(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
-    /// The notes of that reading.
+    /// The notes of the precise analysis.
     const NOTES: &'static [Note] = <<Self::Precise as Reading>::Machine as Read<Self::Precise>>::NOTES;
-    /// What its calls have in common.
+    /// A summary of the part's calls.
     const SUMMARY: PartSummary =
         PartSummary::of(&<<Self::Precise as Reading>::Machine as Read<Self::Precise>>::MACHINE);
     /// Whether it returns the evidence of a compensable step.
     const RETURNS_EVIDENCE: bool = false;
     /// The evidence that is its whole output, if any.
     const EVIDENCE: Evidence = Evidence { step: "", consumes_others: true };
-    /// Whether it returns an answer that its caller has to look at.
+    /// Whether it returns an answer that its caller must inspect.
     const RETURNS_AN_ANSWER: bool = false;
-    /// Whether it returns `Ok` after a rejection, or after silence, just as after an approval.
+    /// Whether it returns `Ok` after a rejection or a timeout, just as after an approval.
     const IGNORES_A_REJECTION: bool = false;
-    /// Its longest wait whose length is a literal, in microseconds.
+    /// Its longest wait with a literal duration, in microseconds.
     const LONGEST_WAIT: u64 = 0;
     /// Its calls of `since`.
     const SINCE: SinceCalls = SinceCalls::NONE;
 
-    /// The signals for which it and its own parts wait.
+    /// Returns the signals that this part and its nested parts wait for.
     fn signals() -> Vec<SignalShape>;
 }
 
-/// The machine `M` with its parts in place.
+/// The definition `M` with its parts inlined.
 #[derive(Debug)]
 pub struct WithParts<M>(PhantomData<M>);
 

@@ -1,4 +1,4 @@
-//! An error for steps that need no type of their own. Decides nothing but what it says: the class is chosen where it is made.
+//! A ready-made error type for steps.
 
 use saga_model::contract::Class;
 use saga_model::exchange::{Failure, StepError};
@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;
 
-/// An error that is a text and a class. It is for first programs, and for steps whose saga never asks why they failed:
+/// A step error that consists of a message and a class.
+///
+/// Use it to get started, and for steps whose saga does not care why they failed:
 ///
 /// ```
 /// use saga_core::{PlainFailure, StepCx, step};
@@ -24,9 +26,10 @@ use std::time::Duration;
 /// }
 /// ```
 ///
-/// A saga may return it too: `?` turns the error of any step into one, and the body refuses with `Err(PlainFailure::refused(".."))`.
+/// A saga can return it too: `?` converts any step's error, and the body can fail with
+/// `Err(PlainFailure::refused(".."))`.
 ///
-/// An error with variants says more, and lets the compiler ask for the class of each: derive [`Failure`] for it.
+/// For more detail, define an enum and derive [`Failure`]. The compiler then requires a class for each variant.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct PlainFailure {
@@ -36,48 +39,49 @@ pub struct PlainFailure {
     retry_after: Option<Duration>,
 }
 
-/// What was not said is left out.
+/// Omits `retry_after` if it is not set.
 impl fmt::Debug for PlainFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut said = f.debug_struct("PlainFailure");
-        said.field("class", &self.class).field("message", &self.message);
+        let mut fields = f.debug_struct("PlainFailure");
+        fields.field("class", &self.class).field("message", &self.message);
         if let Some(wait) = &self.retry_after {
-            said.field("retry_after", wait);
+            fields.field("retry_after", wait);
         }
-        said.finish()
+        fields.finish()
     }
 }
 
 impl PlainFailure {
-    /// Nothing was applied, and a later attempt may succeed. The engine repeats the step as its policy says.
+    /// Creates an error for an attempt that had no effect and may succeed later. The engine retries the step according
+    /// to its retry policy.
     pub fn transient(message: impl Into<String>) -> PlainFailure {
         PlainFailure { class: Class::Transient, message: message.into(), retry_after: None }
     }
 
-    /// Nothing was applied, and another attempt would not help. The saga gets the error.
+    /// Creates an error for an attempt that had no effect and is not worth retrying. The saga receives the error.
     pub fn refused(message: impl Into<String>) -> PlainFailure {
         PlainFailure { class: Class::Refused, message: message.into(), retry_after: None }
     }
 
-    /// The effect may be there. The engine finds out, as the step declares.
+    /// Creates an error for an attempt that may have had an effect. The engine resolves it as the step declares.
     pub fn unknown(message: impl Into<String>) -> PlainFailure {
         PlainFailure { class: Class::Unknown, message: message.into(), retry_after: None }
     }
 
-    /// The other side wants no further attempt for so long: see [`Failure::retry_after`].
+    /// Sets the minimum delay before the next attempt. See [`Failure::retry_after`].
     pub fn not_before(self, wait: Duration) -> PlainFailure {
         PlainFailure { retry_after: Some(wait), ..self }
     }
 }
 
-/// A saga that returns `PlainFailure` takes every step's error with `?`. The effect of that step is not there.
+/// Lets a saga that returns `PlainFailure` use `?` on any step. The class is `Refused`, as the step left no effect.
 impl<E: fmt::Display> From<StepError<E>> for PlainFailure {
     fn from(error: StepError<E>) -> PlainFailure {
         PlainFailure::refused(error.to_string())
     }
 }
 
-// Whoever forgot to derive `Failure` is told that, and not of this type.
+// A user who forgot to derive `Failure` should be told so, not pointed to this type.
 #[diagnostic::do_not_recommend]
 impl Failure for PlainFailure {
     fn class(&self) -> Class {

@@ -1,6 +1,6 @@
-//! Branches of which one decides for all: [`first!`](crate::first), and [`all!`](crate::all) with `fail fast`.
+//! Racing branches: [`first!`](crate::first), and [`all!`](crate::all) with `fail fast`.
 //!
-//! Decides which branch that is. A body gets one answer at a time, in the order of the journal, so a replay finds the same branch.
+//! A body receives one answer at a time, in journal order, so a replay picks the same winner.
 
 use super::join::Branch;
 use super::waits::{Wait, ask, nothing};
@@ -11,15 +11,16 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::task::Poll;
 
-/// Goes through several branches side by side, and gives the result of the one that ends first, whether that is `Ok` or `Err`.
+/// Runs two to eight branches concurrently, and returns the result of the first to finish, whether `Ok` or `Err`.
 ///
-/// The blocks are those of [`join!`](crate::join), and all have the same type. The other branches lose:
+/// The blocks are written as in [`join!`](crate::join), and must all have the same type. The other branches lose:
 ///
-/// - Their waits end, and take no signal any more.
-/// - Their steps are settled and undone, the last one first, and so are their children. Only then does the body go on.
-/// - So the compiler refuses a step in a branch that cannot be undone, unless it is `may_stay` and has no check.
+/// - Their waits end and consume no further signals.
+/// - Their steps and children are settled and undone, in reverse order, before the body continues.
+/// - The compiler therefore rejects a step that cannot be undone in a branch, unless it is `may_stay` and has no check.
 ///
-/// Two to eight branches. `first!(cx, item in items => { .. })` has one branch for each item, and gives `Ok(None)` if there is none. Only inside `#[saga]`.
+/// `first!(cx, item in items => { .. })` runs one branch per item, and returns `Ok(None)` if there are no items. The
+/// macro works only inside `#[saga]`.
 ///
 /// ```
 /// # use saga_core::{PlainFailure, Saga, Signal, first, saga, signal, sleep, time::days};
@@ -52,7 +53,8 @@ macro_rules! first {
         }
         race
     }};
-    // `#[saga]` gives `$output` and `$checked` the span of the end of each branch, so that a branch of another type is reported there.
+    // `#[saga]` gives `$output` and `$checked` the span of the end of each branch, so that a branch of another type is
+    // reported there.
     (@each_of $saga:ident, $($output:ident => $checked:expr => $branch:block),+) => {{
         let mut race = $crate::authoring::Race::new($saga);
         $(
@@ -84,24 +86,24 @@ macro_rules! first {
 pub struct Race<'a, T, E> {
     saga: Saga,
     branches: Vec<Branch<'a, T, E>>,
-    /// The calls of each.
+    /// The calls of each branch.
     scopes: Vec<Arc<Scope>>,
 }
 
 impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
-    /// No branches yet.
+    /// Creates a race without branches.
     pub fn new(saga: &mut Saga) -> Self {
         Race { saga: saga.branch(), branches: Vec::new(), scopes: Vec::new() }
     }
 
-    /// The handle of the branch that is added next.
+    /// Returns the handle for the next branch to be added.
     pub fn handle(&mut self) -> Saga {
         let (exchange, scope) = self.saga.exchange.scoped();
         self.scopes.push(scope);
         Saga { exchange }
     }
 
-    /// The type that its branches give.
+    /// Returns a marker for the branches' output type.
     pub fn output(&self) -> RaceOutput<T, ()> {
         RaceOutput((), PhantomData)
     }
@@ -111,34 +113,34 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         self.branches.push(Branch::new(future));
     }
 
-    /// The result of the first branch that ends. There has to be a branch.
+    /// Returns the result of the first branch to finish. Never completes if there are no branches.
     pub fn first(mut self) -> Wait<'a, Result<T, E>> {
         Box::pin(async move {
-            match self.decided(usize::MAX, |_| true).await {
+            match self.run_until(usize::MAX, |_| true).await {
                 Some(result) => result,
                 None => std::future::pending().await,
             }
         })
     }
 
-    /// The same where there may be no branch.
+    /// Like [`Race::first`], but returns `Ok(None)` if there are no branches.
     pub fn first_if_any(mut self) -> Wait<'a, Result<Option<T>, E>> {
-        Box::pin(async move { self.decided(usize::MAX, |_| true).await.transpose() })
+        Box::pin(async move { self.run_until(usize::MAX, |_| true).await.transpose() })
     }
 
-    /// All outputs, or the first error in time.
-    pub fn all(mut self, most: usize) -> Wait<'a, Result<Vec<T>, E>> {
+    /// Runs at most `limit` branches at a time, and returns all outputs or the first error to occur.
+    pub fn all(mut self, limit: usize) -> Wait<'a, Result<Vec<T>, E>> {
         Box::pin(async move {
-            self.decided(most.max(1), Result::is_err).await.transpose()?;
+            self.run_until(limit.max(1), Result::is_err).await.transpose()?;
             self.branches.into_iter().filter_map(|branch| branch.ended).collect()
         })
     }
 
-    /// The result of the only branch, which is undone if it fails.
+    /// Returns the result of the only branch, after undoing its steps if it failed.
     pub fn undone_on_error(mut self) -> Wait<'a, Result<T, E>> {
         Box::pin(async move {
             let scopes = self.scopes.clone();
-            let Some(result) = self.decided(1, |_| true).await else { return std::future::pending().await };
+            let Some(result) = self.run_until(1, |_| true).await else { return std::future::pending().await };
             if result.is_err() {
                 self.scopes = scopes;
                 self.withdraw().await;
@@ -147,20 +149,21 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
         })
     }
 
-    /// Drives at most `most` branches at a time, until one ends with a result that `decides`, and the others are undone; or until all have ended.
-    async fn decided(&mut self, most: usize, decides: fn(&Result<T, E>) -> bool) -> Option<Result<T, E>> {
+    /// Polls at most `limit` branches at a time. Returns the first result for which `wins` holds, after undoing the
+    /// other branches, or `None` if all finish without one.
+    async fn run_until(&mut self, limit: usize, wins: fn(&Result<T, E>) -> bool) -> Option<Result<T, E>> {
         let winner = poll_fn(|context| {
-            let mut under_way = 0;
+            let mut in_flight = 0;
             for (number, branch) in self.branches.iter_mut().enumerate() {
-                if under_way == most {
+                if in_flight == limit {
                     break;
                 }
-                under_way += usize::from(!branch.drive(context));
-                if branch.ended.as_ref().is_some_and(decides) {
+                in_flight += usize::from(!branch.drive(context));
+                if branch.ended.as_ref().is_some_and(wins) {
                     return Poll::Ready(Some(number));
                 }
             }
-            if under_way == 0 { Poll::Ready(None) } else { Poll::Pending }
+            if in_flight == 0 { Poll::Ready(None) } else { Poll::Pending }
         })
         .await?;
         let result = std::mem::take(&mut self.branches).swap_remove(winner).ended;
@@ -179,7 +182,7 @@ impl<'a, T: Send + 'a, E: Send + 'a> Race<'a, T, E> {
     }
 }
 
-/// The result `R` of one branch of a race that gives a `T`. Used by generated code.
+/// The result `R` of one branch of a race whose output is `T`. Used by generated code.
 #[derive(Debug)]
 pub struct RaceOutput<T, R>(R, PhantomData<fn() -> T>);
 
@@ -191,10 +194,11 @@ impl<T> RaceOutput<T, ()> {
 }
 
 impl<T, U, E> RaceOutput<T, Result<U, E>> {
-    /// A method of its own: the compiler must know both types before it sees the bound, or it reports a plain mismatch.
+    /// Requires the branch's output to be a `T`. This is a separate method because the compiler must know both types
+    /// before it sees the bound, or it reports a plain mismatch.
     ///
     /// # Errors
-    /// When the branch has failed.
+    /// Returns the branch's error.
     pub fn same_type(self) -> Result<T, E>
     where
         (): SameOutput<T, U>,

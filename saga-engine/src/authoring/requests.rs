@@ -1,4 +1,4 @@
-//! What a body tells others while it runs: a state that they read, and answers to their requests. Both are entries of its journal.
+//! A run's visible state and its answers to requests. Both are journal entries.
 
 use super::saga_type::SagaType;
 use super::signals::Signal;
@@ -26,19 +26,20 @@ pub trait Request: Signal {
 )]
 pub trait Answers<M>: SagaType {}
 
-/// A request that may be made of saga `S`. Implemented wherever [`Answers`] is.
+/// A request that the saga `S` answers. Implemented wherever [`Answers`] is.
 pub trait AskedOf<S>: Request {}
 
 impl<S: Answers<M>, M: Request> AskedOf<S> for M {}
 
-/// A saga that shows a state. Implemented by `#[saga]` where the body calls [`show_state`](crate::authoring::show_state()).
+/// A saga that shows a state. Implemented by `#[saga]` where the body calls
+/// [`show_state`](crate::authoring::show_state()).
 #[diagnostic::on_unimplemented(
     message = "the saga `{Self}` never shows a state",
     label = "its body has no `show_state::<YourState>(cx, ..)`"
 )]
 pub trait Shows<State>: SagaType {}
 
-/// The right, and the duty, to answer one request: pass it to [`answer_request`](crate::authoring::answer_request()).
+/// The obligation to answer one request. Pass it to [`answer_request`](crate::authoring::answer_request()).
 #[must_use = "somebody waits for the answer: pass this to `answer_request`"]
 #[derive(Debug)]
 pub struct Reply<M> {
@@ -46,10 +47,11 @@ pub struct Reply<M> {
     of: PhantomData<fn() -> M>,
 }
 
-/// Shows a value to others, in place of the one before: `show_state::<Progress>(cx, Progress::Paid).await`.
+/// Publishes the run's state, replacing the previous one: `show_state::<Progress>(cx, Progress::Paid).await`.
 ///
-/// It is stored with the run's next commit, which comes before the next step or wait. [`Handle::shown_state`](crate::Handle::shown_state) reads it from the
-/// store, without a worker. A saga shows one type.
+/// The state is stored with the run's next commit, before the next step or wait.
+/// [`Handle::shown_state`](crate::Handle::shown_state) reads it from the store and needs no worker. A saga can show
+/// only one type.
 pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, ()> {
     match Payload::round_tripped(&state) {
         Ok(state) => ask(saga, RequestKind::Show { state }, nothing),
@@ -57,9 +59,9 @@ pub fn show_state<State: Journaled>(saga: &mut Saga, state: State) -> Wait<'_, (
     }
 }
 
-/// Waits for a request, as [`signal`](crate::authoring::signal()) does for a signal, and gives it together with its [`Reply`].
+/// Waits for a request as [`signal`](crate::authoring::signal()) waits for a signal, and returns it with its [`Reply`].
 ///
-/// The compiler refuses a path on which the body goes on or ends without an answer.
+/// The compiler rejects any path on which the body continues or returns without answering.
 pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     let read = |request, payload| {
         Ok(received::<M>(request, payload)?.map(|message| (message, Reply { request, of: PhantomData })))
@@ -67,7 +69,7 @@ pub fn request<M: Request>(saga: &mut Saga) -> SignalWait<'_, (M, Reply<M>)> {
     SignalWait { saga, name: M::NAME, matching: None, read, reads: SignalReader(reads::<M>) }
 }
 
-/// Answers a request. Whoever asked gets the answer when the run's next commit has stored it.
+/// Answers a request. The requester receives the answer after the run's next commit.
 pub fn answer_request<M: Request>(saga: &mut Saga, reply: Reply<M>, answer: M::Answer) -> Wait<'_, ()> {
     match Payload::round_tripped(&answer) {
         Ok(answer) => ask(saga, RequestKind::Reply { to: reply.request, answer }, nothing),

@@ -1,4 +1,4 @@
-//! The trait behind `#[saga]`: a definition, the types, and the user's own body.
+//! The trait behind `#[saga]`, and the value that starts a saga.
 
 use super::after_undo::{AfterUndo, AnyStart};
 use super::inputs::{InputReader, InputWriter};
@@ -18,7 +18,7 @@ use std::future::Future;
 use std::marker::PhantomData;
 use std::pin::Pin;
 
-/// What a worker knows of the type of a signal. Used by generated code.
+/// The runtime description of a signal type. Used by generated code.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub struct SignalShape {
@@ -28,7 +28,7 @@ pub struct SignalShape {
     pub(crate) form: SignalForm,
 }
 
-/// The machine of `Old`, and those that it continues. Used by generated code.
+/// Returns the definition of `Old` and of the versions that it continues. Used by generated code.
 pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
     [const { &Old::DEFINITION }].into_iter().chain(Old::continued()).collect()
 }
@@ -36,16 +36,16 @@ pub fn continued<Old: SagaType>() -> Vec<&'static Definition> {
 /// A boxed body.
 pub type BodyFuture<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
 
-/// The body of a saga as a value: a future that may move to another thread, because the engine's workers share threads.
+/// The future of a saga's body. It must be `Send`, because it may move between the engine's threads.
 ///
-/// It has no supertraits on purpose: with them the compiler would speak of `Send` in its own words.
+/// The trait has no supertraits on purpose: with them, the compiler would replace this diagnostic with its own.
 #[diagnostic::on_unimplemented(
     message = "this saga cannot move to another thread, as the engine's workers need it to",
     label = "its body holds a value across an `.await` that is not `Send`, such as an `Rc`, a `RefCell`'s guard or a raw pointer",
     note = "drop the value before the `.await`, in a block of its own if need be, or use one that is `Send`, such as an `Arc`"
 )]
 pub trait Body<'a, T, E>: Sized {
-    /// Boxes it. Used by generated code.
+    /// Boxes the future. Used by generated code.
     fn boxed(self) -> BodyFuture<'a, T, E>;
 }
 
@@ -56,7 +56,7 @@ impl<'a, T, E, F: Future<Output = Result<T, E>> + Send + 'a> Body<'a, T, E> for 
     }
 }
 
-/// A body that was begun, if its inputs could be read. Used by generated code.
+/// The future of a body, or the error from deserializing its inputs. Used by generated code.
 pub struct Begun<'a, S: SagaType>(pub(super) Result<BodyFuture<'a, S::Output, S::Error>, DecodeError>);
 
 impl<S: SagaType> fmt::Debug for Begun<'_, S> {
@@ -66,10 +66,7 @@ impl<S: SagaType> fmt::Debug for Begun<'_, S> {
 }
 
 impl<'a, S: SagaType> Begun<'a, S> {
-    /// The body of a run, with the inputs as they are journaled.
-    ///
-    /// # Errors
-    /// When the journal was written by other code.
+    /// Creates a run's body from its journaled inputs. Fails if incompatible code wrote them.
     pub(crate) fn body(
         saga: &'a mut Saga,
         run: RunId,
@@ -79,37 +76,34 @@ impl<'a, S: SagaType> Begun<'a, S> {
     }
 }
 
-/// Whether the saga can begin with these inputs.
-///
-/// # Errors
-/// When they are none of this code.
+/// Checks that the saga can deserialize these inputs.
 pub(crate) fn can_begin<S: SagaType>(run: RunId, inputs: &Payload) -> Result<(), DecodeError> {
     Begun::<S>::body(&mut Saga { exchange: Exchange::new(run) }, run, inputs).map(drop)
 }
 
-/// The shapes of a saga's inputs, by name.
+/// Returns the name and shape of each of the saga's inputs.
 pub(crate) fn shapes<S: SagaType>() -> Vec<(&'static str, JsonShape)> {
     let inputs = InputReader::asking();
     drop(S::body(&mut Saga { exchange: Exchange::new(RunId(uuid::Uuid::nil())) }, &inputs));
     inputs.into_shapes()
 }
 
-/// A saga. `#[saga]` implements it for a marker type with the name of the function; it is not meant to be written by hand.
+/// A saga. `#[saga]` implements this trait for a marker type named after the function. Do not implement it by hand.
 #[diagnostic::on_unimplemented(message = "`{Self}` is not a saga", label = "declare it with `#[saga(..)]`")]
 pub trait SagaType: Sized + 'static {
-    /// Its machine, in short.
+    /// The compact encoding of the graph.
     #[doc(hidden)]
     const OUTLINE: &'static str;
-    /// Its inputs and its output as they are written, each between two line breaks. A version that continues it compares them.
+    /// The source text of the inputs and the output, each between two line breaks. A continuing version compares them.
     #[doc(hidden)]
     const SIGNATURE: &'static str = "";
-    /// Its steps, each once.
+    /// The distinct steps.
     #[doc(hidden)]
     const STEPS: Chain<NodeKind>;
-    /// What it awaits besides steps, in the order of the text.
+    /// The awaited expressions other than steps, in source order.
     #[doc(hidden)]
     const WAITS: &'static [NodeKind] = &[];
-    /// The signals for which it waits, each type once.
+    /// The distinct signal types that the body waits for.
     #[doc(hidden)]
     const SIGNALS: &'static [SignalShape] = &[];
     /// Whether its body calls parts.
@@ -118,39 +112,39 @@ pub trait SagaType: Sized + 'static {
     /// Its calls of `since`.
     #[doc(hidden)]
     const SINCE: SinceCalls = SinceCalls::NONE;
-    /// The saga that begins when a run is undone.
+    /// Builds the saga to start after a run is undone.
     #[doc(hidden)]
     const AFTER_UNDO: Option<AfterUndo> = None;
-    /// Its labels.
+    /// Computes a run's labels.
     #[doc(hidden)]
     const LABELS: Option<Labels> = None;
-    /// Their names.
+    /// The names of the labels.
     #[doc(hidden)]
     const LABEL_NAMES: &'static [&'static str] = &[];
-    /// The key for which it has one run at a time.
+    /// The key for which only one run executes at a time.
     #[doc(hidden)]
     const ALONE: Option<super::Alone> = None;
-    /// What reads that.
+    /// The type that builds the definition.
     #[doc(hidden)]
     type Machine: MachineOf<Self>;
-    /// The machine.
+    /// The saga's name, version and graph.
     const DEFINITION: Definition = <Self::Machine as MachineOf<Self>>::DEFINITION;
-    /// What it ends with.
+    /// The value that a completed run returns.
     type Output: Journaled + Send + 'static;
-    /// Why it was refused.
+    /// The error with which the body fails.
     type Error: Journaled + fmt::Display + Send + 'static;
 
-    /// Begins the body.
+    /// Creates the future of the body.
     #[doc(hidden)]
     fn body<'a>(saga: &'a mut Saga, inputs: &InputReader<'_>) -> Begun<'a, Self>;
 
-    /// The earlier versions whose open runs it continues.
+    /// Returns the earlier versions whose open runs this version continues.
     #[doc(hidden)]
     fn continued() -> Vec<&'static Definition> {
         Vec::new()
     }
 
-    /// The signals for which its parts wait.
+    /// Returns the signals that the saga's parts wait for.
     #[doc(hidden)]
     fn signals_of_parts() -> Vec<SignalShape> {
         Vec::new()
@@ -163,7 +157,7 @@ pub trait SagaType: Sized + 'static {
     label = "one of its steps needs an environment that `{P}` does not provide"
 )]
 pub trait RunsOn<P>: SagaType {
-    /// Adds its steps to those the engine can run.
+    /// Adds the saga's steps to `table`.
     fn register(table: &mut StepTable<P>);
 }
 
@@ -174,12 +168,13 @@ pub trait RunsOn<P>: SagaType {
 )]
 pub trait Awaits<M>: SagaType {}
 
-/// A signal that may be sent to saga `S`: one for which `S` waits. Implemented wherever [`Awaits`] is.
+/// A signal that the saga `S` waits for. Implemented wherever [`Awaits`] is.
 pub trait SentTo<S>: Signal {}
 
 impl<S: Awaits<M>, M: Signal> SentTo<S> for M {}
 
-/// Ends the build if a saga with parts never waits for `M`. `#[saga]` cannot see the signals of parts, so [`Awaits`] holds for any type there.
+/// Fails the build if a saga with parts never waits for `M`. `#[saga]` cannot see the signals of parts, so such a saga
+/// implements [`Awaits`] for every type.
 pub(crate) const fn check_sent_to<S: SagaType, M: Signal>() {
     const {
         assert!(
@@ -189,7 +184,9 @@ pub(crate) const fn check_sent_to<S: SagaType, M: Signal>() {
     }
 }
 
-/// A saga with its parameters, ready to start: what you get when you call a saga's function. Pass it to [`Engine::start`](crate::Engine::start) or
+/// A saga and its arguments, ready to start.
+///
+/// Calling a saga's function returns this value. Pass it to [`Engine::start`](crate::Engine::start) or
 /// [`Client::start`](crate::Client::start).
 #[must_use = "a saga that is not handed to `engine.start(..)` does not run"]
 #[derive(Debug)]
@@ -199,9 +196,9 @@ pub struct Start<S> {
 }
 
 impl<S: SagaType> Start<S> {
-    /// A start with its inputs, which `write` has written.
+    /// Creates a start whose inputs `write` serializes.
     pub(super) fn with(write: impl FnOnce(&mut InputWriter)) -> Self {
-        // The run has not begun: no evidence is of it.
+        // The run does not exist yet, so no evidence can belong to it.
         let mut inputs = InputWriter::new(RunId(uuid::Uuid::nil()));
         write(&mut inputs);
         Start { inputs, saga: PhantomData }
@@ -218,11 +215,11 @@ impl<S: SagaType> Start<S> {
     }
 }
 
-/// The machine of saga `S`.
+/// Builds the definition of the saga `S`.
 pub trait MachineOf<S> {
-    /// As a value.
+    /// The decoded definition.
     const DEFINITION: Definition;
-    /// Walked.
+    /// The result of checking the order rules.
     const CHECKED: Checked;
     /// Whether it breaks no rule.
     const SOUND: bool;

@@ -1,6 +1,6 @@
-//! The trait behind `#[step]`: a contract, the types, and the user's own functions.
+//! The trait behind `#[step]`, and the dispatch to a step's functions.
 //!
-//! One function does all that can be done with a step, because every item of an impl costs the user's compiler by itself.
+//! A single method dispatches all operations, because every item of an impl adds to the user's compile time.
 
 use super::arity::{by_number_of_inputs, check, offer, undo};
 use super::context::{CheckContext, StepCx, UndoContext, UndoOutput};
@@ -17,19 +17,19 @@ use std::panic::Location;
 use std::pin::Pin;
 use std::time::Duration;
 
-/// A step. `#[step]` implements it for a marker type with the name of the function; it is not meant to be written by hand.
+/// A step. `#[step]` implements this trait for a marker type named after the function. Do not implement it by hand.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a step",
     label = "declare it with `#[step(..)]`",
     note = "a saga leaves no evidence: where `{Self}` is one, take what the child gives, its output"
 )]
 pub trait Step: Sized + 'static {
-    /// What every step declares, in short.
+    /// The compact encoding of the contract.
     #[doc(hidden)]
     const OUTLINE: &'static str;
-    /// What the step promises.
+    /// The guarantees that the step declares.
     const CONTRACT: StepContract = StepContract::read(Self::OUTLINE);
-    /// What it declares besides.
+    /// The declarations that are not part of the contract.
     #[doc(hidden)]
     const EXTRAS: Option<super::Extras> = None;
     /// Whether it takes evidence by value.
@@ -38,37 +38,37 @@ pub trait Step: Sized + 'static {
     /// What the compile-time checks know of a `Done<Self>`.
     #[doc(hidden)]
     const EVIDENCE: Evidence = Evidence { step: Self::CONTRACT.name, consumes_others: Self::CONSUMES_EVIDENCE };
-    /// The environment it works in.
+    /// The environment that the step needs.
     type Env: Send + Sync + 'static;
-    /// How it gets that from the engine's environment.
+    /// Finds `Env` in the engine's environment.
     #[doc(hidden)]
     type Lookup: 'static;
-    /// What it makes.
+    /// The value that the step returns on success.
     type Output: Journaled + Send + Sync + 'static;
-    /// How it fails.
+    /// The error that the step returns on failure.
     type Error: Failure;
 
-    /// Offers the step's functions to an attempt, which takes the one that it is for.
+    /// Offers each of the step's functions to `attempt`, which picks the one for its operation.
     #[doc(hidden)]
     fn act(attempt: Attempt<'_, Self>) -> Attempt<'_, Self>;
 }
 
-/// Commits a step's transaction together with an append. Dropped, it rolls back.
+/// Commits a step's transaction together with a journal append. Dropping it rolls the transaction back.
 pub type Commit = Box<dyn FnOnce(Append) -> StoreFuture<'static, Result<Written, Refused>> + Send>;
 
-/// An attempt that was prepared; `None` if the step has no such function, or if its undo needs an output that is not known.
+/// A prepared attempt. `None` if the step has no such function, or if its undo needs an output that is unknown.
 pub(crate) type OperationFuture<'a> = Option<Pin<Box<dyn Future<Output = OperationResult> + Send + 'a>>>;
 
-/// How an attempt ended, as it can be journaled. Made by the functions below only.
+/// The serialized result of an attempt.
 pub(crate) struct OperationResult {
-    pub(crate) answered: StepReply,
-    /// Where the effect is in a transaction: what commits it with the entry that says so.
+    pub(crate) reply: StepReply,
+    /// Commits the effect together with its journal entry. Set only for a transactional step.
     pub(crate) commit: Option<Commit>,
 }
 
 impl fmt::Debug for OperationResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Acted").field("answered", &self.answered).finish_non_exhaustive()
+        f.debug_struct("OperationResult").field("reply", &self.reply).finish_non_exhaustive()
     }
 }
 
@@ -77,44 +77,44 @@ pub(crate) enum StepReply {
     Done(Payload),
     Undone,
     Found(Found<Payload>),
-    /// With what is known of it, the step's own error, and how long to wait before the next attempt where the error says so.
+    /// The report, the step's serialized error, and the retry delay that the error requests.
     Failed(FailureReport, Option<Payload>, Option<Duration>),
-    /// The effect is there, but its output cannot be kept.
+    /// The effect exists, but its output cannot be journaled.
     Unrecordable(PayloadError),
-    /// The step's transaction would not be its engine's.
+    /// The step's environment holds a different store than the engine.
     OtherStore,
-    /// The store failed, and not the step, whatever that said.
+    /// The store failed. This overrides the error that the step returned.
     StoreFailed(StoreFailure, FailureReport, Option<Payload>),
 }
 
-/// When the store failed under a step that works in its transaction. Nothing of it is there.
+/// The point at which the store failed during a transactional step. In both cases the step left no effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StoreFailure {
-    /// It began no transaction: the step's code was not called.
+    /// No transaction began, so the step's code was not called.
     Before,
-    /// In the middle of it. Perhaps the step's own statements are what the store cannot bear.
+    /// The store failed during the transaction, possibly because of the step's own statements.
     Within,
 }
 
-/// An attempt of the effect.
-pub(crate) fn ran<'a, S: Step>(
+/// Adapts the future of a step's function.
+pub(crate) fn adapt_step<'a, S: Step>(
     attempt: impl Future<Output = Result<S::Output, S::Error>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         OperationResult::of(match attempt.await {
-            Ok(output) => recorded(&output, StepReply::Done),
+            Ok(output) => serialize_output(&output, StepReply::Done),
             Err(error) => StepReply::failed(&error),
         })
     }))
 }
 
-/// A lookup, likewise.
-pub(crate) fn checked<'a, S: Step, E: Failure>(
+/// Adapts the future of a check.
+pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
     attempt: impl Future<Output = Result<Found<S::Output>, E>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         OperationResult::of(match attempt.await {
-            Ok(Found::Applied(output)) => recorded(&output, |output| StepReply::Found(Found::Applied(output))),
+            Ok(Found::Applied(output)) => serialize_output(&output, |output| StepReply::Found(Found::Applied(output))),
             Ok(Found::NotApplied) => StepReply::Found(Found::NotApplied),
             Ok(Found::Pending) => StepReply::Found(Found::Pending),
             Ok(Found::CannotTell) => StepReply::Found(Found::CannotTell),
@@ -123,8 +123,8 @@ pub(crate) fn checked<'a, S: Step, E: Failure>(
     }))
 }
 
-/// An undo, likewise.
-pub(crate) fn undone<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>> + Send + 'a) -> OperationFuture<'a> {
+/// Adapts the future of an undo.
+pub(crate) fn adapt_undo<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>> + Send + 'a) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         OperationResult::of(match attempt.await {
             Ok(()) => StepReply::Undone,
@@ -133,51 +133,50 @@ pub(crate) fn undone<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>
     }))
 }
 
-fn recorded<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> StepReply) -> StepReply {
+fn serialize_output<T: Journaled>(output: &T, answer: impl FnOnce(Payload) -> StepReply) -> StepReply {
     Payload::round_tripped(output).map_or_else(StepReply::Unrecordable, answer)
 }
 
 impl StepReply {
-    /// A failed attempt of the effect, with the step's own error where that can be kept.
+    /// Creates the reply for a failed step. It includes the step's error if that can be journaled.
     pub(crate) fn failed<E: Failure>(error: &E) -> StepReply {
         let value = catch_panic(|| Payload::round_tripped(error).ok()).flatten();
         StepReply::Failed(FailureReport::of(error), value, error.retry_after())
     }
 
-    /// The same where nobody reads the error itself.
+    /// Creates the reply for a failed check or undo, whose error value is never read.
     pub(crate) fn without_value<E: Failure>(error: &E) -> StepReply {
         StepReply::Failed(FailureReport::of(error), None, error.retry_after())
     }
 }
 
 impl OperationResult {
-    /// Nothing is left to be committed.
-    pub(crate) fn of(answered: StepReply) -> OperationResult {
-        OperationResult { answered, commit: None }
+    /// Creates a result that has no transaction to commit.
+    pub(crate) fn of(reply: StepReply) -> OperationResult {
+        OperationResult { reply, commit: None }
     }
 }
 
-/// What is to be done with a step.
+/// The operation to perform on a step.
 pub(crate) enum Operation<'a, S: Step> {
-    /// Nothing: only the inputs are read.
+    /// Only deserialize the inputs.
     Read,
     /// One attempt of the effect.
     Run(&'a StepCx<S::Env>),
     /// One lookup of an unknown outcome.
     Check(&'a StepCx<S::Env>),
-    /// One attempt of the undo; what was made, if that is known.
+    /// One attempt of the undo, with the step's output if it is known.
     Undo(&'a StepCx<S::Env>, Option<&'a S::Output>),
-    /// Nothing more.
+    /// The function has been selected, so further offers are ignored.
     Found,
 }
 
-/// An attempt that looks for its function. Used by generated code.
+/// Selects the step function that matches an operation. Used by generated code.
 pub struct Attempt<'a, S: Step> {
     inputs: &'a InputReader<'a>,
     pub(crate) act: Operation<'a, S>,
     found: Result<OperationFuture<'a>, DecodeError>,
-    /// Where the step is declared.
-    place: Option<&'static Location<'static>>,
+    location: Option<&'static Location<'static>>,
 }
 
 impl<S: Step> fmt::Debug for Attempt<'_, S> {
@@ -187,28 +186,24 @@ impl<S: Step> fmt::Debug for Attempt<'_, S> {
 }
 
 impl<'a, S: Step> Attempt<'a, S> {
-    /// What `act` asks of the step; `None` if the step has no such function, or if its undo needs an output that is not known.
-    ///
-    /// # Errors
-    /// When the journal was written by other code.
+    /// Prepares the operation. Fails if incompatible code wrote the inputs.
     pub(crate) fn prepared(
         inputs: &'a InputReader<'a>,
         act: Operation<'a, S>,
     ) -> Result<OperationFuture<'a>, DecodeError> {
-        S::act(Attempt { inputs, act, found: Ok(None), place: None }).found
+        S::act(Attempt { inputs, act, found: Ok(None), location: None }).found
     }
 
-    /// Where the step is declared.
-    pub(crate) fn place(inputs: &'a InputReader<'a>) -> Option<&'static Location<'static>> {
-        S::act(Attempt { inputs, act: Operation::Found, found: Ok(None), place: None }).place
+    /// Returns the source location of the step's declaration.
+    pub(crate) fn location(inputs: &'a InputReader<'a>) -> Option<&'static Location<'static>> {
+        S::act(Attempt { inputs, act: Operation::Found, found: Ok(None), location: None }).location
     }
 
-    /// Remembers where the step is declared.
-    pub(crate) fn declared_at(self, place: &'static Location<'static>) -> Self {
-        Attempt { place: Some(place), ..self }
+    pub(crate) fn declared_at(self, location: &'static Location<'static>) -> Self {
+        Attempt { location: Some(location), ..self }
     }
 
-    /// This function is the one.
+    /// Selects the function that `prepare` calls.
     pub(crate) fn found(
         mut self,
         prepare: impl FnOnce(&'a InputReader<'a>) -> Result<OperationFuture<'a>, DecodeError>,
@@ -219,11 +214,11 @@ impl<'a, S: Step> Attempt<'a, S> {
     }
 }
 
-// One block, because a compiler that looks for a method looks into each.
+// A single impl block, because method resolution searches every block.
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! run0 run1 run2 run3 run4 run5 run6 run7 run8 run9 run10 run11 run12
-        for Operation::Run(cx) => cx, answers<> Result<S::Output, S::Error>, ran::<S>
+        for Operation::Run(cx) => cx, answers<> Result<S::Output, S::Error>, adapt_step::<S>
     }
     by_number_of_inputs! {
         check! check0 check1 check2 check3 check4 check5 check6 check7 check8 check9 check10 check11 check12

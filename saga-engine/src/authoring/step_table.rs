@@ -1,4 +1,4 @@
-//! The steps an engine can run, with their types erased: payloads in, outcomes out.
+//! The type-erased steps that an engine can run.
 
 use super::step::Commit;
 use super::{
@@ -23,23 +23,23 @@ use std::sync::Arc;
 /// The steps of one saga, for an engine with environment `P`. Filled by generated code.
 pub struct StepTable<P> {
     steps: BTreeMap<&'static str, Bind<P>>,
-    /// Of those that have any.
+    /// The optional declarations, for the steps that have any.
     #[doc(hidden)]
     pub extras: BTreeMap<&'static str, super::Extras>,
 }
 
-/// Gives a step its environment.
+/// Binds a step to the engine's environment.
 type Bind<P> = fn(Arc<P>) -> Arc<dyn AnyStep>;
 
-/// The steps of one saga, each with its environment. No type of the user appears from here on, so the engine is compiled once, and
-/// not again in each program.
+/// The steps of one saga, bound to their environment. This erases the user's types, so the engine is compiled once
+/// instead of in every program.
 #[derive(Clone)]
 pub(crate) struct BoundSteps {
     steps: BTreeMap<&'static str, Arc<dyn AnyStep>>,
     pub(crate) extras: BTreeMap<&'static str, super::Extras>,
 }
 
-/// What one attempt works on.
+/// The journaled data that an attempt needs.
 #[derive(Debug)]
 pub struct AttemptInput {
     pub(crate) inputs: Payload,
@@ -51,13 +51,13 @@ pub struct AttemptInput {
 /// An attempt in flight. It fails if the journaled inputs cannot be deserialized.
 pub type AttemptFuture = Pin<Box<dyn Future<Output = Result<AttemptResult, DecodeError>> + Send>>;
 
-/// What an attempt brought, and, where its effect is in a transaction, what commits that.
+/// The outcome of an attempt, and its transaction if it has one.
 pub struct AttemptResult {
     /// The result of the step, check or undo.
     pub outcome: Outcome,
     /// Commits the open transaction of a transactional step. Dropping it rolls back.
     pub commit: Option<Commit>,
-    /// Where the store failed, and not the step.
+    /// Set if the failure was the store's and not the step's.
     pub store_failed: Option<StoreFailure>,
 }
 
@@ -67,21 +67,21 @@ impl From<Outcome> for AttemptResult {
     }
 }
 
-/// A step whose types are hidden.
+/// A type-erased step.
 pub trait AnyStep: Send + Sync {
     /// Returns the step's declaration.
     fn contract(&self) -> &'static StepContract;
-    /// Whether the inputs can be read back: asked before they are journaled.
-    fn can_read(&self, run: saga_model::run::RunId, material: &AttemptInput) -> Result<(), DecodeError>;
-    /// Whether a person's text is an output of this step.
+    /// Checks that the inputs can be deserialized. Called before they are journaled.
+    fn can_read(&self, run: saga_model::run::RunId, input: &AttemptInput) -> Result<(), DecodeError>;
+    /// Checks that a manually entered value is a valid output of this step.
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError>;
     /// Prepares one attempt of the step, its check or its undo.
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture;
-    /// The shape of its output, for people who type one.
+    fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture;
+    /// Returns the shape of the output, for people who enter one manually.
     fn shape(&self) -> JsonShape {
         JsonShape::Any
     }
-    /// Where it is declared.
+    /// Returns the source location of the step's declaration.
     fn place(&self) -> Option<&'static Location<'static>> {
         None
     }
@@ -93,7 +93,6 @@ impl<P> StepTable<P> {
         StepTable { steps: BTreeMap::new(), extras: BTreeMap::new() }
     }
 
-    /// Adds a step.
     pub(crate) fn add<S: Step<Lookup: FindsEnvironment<S::Env, P>>>(&mut self)
     where
         P: Send + Sync + 'static,
@@ -109,7 +108,7 @@ impl<P> StepTable<P> {
 }
 
 impl BoundSteps {
-    /// The same steps, each inside a wrapper.
+    /// Returns the steps with `wrap` applied to each.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> BoundSteps {
         BoundSteps {
             steps: self.steps.iter().map(|(name, step)| (*name, wrap(step.clone()))).collect(),
@@ -117,12 +116,12 @@ impl BoundSteps {
         }
     }
 
-    /// The names of those that have a limit.
+    /// Returns the names of the steps that have a limit.
     pub(crate) fn limited(&self) -> Vec<&'static str> {
         self.extras.iter().filter(|(_, extras)| extras.limit.is_some()).map(|(name, _)| *name).collect()
     }
 
-    /// The shapes of their outputs, by name.
+    /// Returns the name and output shape of each step.
     pub(crate) fn shapes(&self) -> impl Iterator<Item = (String, JsonShape)> {
         self.steps.iter().map(|(name, step)| ((*name).to_owned(), step.shape()))
     }
@@ -144,10 +143,10 @@ impl<P> fmt::Debug for StepTable<P> {
 
 struct Typed<S, P>(Arc<P>, PhantomData<fn() -> S>);
 
-/// The engine's whole environment, seen as the part that a step needs.
-struct Whole<P, E>(Arc<P>, fn(&P) -> &E);
+/// The engine's environment, and the projection to the part that a step needs.
+struct Projection<P, E>(Arc<P>, fn(&P) -> &E);
 
-impl<E, P: Send + Sync + 'static> EnvironmentOf<E> for Whole<P, E> {
+impl<E, P: Send + Sync + 'static> EnvironmentOf<E> for Projection<P, E> {
     fn get(&self) -> &E {
         (self.1)(&self.0)
     }
@@ -158,8 +157,8 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
         const { &S::CONTRACT }
     }
 
-    fn can_read(&self, run: saga_model::run::RunId, material: &AttemptInput) -> Result<(), DecodeError> {
-        Attempt::<S>::prepared(&InputReader::new(run, &material.inputs, &material.evidence)?, Operation::Read).map(drop)
+    fn can_read(&self, run: saga_model::run::RunId, input: &AttemptInput) -> Result<(), DecodeError> {
+        Attempt::<S>::prepared(&InputReader::new(run, &input.inputs, &input.evidence)?, Operation::Read).map(drop)
     }
 
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
@@ -171,16 +170,16 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
     }
 
     fn place(&self) -> Option<&'static Location<'static>> {
-        let nothing = Payload::from_bytes(*b"{}");
-        let inputs = InputReader::new(saga_model::run::RunId(uuid::Uuid::nil()), &nothing, &[]);
-        inputs.ok().and_then(|inputs| Attempt::<S>::place(&inputs))
+        let empty = Payload::from_bytes(*b"{}");
+        let inputs = InputReader::new(saga_model::run::RunId(uuid::Uuid::nil()), &empty, &[]);
+        inputs.ok().and_then(|inputs| Attempt::<S>::location(&inputs))
     }
 
-    fn attempt(&self, phase: Phase, cx: AttemptCx, material: AttemptInput) -> AttemptFuture {
-        let cx = StepCx::new(Arc::new(Whole(self.0.clone(), S::Lookup::find)), cx);
+    fn attempt(&self, phase: Phase, cx: AttemptCx, input: AttemptInput) -> AttemptFuture {
+        let cx = StepCx::new(Arc::new(Projection(self.0.clone(), S::Lookup::find)), cx);
         Box::pin(async move {
-            let inputs = InputReader::new(cx.run(), &material.inputs, &material.evidence)?;
-            let made = match &material.made {
+            let inputs = InputReader::new(cx.run(), &input.inputs, &input.evidence)?;
+            let made = match &input.made {
                 Some(made) if phase == Phase::Undo => Some(
                     made.read::<S::Output>()
                         .map_err(|source| DecodeError::Input { name: "the recorded output", source })?,
@@ -193,19 +192,19 @@ impl<S: Step<Lookup: FindsEnvironment<S::Env, P>>, P: Send + Sync + 'static> Any
                 Phase::Undo => Operation::Undo(&cx, made.as_ref()),
             };
             match Attempt::<S>::prepared(&inputs, act)? {
-                Some(attempt) => attempted(attempt.await),
+                Some(attempt) => into_attempt_result(attempt.await),
                 None => Ok(missing(phase).into()),
             }
         })
     }
 }
 
-fn attempted(OperationResult { answered, commit }: OperationResult) -> Result<AttemptResult, DecodeError> {
-    let store_failed = match &answered {
+fn into_attempt_result(OperationResult { reply, commit }: OperationResult) -> Result<AttemptResult, DecodeError> {
+    let store_failed = match &reply {
         StepReply::StoreFailed(when, ..) => Some(*when),
         _ => None,
     };
-    let outcome = match answered {
+    let outcome = match reply {
         StepReply::Done(output) => Outcome::Done(output),
         StepReply::Undone => Outcome::Undone,
         StepReply::Found(found) => Outcome::Found(found),
@@ -221,13 +220,13 @@ fn attempted(OperationResult { answered, commit }: OperationResult) -> Result<At
     Ok(AttemptResult { outcome, commit, store_failed })
 }
 
-/// The code of an output that cannot be journaled.
+/// The error code for an output that cannot be journaled.
 pub const UNRECORDABLE: &str = "unrecordable_output";
 
-/// The effect is there, but its output cannot be kept: for all that the journal can prove, the outcome is unknown.
+/// Returns an unknown outcome: the effect exists, but the journal cannot prove it without the output.
 pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
-    let words = match error {
-        // JSON has no such numbers.
+    let message = match error {
+        // The usual cause is an infinite number or a NaN, which JSON cannot represent.
         PayloadError::Decode { .. } => {
             let hint = if ["field `", "variant"].iter().any(|word| error.to_string().contains(word)) {
                 ""
@@ -238,11 +237,11 @@ pub(crate) fn unrecordable(error: &PayloadError) -> Outcome {
         }
         _ => format!("the step answered, but {error}"),
     };
-    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, words), None)
+    Outcome::Failed(FailureReport::internal(Class::Unknown, UNRECORDABLE, message), None)
 }
 
 fn missing(phase: Phase) -> Outcome {
-    let what = phase.name();
-    let text = format!("the step has no {what}, or the {what} needs an output that is not known");
+    let function = phase.name();
+    let text = format!("the step has no {function}, or the {function} needs an output that is not known");
     Outcome::Failed(FailureReport::internal(Class::Refused, "missing", text), None)
 }

@@ -1,6 +1,6 @@
-//! Steps whose effect is written in a transaction of the engine's store, with the entry that says so.
+//! Transactional steps, whose effect is committed in the same store transaction as its journal entry.
 //!
-//! Decides what an attempt of theirs brings: an answer and what commits it, or a failure that left nothing. Knows no database.
+//! An attempt yields either a reply with a pending commit, or a failure that left no effect.
 
 use super::step::Commit;
 use super::{
@@ -18,7 +18,7 @@ use std::pin::Pin;
 type Finish<T> = Box<dyn FnOnce(T, Append) -> StoreFuture<'static, Result<Written, Refused>> + Send>;
 type RollBack<T> = Box<dyn FnOnce(T) -> StoreFuture<'static, ()> + Send>;
 
-/// An open transaction, and what ends it. Used by generated code.
+/// An open transaction, with the functions that commit it and roll it back. Used by generated code.
 pub struct Open<T> {
     transaction: T,
     finish: Finish<T>,
@@ -44,19 +44,21 @@ impl<T> DerefMut for Open<T> {
     }
 }
 
-/// A transaction that begins.
+/// The future that [`begin`] returns.
 pub type Begin<'a, T> = Pin<Box<dyn Future<Output = Result<Open<T>, NoTransaction>> + Send + 'a>>;
 
-/// Why there is no transaction. Used by generated code.
+/// The reason that no transaction began. Used by generated code.
 #[derive(Debug)]
 pub enum NoTransaction {
-    /// The store did not begin one.
+    /// The store failed to begin one.
     Store(StoreError),
-    /// The environment holds another store than the engine's.
+    /// The environment holds a different store than the engine.
     OtherStore,
 }
 
-/// Begins the transaction of an attempt. Used by generated code: the one place that asks for a store, so that one is missed once.
+/// Begins the transaction of an attempt. Used by generated code.
+///
+/// Only this function has the `TransactionalStore` bound, so a missing store causes a single compile error.
 pub fn begin<E, T>(cx: &StepCx<E>) -> Begin<'_, T>
 where
     E: TransactionalStore<T>,
@@ -66,74 +68,74 @@ where
         if !cx.store().get().downcast_ref::<E>().is_some_and(|own| own.is(cx.env())) {
             return Err(NoTransaction::OtherStore);
         }
-        // Whoever waits for the store does not use up the time of the step.
+        // A timeout here counts as a failure of the store, not of the step.
         let begun = tokio::time::timeout(cx.time_left(), cx.env().begin_for_a_step(cx.time_left())).await;
-        let silent =
+        let timed_out =
             |_| Err(StoreError::Unavailable("it began no transaction in the time that the step has".to_owned()));
-        let transaction = begun.unwrap_or_else(silent).map_err(NoTransaction::Store)?;
-        let (store, same) = (cx.env().clone(), cx.env().clone());
+        let transaction = begun.unwrap_or_else(timed_out).map_err(NoTransaction::Store)?;
+        let (store, rollback_store) = (cx.env().clone(), cx.env().clone());
         let finish: Finish<T> =
             Box::new(move |transaction, append| Box::pin(async move { store.finish(transaction, append).await }));
         let roll_back: RollBack<T> =
-            Box::new(move |transaction| Box::pin(async move { same.roll_back(transaction).await }));
+            Box::new(move |transaction| Box::pin(async move { rollback_store.roll_back(transaction).await }));
         Ok(Open { transaction, finish, roll_back })
     })
 }
 
-/// What a step's own code gave, with the transaction in which it worked. Used by generated code.
+/// The result of a step's function, with its transaction. Used by generated code.
 pub type Worked<T, R> = Result<(Open<T>, R), NoTransaction>;
 
-/// An attempt of the effect, in a transaction; one that failed drops it, and it rolls back.
-fn ran_in_a_transaction<'a, S: Step, T: Send + 'static>(
+/// Adapts the future of a transactional step. A failed attempt is rolled back.
+fn adapt_transactional_step<'a, S: Step, T: Send + 'static>(
     attempt: impl Future<Output = Worked<T, Result<S::Output, S::Error>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
             Ok((open, Ok(output))) => match Payload::round_tripped(&output) {
-                Ok(output) => committed(open, StepReply::Done(output)),
+                Ok(output) => with_commit(open, StepReply::Done(output)),
                 Err(error) => {
-                    let words = format!("the step answered, but {error}");
-                    let report = FailureReport::internal(Class::Refused, "unrecordable_output", words);
+                    let message = format!("the step answered, but {error}");
+                    let report = FailureReport::internal(Class::Refused, "unrecordable_output", message);
                     OperationResult::of(StepReply::Failed(report, None, None))
                 }
             },
             Ok((open, Err(error))) => failed(open, StepReply::failed(&error)).await,
-            Err(none) => without(none),
+            Err(cause) => no_transaction(cause),
         }
     }))
 }
 
-/// An undo in a transaction, likewise.
-fn undone_in_a_transaction<'a, T: Send + 'static, E: Failure>(
+/// Adapts the future of a transactional undo.
+fn adapt_transactional_undo<'a, T: Send + 'static, E: Failure>(
     attempt: impl Future<Output = Worked<T, Result<(), E>>> + Send + 'a,
 ) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         match attempt.await {
-            Ok((open, Ok(()))) => committed(open, StepReply::Undone),
+            Ok((open, Ok(()))) => with_commit(open, StepReply::Undone),
             Ok((open, Err(error))) => failed(open, StepReply::without_value(&error)).await,
-            Err(none) => without(none),
+            Err(cause) => no_transaction(cause),
         }
     }))
 }
 
-/// What a step's own code says is its failure, unless the store had failed under it.
-async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, answered: StepReply) -> OperationResult {
-    OperationResult::of(match (roll_back(transaction).await, answered) {
+/// Rolls back a failed attempt. If that fails too, the failure is attributed to the store instead of the step.
+async fn failed<T>(Open { transaction, roll_back, .. }: Open<T>, reply: StepReply) -> OperationResult {
+    OperationResult::of(match (roll_back(transaction).await, reply) {
         (Err(error), StepReply::Failed(report, own, _)) => {
             tracing::debug!(%error, "the store failed in the middle of a step");
             StepReply::StoreFailed(StoreFailure::Within, report, own)
         }
-        (_, answered) => answered,
+        (_, reply) => reply,
     })
 }
 
-fn committed<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, answered: StepReply) -> OperationResult {
+fn with_commit<T: Send + 'static>(Open { transaction, finish, .. }: Open<T>, reply: StepReply) -> OperationResult {
     let commit: Commit = Box::new(move |append: Append| finish(transaction, append));
-    OperationResult { answered, commit: Some(commit) }
+    OperationResult { reply, commit: Some(commit) }
 }
 
-fn without(none: NoTransaction) -> OperationResult {
-    OperationResult::of(match none {
+fn no_transaction(cause: NoTransaction) -> OperationResult {
+    OperationResult::of(match cause {
         NoTransaction::OtherStore => StepReply::OtherStore,
         NoTransaction::Store(error) => {
             let report = FailureReport::internal(Class::Transient, "no_transaction", error.to_string());
@@ -141,32 +143,32 @@ fn without(none: NoTransaction) -> OperationResult {
                 StoreError::Unavailable(_) | StoreError::Replaced(_) => {
                     StepReply::StoreFailed(StoreFailure::Before, report, None)
                 }
-                // Waiting does not help.
+                // Other errors are not outages, so waiting for the store would not help.
                 _ => StepReply::Failed(report, None, None),
             }
         }
     })
 }
 
-/// What a store calls a transaction: anything that may move to another thread. A trait, because a macro takes only a name of a bound.
+/// A store's transaction type. This is a trait because `offer!` accepts only a single path as a bound.
 pub trait Transaction: Send + 'static {}
 impl<T: Send + 'static> Transaction for T {}
 
 impl<'a, S: Step> Attempt<'a, S> {
     by_number_of_inputs! {
         offer! work0 work1 work2 work3 work4 work5 work6 work7 work8 work9 work10 work11 work12
-        for Operation::Run(cx) => cx, answers<T: Transaction> Worked<T, Result<S::Output, S::Error>>, ran_in_a_transaction::<S, _>
+        for Operation::Run(cx) => cx, answers<T: Transaction> Worked<T, Result<S::Output, S::Error>>, adapt_transactional_step::<S, _>
     }
     by_number_of_inputs! {
         offer! undo_work0 undo_work1 undo_work2 undo_work3 undo_work4 undo_work5 undo_work6 undo_work7 undo_work8 undo_work9 undo_work10
         undo_work11 undo_work12
         for Operation::Undo(cx, made) => cx made: Option<&'a S::Output>,
-        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, undone_in_a_transaction
+        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, adapt_transactional_undo
     }
     by_number_of_inputs! {
         offer! undo_made_work0 undo_made_work1 undo_made_work2 undo_made_work3 undo_made_work4 undo_made_work5 undo_made_work6 undo_made_work7
         undo_made_work8 undo_made_work9 undo_made_work10 undo_made_work11 undo_made_work12
         for Operation::Undo(cx, Some(made)) => cx made: &'a S::Output,
-        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, undone_in_a_transaction
+        answers<T: Transaction, Error: Failure> Worked<T, Result<(), Error>>, adapt_transactional_undo
     }
 }

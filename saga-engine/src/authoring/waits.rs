@@ -1,6 +1,6 @@
-//! What a body may wait for besides steps: children, signals and time; and the values it may draw: `now` and `new_uuid`.
+//! Everything that a body can await besides steps: children, signals, timers, `now` and `new_uuid`.
 //!
-//! All are journaled, so that a replay sees what the first execution saw.
+//! All of them are journaled, so a replay sees the same results as the first execution.
 
 use super::evidence::Done;
 use super::inputs::InputWriter;
@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 pub(super) type Wait<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// Asks and waits for the answer; `read` turns it into the value.
+/// Submits a request and waits for its answer, which `read` converts to the value.
 pub(super) fn ask<'a, T: Send + 'a>(
     saga: &'a mut Saga,
     kind: RequestKind,
@@ -49,14 +49,16 @@ pub(super) fn ask<'a, T: Send + 'a>(
     }))
 }
 
-/// Waits for a signal of type `M`. Add how long: `.within(..)`, `.until(..)` or `.forever()`.
+/// Waits for a signal of type `M`. Choose a timeout with `.within(..)`, `.until(..)` or `.forever()`.
 ///
-/// The store keeps signals when they arrive. The run gets each signal once, in order, also one that came before the wait began.
+/// Signals are stored when they arrive. The run receives each one once and in order, including those that arrived
+/// before the wait started.
 pub fn signal<M: Signal>(saga: &mut Saga) -> SignalWait<'_, M> {
     SignalWait { saga, name: M::NAME, matching: None, read: received::<M>, reads: SignalReader(reads::<M>) }
 }
 
-/// A wait for a signal that still needs its limit: call [`SignalWait::within`], [`SignalWait::until`] or [`SignalWait::forever`].
+/// A wait for a signal that still needs its timeout: call [`SignalWait::within`], [`SignalWait::until`] or
+/// [`SignalWait::forever`].
 #[must_use = "say how long to wait, `.within(..)` or `.forever()`, and await it"]
 #[derive(Debug)]
 pub struct SignalWait<'a, M> {
@@ -68,8 +70,10 @@ pub struct SignalWait<'a, M> {
 }
 
 impl<'a, M: Send + 'a> SignalWait<'a, M> {
-    /// Waits only for a signal whose field, which `#[signal(matching = field)]` names, has this value. So branches that go on side by side can wait
-    /// for one type of signal, and each gets its own. People who look at the run see the value.
+    /// Accepts only a signal whose `#[signal(matching = field)]` field equals `value`.
+    ///
+    /// This lets concurrent branches wait for the same signal type and each receive their own. The value is visible to
+    /// anyone who inspects the run.
     pub fn matching<V: Serialize + ?Sized>(self, value: &V) -> Self
     where
         M: Matching<Field: Borrow<V>>,
@@ -77,18 +81,24 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
         SignalWait { matching: Some(compared(value)), ..self }
     }
 
-    /// Takes the next signal of this type, whichever it is. Say so where several branches wait for one type at the same time, and any signal will do.
+    /// Accepts the next signal of this type, whatever its fields.
+    ///
+    /// Use it to state that concurrent branches wait for the same type on purpose, and that any signal will do.
     pub fn any(self) -> Self {
         self
     }
 
-    /// Waits at most `limit`, and returns `None` after that. The time runs on the store's clock from the moment when the run first reaches the wait,
-    /// and a restart does not reset it. A limit of more than 36,500 days counts as 36,500 days.
+    /// Waits for at most `limit`, and returns `None` on timeout.
+    ///
+    /// The time is measured on the store's clock from when the run first reaches the wait, so a restart does not reset
+    /// it. The limit is capped at 36,500 days.
     pub fn within(self, limit: Duration) -> Wait<'a, Option<M>> {
         self.limited(Limit::After(limit.min(LONGEST)))
     }
 
-    /// Waits until this instant at most, on the store's clock. A signal that arrived before the instant counts, also if the run reaches the wait later.
+    /// Waits until `instant` on the store's clock, and returns `None` on timeout.
+    ///
+    /// A signal that arrived before `instant` is accepted even if the run reaches the wait later.
     pub fn until(self, instant: impl Into<Timestamp>) -> Wait<'a, Option<M>> {
         self.limited(at(instant.into()))
     }
@@ -102,7 +112,7 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
         })
     }
 
-    /// Waits until the signal comes. Only the deadline of the saga ends the wait before.
+    /// Waits until the signal arrives, or until the saga's deadline passes.
     pub fn forever(self) -> Wait<'a, M> {
         let SignalWait { saga, name, matching, read, reads } = self;
         ask(saga, RequestKind::Signal { name, matching, limit: None, reads }, move |call, answer| match answer {
@@ -112,7 +122,7 @@ impl<'a, M: Send + 'a> SignalWait<'a, M> {
     }
 }
 
-/// Exists so that forgetting the end of a wait is reported by `#[saga]`, in words, and not as a missing `Future`.
+/// Lets `#[saga]` report a forgotten timeout with its own message, instead of a missing `Future` impl.
 impl<'a, M: Send + 'a> IntoFuture for SignalWait<'a, M> {
     type Output = M;
     type IntoFuture = Wait<'a, M>;
@@ -129,12 +139,12 @@ pub(super) fn received<M: Signal>(call: CallNumber, payload: Option<Payload>) ->
     payload.map(|payload| payload.read().map_err(|source| BodyFault::Recorded { call, source })).transpose()
 }
 
-/// Sleeps for this time on the store's clock. More than 36,500 days count as 36,500 days.
+/// Sleeps for `length` on the store's clock. The duration is capped at 36,500 days.
 pub fn sleep(saga: &mut Saga, length: Duration) -> Wait<'_, ()> {
     sleep_for(saga, Limit::After(length.min(LONGEST)))
 }
 
-/// Sleeps until this instant on the store's clock. If it has passed, the body goes on at once.
+/// Sleeps until `instant` on the store's clock. Returns immediately if it has passed.
 pub fn sleep_until(saga: &mut Saga, instant: impl Into<Timestamp>) -> Wait<'_, ()> {
     sleep_for(saga, at(instant.into()))
 }
@@ -152,10 +162,11 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 
 /// Runs another saga as a child, and waits for its result: `child(cx, payment(order, amount)).await?`.
 ///
-/// - The child is a run of its own, with its own journal, owner and deadline.
-/// - `Err` means that the child is undone, because its body returned an error or somebody cancelled it.
-/// - If this saga is undone later, the child is undone with it. So a child that has completed waits until this saga has ended.
-/// - A saga with an irreversible step cannot be undone once it has completed. As a child, it counts as an irreversible step from its beginning.
+/// - The child is a separate run with its own journal, owner and deadline.
+/// - `Err` means that the child was undone, because its body returned an error or it was cancelled.
+/// - If this saga is undone later, so is the child. A completed child therefore stays open until this saga ends.
+/// - A saga with an irreversible step cannot be undone once it has completed. As a child, it counts as an irreversible
+///   step from the moment it starts.
 ///
 /// ```
 /// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, all, join, child};
@@ -169,7 +180,7 @@ fn sleep_for(saga: &mut Saga, limit: Limit) -> Wait<'_, ()> {
 /// pub async fn stay(cx: &mut Saga, night: u32) -> Result<u64, StepError<Full>> {
 ///     Ok(book(cx, night).await?.into_inner())
 /// }
-/// #[saga(version = 1, owner = "travel desk")]
+/// #[saga(version = 1, owner = "travel")]
 /// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<StepError<Full>>> {
 ///     child(cx, stay(7)).await
 /// }
@@ -195,13 +206,15 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
     })
 }
 
-/// Undoes one step, and goes on: `undo(cx, seat).await?`. So plan B can follow plan A, and nothing of plan A stays.
+/// Undoes one step and continues: `undo(cx, seat).await?`. Use it to clean up before trying an alternative.
 ///
-/// - It takes the result of the step by value, so that no later step can use it.
-/// - The engine writes it to the journal, tries it again and asks a person as it does when it undoes the whole run. It returns when the effect is undone.
-/// - The compiler refuses it for a step without an undo, and after the irreversible step.
+/// - It consumes the step's evidence, so no later step can use it.
+/// - The undo is journaled, retried and reviewed just as when the whole run is undone. The call returns once the effect
+///   is undone.
+/// - The compiler rejects it for a step without an undo, and after an irreversible step.
 ///
-/// It returns a `Result` so that `?` works as behind a step, also where a later version of the library has something to report. Today it is always `Ok`.
+/// The result is always `Ok`. It is a `Result` so that `?` works as it does after a step, and so that a later release
+/// can report errors.
 ///
 /// ```
 /// # use saga_core::{Failure, Saga, StepCx, StepError, saga, step, undo};
@@ -211,7 +224,7 @@ pub fn child<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, Result<S
 /// # #[step(compensable(undo = cancel), idempotent)]
 /// # pub async fn book(_cx: &StepCx, _what: u32) -> Result<u64, Full> { Ok(1) }
 /// # pub async fn cancel(_: &StepCx, _what: u32, _made: Option<&u64>) -> Result<(), Full> { Ok(()) }
-/// #[saga(version = 1, owner = "travel desk")]
+/// #[saga(version = 1, owner = "travel")]
 /// pub async fn trip(cx: &mut Saga) -> Result<u64, StepError<Full>> {
 ///     let flight = book(cx, 1).await?;
 ///     if let Ok(hotel) = book(cx, 2).await {
@@ -233,10 +246,13 @@ pub fn undo<S: Step>(saga: &mut Saga, made: Done<S>) -> Wait<'_, Result<(), Step
     }
 }
 
-/// Ends this turn of an endless saga, and begins the next with new input: `again(cx, subscription(plan, month + 1)).await`. It never returns.
+/// Ends this turn of an endless saga and starts the next: `again(cx, subscription(plan, month + 1)).await`.
 ///
-/// - Each turn is a run of its own, with an empty journal and a new deadline. It gets the key and the unread signals in the commit that ends this one.
-/// - A later turn cannot undo this one. So the compiler refuses an effect that could still be undone here, unless the saga names its step in `keeps(..)`.
+/// - The call never returns.
+/// - Each turn is a separate run with an empty journal and a new deadline. The commit that ends this turn passes the
+///   key and the unread signals to the next.
+/// - A later turn cannot undo this one. The compiler therefore rejects an effect that could still be undone at this
+///   point, unless the saga lists its step in `keeps(..)`.
 pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S::Output, S::Error>> {
     match readable_inputs(saga, next) {
         Ok(inputs) => ask(saga, RequestKind::Again { inputs }, |call, _| Err(BodyFault::Mismatch { call })),
@@ -244,10 +260,11 @@ pub fn again<S: SagaType>(saga: &mut Saga, next: Start<S>) -> Wait<'_, Result<S:
     }
 }
 
-/// Starts another saga that goes on by itself, and returns the ID of its run: `start_detached(cx, warranty(order)).await`.
+/// Starts an independent run of another saga, and returns its ID: `start_detached(cx, warranty(order)).await`.
 ///
-/// - The run begins exactly once, in the same commit as the entry that records the call.
-/// - Nothing that happens to this saga reaches it: it is not undone, and it may outlive this run. The call cannot fail, so it may follow the pivot.
+/// - The run starts exactly once, in the commit that records the call.
+/// - It is not undone with this saga, and may outlive it.
+/// - The call cannot fail, so it may follow the pivot.
 pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_, RunId> {
     let name = S::DEFINITION.name;
     match readable_inputs(saga, start) {
@@ -256,7 +273,8 @@ pub fn start_detached<S: SagaType>(saga: &mut Saga, start: Start<S>) -> Wait<'_,
     }
 }
 
-/// The inputs of another run, if it can read them back. Otherwise this run stops, while a person can still undo it.
+/// Serializes another run's inputs and checks that they deserialize. A failure thus stops this run, which a person can
+/// still undo.
 fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload, EncodeError> {
     let inputs = start.inputs()?;
     match can_begin::<S>(saga.exchange.run(), &inputs) {
@@ -265,7 +283,7 @@ fn readable_inputs<S: SagaType>(saga: &Saga, start: Start<S>) -> Result<Payload,
     }
 }
 
-/// A body that cannot go on from here: what it gives cannot be journaled.
+/// Stops the body with a fault, because one of its values cannot be journaled.
 pub(super) fn cannot_ask<'a, T: Send + 'a>(saga: &'a mut Saga, step: &'static str, source: EncodeError) -> Wait<'a, T> {
     let mut fault = Some(BodyFault::Inputs { call: saga.exchange.next_call(), step, source });
     Box::pin(poll_fn(move |_| {
@@ -276,24 +294,24 @@ pub(super) fn cannot_ask<'a, T: Send + 'a>(saga: &'a mut Saga, step: &'static st
     }))
 }
 
-/// Returns the time on the store's clock. The journal keeps it, so a replay gets the same time.
+/// Returns the time on the store's clock. It is journaled, so a replay gets the same value.
 pub fn now(saga: &mut Saga) -> Wait<'_, Timestamp> {
     ask(saga, RequestKind::Now, value)
 }
 
-/// Returns a random UUID. The journal keeps it, so a replay gets the same one.
+/// Returns a random UUID. It is journaled, so a replay gets the same value.
 pub fn new_uuid(saga: &mut Saga) -> Wait<'_, Uuid> {
     ask(saga, RequestKind::Uuid, value)
 }
 
-/// Whether the run began under this version of its saga, or a later one: `if since(cx, 2).await { .. }`.
+/// Returns whether the run started under this version of its saga or a later one: `if since(cx, 2).await { .. }`.
 ///
-/// A saga that `continues` an earlier version puts its new calls behind it. The answer never changes in the life of a run.
+/// A saga that `continues` an earlier version uses it to guard new calls. The result never changes during a run.
 pub fn since(saga: &mut Saga, version: u32) -> Wait<'_, bool> {
     Box::pin(std::future::ready(saga.exchange.began_since(version)))
 }
 
-/// Reads the answer to a request that gives no value.
+/// Accepts the answer to a request that returns no value.
 pub(super) fn nothing(call: CallNumber, answer: Answer) -> Result<(), BodyFault> {
     if answer == Answer::Nothing { Ok(()) } else { Err(BodyFault::Mismatch { call }) }
 }
