@@ -1,4 +1,4 @@
-//! Replays exported journals against the body of a saga, for a test. Sends no step, and needs no store and no runtime.
+//! Replays exported journals against a saga's body in a test. It calls no step, and needs no store or runtime.
 
 use crate::authoring::SagaType;
 use crate::runtime::body::Body;
@@ -11,12 +11,12 @@ use std::marker::PhantomData;
 
 /// Prepares a replay of runs against the saga `S`: `replay::<order>(include_str!("open.jsonl")).run().unwrap()`.
 ///
-/// `journals` is what `saga run journal --open` has printed. Runs of other sagas are passed over.
+/// `journals` is the output of `saga run journal --open`. Runs of other sagas are skipped.
 pub fn replay<S: SagaType>(journals: &str) -> Replay<'_, S> {
     Replay { journals, encoding: Encoding::default(), saga: PhantomData }
 }
 
-/// See [`replay`].
+/// A builder for a replay, returned by [`replay`].
 #[derive(Debug)]
 #[must_use = "nothing is replayed until you call `run`"]
 pub struct Replay<'a, S> {
@@ -25,16 +25,16 @@ pub struct Replay<'a, S> {
     saga: PhantomData<fn() -> S>,
 }
 
-/// The runs that do not fit the body, each with the first call at which it differs.
+/// The runs that do not match the body, each with the first call at which it diverges.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .misfits.join("\n"))]
 #[non_exhaustive]
 pub struct ReplayError {
-    /// One line for each.
+    /// One line per run.
     pub misfits: Vec<String>,
 }
 
-/// As people read it: a test shows it through `unwrap`.
+/// Uses the `Display` output, because tests show the error through `unwrap`.
 impl fmt::Debug for ReplayError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "\n{self}")
@@ -47,10 +47,10 @@ impl<S: SagaType> Replay<'_, S> {
         Replay { encoding: self.encoding.with_codec(codec), ..self }
     }
 
-    /// Replays each run as far as its journal goes, and returns how many there are.
+    /// Replays each run to the end of its journal, and returns the number of runs.
     ///
     /// # Errors
-    /// When a run does not fit, a line cannot be read, or there is no run of this saga.
+    /// Fails if a run does not match the body, a line cannot be parsed, or there is no run of this saga.
     pub fn run(self) -> Result<usize, ReplayError> {
         let (saga, mut count, mut misfits) = (S::DEFINITION.name, 0, Vec::new());
         for (number, line) in (1..).zip(self.journals.lines()).filter(|(_, line)| !line.trim().is_empty()) {
@@ -58,12 +58,12 @@ impl<S: SagaType> Replay<'_, S> {
                 Ok(run) if run.row.definition.saga != saga => {}
                 Ok(run) => {
                     count += 1;
-                    let (row, misfit) = (&run.row, self.one(&run).err());
+                    let (row, mismatch) = (&run.row, self.replay_run(&run).err());
                     misfits.extend(
-                        misfit.map(|why| format!("run {} ({}, v{}): {why}", row.run, row.key, row.definition.version)),
+                        mismatch.map(|reason| format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version)),
                     );
                 }
-                Err(why) => misfits.push(format!("line {number}: {why}")),
+                Err(reason) => misfits.push(format!("line {number}: {reason}")),
             }
         }
         if count == 0 && misfits.is_empty() {
@@ -72,7 +72,7 @@ impl<S: SagaType> Replay<'_, S> {
         if misfits.is_empty() { Ok(count) } else { Err(ReplayError { misfits }) }
     }
 
-    fn one(&self, exported: &ExportedRun) -> Result<(), String> {
+    fn replay_run(&self, exported: &ExportedRun) -> Result<(), String> {
         let run = codec::fold(None, exported.row.run, &exported.journal, &self.encoding)
             .map_err(|broken| broken.to_string())?;
         let run = run.ok_or("its journal is empty")?;
@@ -81,12 +81,12 @@ impl<S: SagaType> Replay<'_, S> {
         loop {
             let requests = match body.poll() {
                 BodyState::Pending(requests) => requests,
-                BodyState::Stuck(why) | BodyState::Incompatible(why) => return Err(why),
+                BodyState::Stuck(reason) | BodyState::Incompatible(reason) => return Err(reason),
                 BodyState::Returned(..) | BodyState::Unknown => break,
             };
             match recorded_answer(&run, &requests) {
                 Some(Next::Answer(call, answer)) => body.answer(call, answer),
-                Some(Next::Diverged(why)) => return Err(why),
+                Some(Next::Diverged(reason)) => return Err(reason),
                 _ => {
                     let open =
                         requests.iter().filter_map(|request| Some((request, run.calls.get(request.call.0 as usize)?)));

@@ -1,5 +1,5 @@
-//! How much runs hold, have in doubt, or have left behind. Decides which effect counts as which. The sums come from the journals, so they cannot
-//! disagree with them.
+//! Totals of the amounts that runs hold, have in doubt or have left behind. They are computed from the journals, so
+//! they cannot drift from them.
 
 use crate::storage::codec;
 use crate::storage::encoding::Encoding;
@@ -18,22 +18,22 @@ pub struct Sums {
     pub held: u64,
     /// Effects of open runs whose outcome is unknown.
     pub in_doubt: u64,
-    /// Effects, certain or possible, of abandoned runs.
+    /// Confirmed or possible effects of abandoned runs.
     pub left_behind: u64,
 }
 
-/// What the effects of some runs are worth, by currency.
+/// The total worth of the effects of a set of runs, by currency.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Amounts(BTreeMap<String, Sums>);
 
 impl Amounts {
-    /// The sums of each currency that has any.
+    /// Returns the sums of each currency that occurs.
     pub fn by_currency(&self) -> impl Iterator<Item = (&str, Sums)> {
         self.0.iter().map(|(currency, sums)| (currency.as_str(), *sums))
     }
 
-    /// Whether nothing is held, in doubt or left behind.
+    /// Returns whether nothing is held, in doubt or left behind.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -54,7 +54,7 @@ impl Amounts {
     }
 }
 
-/// `12.50 EUR held, 3.00 EUR in doubt`; empty if there is nothing.
+/// Formats as `12.50 EUR held, 3.00 EUR in doubt`, or as an empty string if there are no amounts.
 impl fmt::Display for Amounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts = self.by_currency().flat_map(|(currency, sums)| {
@@ -62,17 +62,17 @@ impl fmt::Display for Amounts {
             named
                 .into_iter()
                 .filter(|(units, _)| *units > 0)
-                .map(move |(units, what)| format!("{} {what}", Amount::new(units, currency)))
+                .map(move |(units, label)| format!("{} {label}", Amount::new(units, currency)))
         });
         f.write_str(&parts.collect::<Vec<String>>().join(", "))
     }
 }
 
-/// The amounts of the runs of a list. It reads the journal of each that is open or abandoned.
+/// Sums the amounts of the runs that match `filter`. Reads the journal of each open or abandoned run.
 pub async fn total(store: &dyn Store, encoding: &Encoding, filter: &RunFilter) -> Result<Amounts, StoreError> {
     let (mut total, all) = (Amounts::default(), State::ALL.into_iter());
     let wanted = all.filter(|state| filter.states.is_empty() || filter.states.contains(state));
-    // Apart, so that each list can use its index.
+    // Two queries, so that each can use its index.
     let (abandoned, open): (Vec<State>, Vec<State>) = wanted
         .filter(|state| !state.is_terminal() || *state == State::Abandoned)
         .partition(|state| state.is_terminal());

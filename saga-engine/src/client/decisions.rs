@@ -1,4 +1,4 @@
-//! Decides a review: through the run's worker, or, for a quarantined run, in the store.
+//! Submits the decision of a review.
 
 use super::Client;
 use super::error::ClientError;
@@ -9,12 +9,14 @@ use saga_model::run::RunId;
 use saga_store::InboxKind;
 
 impl Client {
-    /// Decides a review. [`ReviewRow::actions`] has the possible decisions. A worker carries the decision out after this returns. For a
-    /// quarantined run (review [`QUARANTINE_REVIEW`]) the store carries it out before this returns, because there may be no worker that can.
+    /// Decides a review. [`ReviewRow::actions`] lists the possible decisions.
+    ///
+    /// A worker applies the decision after this call returns. For a quarantined run (review [`QUARANTINE_REVIEW`]), the
+    /// store applies it before the call returns, because there may be no worker that can.
     ///
     /// # Errors
-    /// [`Refused::ReviewNotOpen`]; [`Refused::AlreadyRequested`] when a worker is about to carry out another decision; for a quarantined
-    /// run also [`Refused::NotOffered`] and [`Refused::NoEvidence`].
+    /// Fails with [`Refused::ReviewNotOpen`], or with [`Refused::AlreadyRequested`] if another decision is pending. For
+    /// a quarantined run it can also fail with [`Refused::NotOffered`] and [`Refused::NoEvidence`].
     ///
     /// [`ReviewRow::actions`]: saga_store::ReviewRow::actions
     /// [`Refused::ReviewNotOpen`]: saga_store::Refused::ReviewNotOpen

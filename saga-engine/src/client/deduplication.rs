@@ -1,6 +1,6 @@
-//! Tells a duplicate from a different message under the same deduplication ID.
+//! Distinguishes a duplicate from a different message with the same deduplication ID.
 //!
-//! The client compares, because a store cannot: a codec may encode one value in many ways.
+//! The store cannot compare messages itself, because a codec may encode the same value in many ways.
 
 use super::error::ClientError;
 use crate::authoring::Signal;
@@ -11,11 +11,11 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::{InboxItem, Refused};
 
-/// A signal or a request, before a codec has encoded it.
+/// A signal or a request that the codec has not encoded yet.
 pub(crate) struct Message {
     pub(crate) name: &'static str,
     pub(crate) payload: Payload,
-    /// Writes a stored message as this program would: another sender may have left out a field with a default.
+    /// Re-serializes a stored message with this program's type. Another sender may have omitted a field with a default.
     normalize: fn(&Payload) -> Option<Payload>,
 }
 

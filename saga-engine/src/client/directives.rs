@@ -1,4 +1,4 @@
-//! Posts directives to a run, and reads what those that wait in its inbox will do.
+//! Builds directives for a run, and predicts the effect of those still in its inbox.
 
 use super::Client;
 use super::error::ClientError;
@@ -16,7 +16,7 @@ impl Client {
         Ok(codec::directive_post(run, directive, by, self.encoding())?)
     }
 
-    /// The directives in a run's inbox, with their numbers.
+    /// Returns the directives in a run's inbox, with their item numbers.
     async fn directives(&self, id: RunId) -> Result<Vec<(u64, Directive)>, ClientError> {
         let (mut directives, mut after) = (Vec::new(), 0);
         loop {
@@ -30,7 +30,7 @@ impl Client {
         }
     }
 
-    /// The causes of all pauses in a run's inbox, also of those that a later item ends.
+    /// Returns the cause of every pause in a run's inbox, including pauses that a later item ends.
     pub(crate) async fn requested_pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
         let cause = |(item, directive)| match directive {
             Directive::Pause { .. } => Some(PauseCause::Operator { run: id, item }),
@@ -40,10 +40,10 @@ impl Client {
         Ok(self.directives(id).await?.into_iter().filter_map(cause).collect())
     }
 
-    /// The causes of the pauses that a run has, or will have when its worker has read its inbox.
+    /// Returns the causes of the pauses that will be active once the run's worker has read its inbox.
     #[doc(hidden)]
     pub async fn pauses(&self, id: RunId) -> Result<Vec<PauseCause>, ClientError> {
-        // The inbox first: an item that a worker takes in between is then seen twice, and not missed.
+        // Read the inbox first, so that an item consumed in between is seen twice instead of missed.
         let pending = self.directives(id).await?;
         let run = self.inspect(id).await?;
         let mut active: Vec<PauseCause> = run.active_pauses().map(|pause| pause.cause).collect();
@@ -68,7 +68,7 @@ impl Client {
         Ok(active)
     }
 
-    /// Whether the run has received this item of its inbox, and a rewind that waits there will take that back.
+    /// Returns whether the run has received this inbox item and a pending rewind will revert that.
     pub(crate) async fn is_about_to_be_rewound(&self, run: RunId, item: u64) -> Result<bool, ClientError> {
         let later = self.store.inbox(run, item, limits::LONGEST_BATCH).await?;
         let rewinds =
@@ -86,7 +86,7 @@ impl Client {
         ))
     }
 
-    /// If the run is unwinding and paused, returns the item with which a cancel ends the pause.
+    /// Returns the inbox item that cancels a paused, unwinding run by ending its pause. `None` for any other run.
     #[doc(hidden)]
     pub async fn cancel_for_paused_unwind(
         &self,
@@ -94,7 +94,7 @@ impl Client {
         by: &str,
         reason: &str,
     ) -> Result<Option<InboxPost>, ClientError> {
-        // A run in review may be unwinding too: only its journal tells. One that cannot be read is not paused.
+        // Only the journal shows whether a run in review is unwinding. An unreadable run counts as not paused.
         let is_paused_unwind = async {
             let is_unwinding = match row.state {
                 State::Review => self.inspect(row.run).await?.cause.is_some(),

@@ -1,4 +1,4 @@
-//! Why a request to the client failed.
+//! The client's error type.
 
 use crate::storage::codec::LoadError;
 use saga_model::exchange::{DecodeError, EncodeError};
@@ -7,63 +7,64 @@ use saga_model::payload::PayloadError;
 use saga_model::run::RunId;
 use saga_store::{Refused, StoreError};
 
-/// A boxed request of a client.
+/// A boxed future that fails with a [`ClientError`].
 pub type ClientFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
 
-/// Why a request to the client failed.
+/// An error returned by a [`Client`](super::Client) or a [`Handle`](crate::Handle).
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClientError {
-    /// The store failed, or does not answer.
+    /// The store failed or is unavailable.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The store refuses the request: the key belongs to another run, a text is too long, there is no such run, or the decision is not possible.
+    /// The store refused the request. For example, the key belongs to another run, a string is too long, the run does
+    /// not exist, or the decision is not allowed.
     #[error(transparent)]
     Refused(#[from] Refused),
-    /// The parameters of the saga cannot be written to the journal.
+    /// The saga's inputs cannot be serialized.
     #[error("the saga cannot be started: {0}")]
     Inputs(#[from] EncodeError),
-    /// The parameters change when they are written to the journal and read back.
+    /// The saga's inputs do not survive a round trip through the journal.
     #[error("the saga cannot be started: {0}")]
     Unreadable(#[from] DecodeError),
-    /// A signal or a result cannot be written to the journal, or read from it.
+    /// A signal or a result cannot be serialized or deserialized.
     #[error(transparent)]
     Payload(#[from] PayloadError),
-    /// The journal of the run cannot be read.
+    /// The run's journal cannot be read.
     #[error("the journal cannot be read: {0}")]
     Journal(String),
-    /// The run belongs to another saga than the one that was asked for.
+    /// The run belongs to a different saga than the caller expected.
     #[error("run {run} is a run of `{found}`, not of `{expected}`")]
     OtherSaga {
-        /// The run.
+        /// The ID of the run.
         run: RunId,
-        /// The saga of the run.
+        /// The name of the run's saga.
         found: String,
-        /// The saga that was asked for.
+        /// The name of the saga that the caller expected.
         expected: &'static str,
     },
-    /// The workers of the saga could not read the signal, because their program has another version of its type.
+    /// The saga's workers would not be able to deserialize the signal, because they use another version of its type.
     #[error("the signal `{signal}` is not sent: {why}")]
     Signal {
         /// The name of the signal.
         signal: String,
-        /// The reason, and what the workers read.
+        /// A description of the mismatch, including the form that the workers expect.
         why: String,
     },
-    /// A request gets no answer, now or later.
+    /// A request will never be answered.
     #[error("the request `{request}` gets no answer: {why}")]
     Unanswered {
         /// The name of the request.
         request: &'static str,
-        /// The reason.
+        /// The event that prevents an answer, such as the end of the run.
         why: &'static str,
     },
-    /// There is no such schedule, or it cannot do what was asked.
+    /// The schedule does not exist, or does not allow the action.
     #[error("schedule `{name}`: {why}")]
     Schedule {
-        /// Its name.
+        /// The name of the schedule.
         name: String,
-        /// The reason.
+        /// A description of the problem.
         why: String,
     },
 }

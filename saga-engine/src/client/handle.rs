@@ -1,4 +1,4 @@
-//! The typed handle to a run: its outcome, its status, a cancel, and signals to it.
+//! The typed handle to a run.
 
 use super::Client;
 use super::deduplication::Message;
@@ -21,21 +21,21 @@ impl Client {
     /// Returns a handle to the run with this ID.
     ///
     /// # Errors
-    /// When there is no such run, or it belongs to another saga.
+    /// Fails if the run does not exist or belongs to another saga.
     pub async fn run<S: SagaType>(&self, run: RunId) -> Result<Handle<S>, ClientError> {
         self.untyped_run(definition_of::<S>(), run).await.map(Handle::new)
     }
 
-    /// Finds the run that was started with this key, if there is one. For a run of a tenant: `client.find(key).tenant("t").await`.
+    /// Looks up the run that was started with this key. For a tenant's run, use `client.find(key).tenant("t").await`.
     ///
     /// # Errors
-    /// When the run belongs to another saga.
+    /// Fails if the run belongs to another saga.
     pub fn find<'a, S: SagaType>(&'a self, key: &'a str) -> FindRun<'a, S> {
         FindRun { client: self, tenant: "", key, saga: PhantomData }
     }
 }
 
-/// A search for a run by its key. Nothing is read until you await it.
+/// A lookup of a run by its key, returned by [`Client::find`]. It does nothing until it is awaited.
 #[must_use = "nothing is looked for until this is awaited"]
 pub struct FindRun<'a, S> {
     pub(crate) client: &'a Client,
@@ -51,7 +51,7 @@ impl<S> fmt::Debug for FindRun<'_, S> {
 }
 
 impl<'a, S> FindRun<'a, S> {
-    /// Searches among the runs of this tenant. Without it, searches among the runs that have no tenant.
+    /// Searches this tenant's runs. By default, only runs without a tenant are searched.
     pub fn tenant(self, tenant: &'a str) -> Self {
         FindRun { tenant, ..self }
     }
@@ -67,10 +67,12 @@ impl<'a, S: SagaType> IntoFuture for FindRun<'a, S> {
     }
 }
 
-/// The future that sends a signal: see [`Handle::send`]. Nothing is sent until you await it.
+/// The future that [`Handle::send`] returns. It does nothing until it is awaited.
 pub type Sending<'a> = Pin<Box<dyn Future<Output = Result<(), ClientError>> + Send + 'a>>;
 
-/// A handle to one run of the saga `S`: waits for its end, cancels it, sends signals to it. Cheap to clone.
+/// A handle to one run of the saga `S`. Use it to wait for the outcome, cancel the run or send it signals.
+///
+/// A handle is cheap to clone.
 pub struct Handle<S> {
     pub(crate) untyped: UntypedHandle,
     saga: PhantomData<fn() -> S>,
@@ -94,110 +96,119 @@ impl<S> Clone for Handle<S> {
     }
 }
 
-/// How a run ended.
+/// The final result of a run.
 #[must_use = "the run may have been refused: `match` its outcome"]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RunOutcome<T, E> {
-    /// The run completed. This is what its body returned.
+    /// The body returned this output.
     Completed(T),
-    /// The body returned this error, and all effects are undone.
+    /// The body returned this error, and all effects were undone.
     Refused(E),
-    /// Somebody cancelled the run, or its deadline passed, and all effects are undone. This is the reason, for people.
+    /// The run was cancelled or its deadline passed, and all effects were undone. Contains a human-readable reason.
     Cancelled(String),
-    /// A person abandoned the run. Some effects may be left.
+    /// A person abandoned the run. Some effects may remain.
     Abandoned {
-        /// The person.
+        /// The name of that person.
         by: String,
-        /// The calls whose effects are left, or may be.
+        /// The calls whose effects remain or may remain.
         left: Vec<CallNumber>,
     },
 }
 
 impl<S: SagaType> Handle<S> {
-    /// The ID of the run. Of an endless saga, that of the turn in which the handle was made; all other methods follow the turns.
+    /// Returns the ID of the run.
+    ///
+    /// For an endless saga, this is the turn in which the handle was created. All other methods use the current turn.
     pub fn run(&self) -> RunId {
         self.untyped.run
     }
 
-    /// The tenant of the run; empty if it has none.
+    /// Returns the run's tenant, or an empty string if it has none.
     pub fn tenant(&self) -> &str {
         &self.untyped.tenant
     }
 
-    /// The key of the run.
+    /// Returns the run's idempotency key.
     pub fn key(&self) -> &str {
         &self.untyped.key
     }
 
-    /// Whether the start that returned this handle created the run. `false` if its key had a run already.
+    /// Returns whether the start that returned this handle created the run, or `false` if the key already had one.
     pub fn is_new(&self) -> bool {
         self.untyped.origin == Origin::Created
     }
 
-    /// Whether the run was cancelled already when this handle was made. A start that returns such a handle has started
-    /// nothing: a key stays with its cancelled run, so a new attempt needs a new key.
+    /// Returns whether the run was already cancelled when this handle was created.
+    ///
+    /// A start that returns such a handle has started nothing. A cancelled run keeps its key, so use a new key to try
+    /// again.
     pub fn was_cancelled(&self) -> bool {
         self.untyped.origin == Origin::Cancelled
     }
 
-    /// Waits until the run has ended, and returns how. It goes on waiting while a person has to decide about the run: see
-    /// [`Handle::outcome_or_review`].
+    /// Waits until the run ends, and returns its outcome.
+    ///
+    /// It keeps waiting while a review is open. To return in that case too, use [`Handle::outcome_or_review`].
     ///
     /// # Errors
-    /// When the store does not answer, or the result cannot be read.
+    /// Fails if the store is unavailable or the result cannot be deserialized.
     pub async fn outcome(&self) -> Result<RunOutcome<S::Output, S::Error>, ClientError> {
         self.untyped.completion().await?.read()
     }
 
-    /// Returns the state of the run, and why it is not moving.
+    /// Returns the run's state, and what it is waiting for.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn status(&self) -> Result<Status, ClientError> {
         self.untyped.status().await
     }
 
-    /// Reads the journal, and returns the steps of the run so far. Values that are declared `redact` are masked.
+    /// Returns the run's steps so far, read from its journal. Values that are declared `redact` are masked.
     ///
     /// # Errors
-    /// When the store does not answer, or the journal cannot be read.
+    /// Fails if the store is unavailable or the journal cannot be read.
     pub async fn steps(&self) -> Result<Vec<StepView>, ClientError> {
         self.untyped.steps().await
     }
 
-    /// Cancels the run: it stops, and undoes its effects. After [`CancelAnswer::Accepted`] the run cannot complete any more.
+    /// Cancels the run, which then stops and undoes its effects.
+    ///
+    /// After [`CancelAnswer::Accepted`], the run can no longer complete.
     ///
     /// # Errors
-    /// When the store does not answer, or a text is too long.
+    /// Fails if the store is unavailable, or if `by` or `reason` is too long.
     pub async fn cancel(&self, by: &str, reason: &str) -> Result<CancelAnswer, ClientError> {
         self.untyped.cancel(by, reason).await
     }
 
-    /// Sends a signal to the run. The signal is stored when this returns, and the run gets it when it waits for one. Signals arrive in the
-    /// order in which they were stored; of two that you send at the same time, either can be the first.
+    /// Sends a signal to the run. Compiles only if the saga waits for `M`.
     ///
-    /// Compiles only for a saga that waits for `M`.
+    /// The signal is durable when the future completes, and the run receives it when it waits for one. Signals arrive
+    /// in the order in which they were stored, so concurrent sends may arrive in either order.
     ///
     /// # Errors
-    /// [`Refused::AlreadyEnded`](saga_store::Refused::AlreadyEnded) when the run has ended, because nothing would ever receive the signal; [`ClientError::Signal`] when the saga's workers
-    /// were built with another version of `M`, and could not read it.
+    /// Fails with [`Refused::AlreadyEnded`](saga_store::Refused::AlreadyEnded) if the run has ended, and with
+    /// [`ClientError::Signal`] if the saga's workers were built with an incompatible version of `M`.
     pub fn send<M: SentTo<S>>(&self, message: M) -> Sending<'_> {
         Box::pin(async move { self.deliver(message, None).await.map(drop) })
     }
 
-    /// Sends a signal at most once. `once` is its deduplication ID, 1 to 255 bytes without control characters: a second
-    /// call with the same ID and the same message does nothing, even after the run has ended. A rewind that takes back
-    /// the receipt of the signal frees the ID.
+    /// Sends a signal at most once.
+    ///
+    /// `once` is the deduplication ID: 1 to 255 bytes without control characters. A second call with the same ID and
+    /// message does nothing, even after the run has ended. A rewind to before the signal was received frees the ID.
     ///
     /// # Errors
-    /// As [`Handle::send`]; [`Refused::DeduplicationIdTaken`](saga_store::Refused::DeduplicationIdTaken) if a different
-    /// message has the ID; [`Refused::BadText`](saga_store::Refused::BadText) if the ID is malformed.
+    /// Fails like [`Handle::send`], with [`Refused::DeduplicationIdTaken`](saga_store::Refused::DeduplicationIdTaken)
+    /// if a different message has the ID, and with [`Refused::BadText`](saga_store::Refused::BadText) if the ID is
+    /// malformed.
     pub fn send_once<M: SentTo<S>>(&self, once: &str, message: M) -> Sending<'_> {
         let delivered = self.deliver(message, Some(once.to_owned()));
         Box::pin(async move { delivered.await.map(drop) })
     }
 
-    /// Returns the turn whose inbox has the message, as far as the store tells, and its number there.
+    /// Posts a message. See [`UntypedHandle::deliver`].
     pub(crate) async fn deliver<M: Signal>(
         &self,
         message: M,
@@ -218,8 +229,8 @@ impl Completion {
             End::Refused { error: value } => match value.read() {
                 Ok(error) => RunOutcome::Refused(error),
                 Err(_) if value.bytes() == NO_ERROR => {
-                    let words = error.unwrap_or_default();
-                    return Err(ClientError::Journal(format!("the run was refused, and undone: {words}")));
+                    let message = error.unwrap_or_default();
+                    return Err(ClientError::Journal(format!("the run was refused, and undone: {message}")));
                 }
                 Err(unreadable) => return Err(unreadable.into()),
             },

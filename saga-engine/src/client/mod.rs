@@ -39,12 +39,14 @@ use std::fmt;
 use std::sync::Arc;
 use tokio::sync::Notify;
 
-/// Starts runs, finds them, and decides their reviews. A client needs a store, and no engine in the same process. Cheap to clone.
+/// Starts runs, finds them and decides their reviews.
+///
+/// A client needs only a store, so it can run in a process without an engine. It is cheap to clone.
 #[derive(Clone)]
 pub struct Client {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) writer: Writer,
-    /// Woken when something may be due in this process.
+    /// Notifies this process's worker that a run may be due.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
     pub(crate) leases: Option<Arc<HeldLeases>>,
@@ -61,7 +63,7 @@ impl fmt::Debug for Client {
 }
 
 impl Client {
-    /// Makes a client for this store. Call it within a tokio runtime.
+    /// Creates a client for this store. Call it within a tokio runtime.
     pub fn new(store: Arc<dyn Store>) -> Client {
         crate::telemetry::metrics::register_client();
         let writer = Writer::start(store.clone());
@@ -76,28 +78,28 @@ impl Client {
         }
     }
 
-    /// Sets the codec that encodes payloads. It must be the codec of the engines that use the same store.
+    /// Sets the payload codec. It must match that of the engines on the same store.
     #[must_use]
     pub fn with_codec(self, codec: impl PayloadCodec) -> Client {
         Client { encoding: self.encoding.with_codec(codec), ..self }
     }
 
-    /// Sets the place for large inputs and outputs. It must be that of the engines that use the same store.
+    /// Sets the blob store for large inputs and outputs. It must match that of the engines on the same store.
     #[must_use]
     pub fn with_blobs(self, blobs: Blobs) -> Client {
         Client { encoding: self.encoding.with_blobs(blobs.for_store(self.store.clone())), ..self }
     }
 
-    /// Begins to read a blob, such as one that a saga has returned.
+    /// Opens a blob for streaming, such as one that a saga returned.
     ///
     /// # Errors
-    /// When the client has no blob store, that does not answer, or the blob is missing or damaged.
+    /// Fails if the client has no blob store, the blob store is unavailable, or the blob is missing or corrupt.
     pub async fn read_blob(&self, blob: &Blob) -> Result<BlobReader, BlobError> {
-        // A reader needs no run of its own.
+        // Only writing a blob needs a run ID.
         BlobReader::open(self.encoding.blob_access(RunId(uuid::Uuid::nil()), false), blob).await
     }
 
-    /// The same client, for looking at runs also where a payload cannot be decoded.
+    /// Returns a client that can inspect runs even if a payload cannot be decoded.
     #[doc(hidden)]
     pub fn lenient(self) -> Client {
         Client { encoding: self.encoding.lenient(), ..self }
@@ -109,41 +111,44 @@ impl Client {
         &self.encoding
     }
 
-    /// The store.
+    /// Returns the store that this client uses.
     pub fn store(&self) -> &Arc<dyn Store> {
         &self.store
     }
 
-    /// Lists runs, newest first: `client.runs(RunFilter::default().label(order::customer().is("C-17")), Page::first(50))`.
+    /// Lists runs, newest first: `client.runs(RunFilter::default().label(order::customer().is("C-17")),
+    /// Page::first(50))`.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn runs(&self, filter: RunFilter, page: Page) -> Result<Vec<RunRow>, ClientError> {
         Ok(self.store.list(filter, page).await?)
     }
 
-    /// Lists the open reviews, oldest first: decisions that wait for a person. For the next page use [`Client::reviews_after`]: `page` counts rows, and
-    /// reviews that you decide leave the list.
+    /// Lists the open reviews, oldest first.
+    ///
+    /// Use [`Client::reviews_after`] for the next page. `page` is offset-based, so it skips rows once you have decided
+    /// some reviews.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn reviews(&self, page: Page) -> Result<Vec<ReviewRow>, ClientError> {
         Ok(self.store.reviews(true, page).await?)
     }
 
-    /// Lists the open reviews behind this one, oldest first, at most `limit`. It may have been decided meanwhile.
+    /// Lists up to `limit` open reviews after `last`, oldest first. `last` does not have to be open any more.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn reviews_after(&self, last: &ReviewRow, limit: u32) -> Result<Vec<ReviewRow>, ClientError> {
         let key = |row: &ReviewRow| (row.opened, row.run, row.review);
         Ok(after(|page| self.store.reviews(true, page), key, &key(last), limit).await?)
     }
 
-    /// Reads the journal, and returns the whole state of the run: for consoles and tests.
+    /// Returns the complete state of a run, folded from its journal. Intended for consoles and tests.
     ///
     /// # Errors
-    /// When there is no such run, or its journal cannot be read.
+    /// Fails if the run does not exist or its journal cannot be read.
     pub async fn inspect(&self, run: RunId) -> Result<Run, ClientError> {
         if self.store.run(run).await?.is_none() {
             return Err(Refused::NoSuchRun(run).into());
@@ -151,7 +156,7 @@ impl Client {
         Ok(codec::load(&*self.store, &self.encoding, run).await?)
     }
 
-    /// Puts a signal into a run's inbox whose type is known to whoever calls.
+    /// Posts a serialized signal without checking its type.
     pub(crate) async fn send_untyped(&self, run: RunId, name: &str, payload: Payload) -> Result<(), ClientError> {
         self.post(self.signal_item(run, name, payload, None)?).await.map(drop)
     }
@@ -183,7 +188,7 @@ impl Client {
         Ok(InboxPost { run, kind, body, by: by.to_owned(), note: note.to_owned(), once: None })
     }
 
-    /// Returns the number of the item in the inbox.
+    /// Posts an item to a run's inbox, and returns its number.
     #[doc(hidden)]
     pub async fn post(&self, post: InboxPost) -> Result<u64, ClientError> {
         let run = post.run;

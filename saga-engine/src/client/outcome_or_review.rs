@@ -1,6 +1,4 @@
-//! Waits for a run that ends, or that a person has to help.
-//!
-//! Decides when that is so, also where the run itself only waits for a child.
+//! Waits until a run ends, or until it or one of its children needs a person.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -14,22 +12,22 @@ use saga_model::decide::State;
 use saga_model::definition::Definition;
 use saga_store::RunRow;
 
-/// What a run came to: its end, or a review.
+/// The result of [`Handle::outcome_or_review`].
 #[must_use = "a run that needs a person does not go on by itself"]
 #[derive(Debug, Clone, PartialEq)]
 pub enum OutcomeOrReview<T, E> {
     /// The run has ended.
     Outcome(RunOutcome<T, E>),
-    /// A person has to decide: about the run with this status, which is this one or a child that it waits for. [`Client::reviews`] lists the
-    /// decision, and [`Status::why`] says who has to make it.
+    /// A person has to decide about the run with this status: either this run, or a child that it waits for.
+    /// [`Client::reviews`] lists the review, and [`Status::why`] names its owner.
     Review(Status),
 }
 
 impl<S: SagaType> Handle<S> {
-    /// Waits until the run has ended **or** needs a person, for as long as neither is so. [`Handle::outcome`] goes on waiting while a review is open.
+    /// Waits until the run ends **or** needs a person. [`Handle::outcome`] keeps waiting while a review is open.
     ///
     /// # Errors
-    /// When the store does not answer, or the result cannot be read.
+    /// Fails if the store is unavailable or the result cannot be deserialized.
     pub async fn outcome_or_review(&self) -> Result<OutcomeOrReview<S::Output, S::Error>, ClientError> {
         Ok(match self.untyped.completion_or_review().await? {
             Ok(completion) => OutcomeOrReview::Outcome(completion.read()?),
@@ -39,7 +37,7 @@ impl<S: SagaType> Handle<S> {
 }
 
 impl UntypedHandle {
-    /// Waits until the run has ended, or else returns the status of the run that needs a person.
+    /// Waits until the run ends. Returns the status of the run that needs a person if that happens first.
     pub fn completion_or_review(&self) -> ClientFuture<'_, Result<Completion, Status>> {
         Box::pin(async move {
             tokio::select! {
@@ -52,24 +50,24 @@ impl UntypedHandle {
 
     async fn review(&self) -> Result<Status, ClientError> {
         let (definition, mut poller) = (self.saga, StorePoller::new(&*self.client.store));
-        // The review may be of a child.
+        // The review may belong to a child, so an update of any run may matter.
         let has_children = definition.children().next().is_some();
         loop {
             let row = self.row().await?;
             let run = row.run;
-            if let Some(row) = self.client.needs_a_person(row, definition).await? {
+            if let Some(row) = self.client.find_blocked_run(row, definition).await? {
                 return Status::of(&*self.client.store, row).await;
             }
-            poller.wait(|heard| has_children || heard.concerns(run)).await;
+            poller.wait(|updates| has_children || updates.concerns(run)).await;
         }
     }
 }
 
 impl Client {
-    /// The run, or a child that it waits for, if a person has to decide about it.
-    fn needs_a_person(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
+    /// Returns the run, or a child that it waits for, if that has a review that blocks it.
+    fn find_blocked_run(&self, row: RunRow, definition: &'static Definition) -> ClientFuture<'_, Option<RunRow>> {
         Box::pin(async move {
-            // A run in review is due where a decision has arrived.
+            // A run in review is due once a decision has arrived.
             if row.quarantined.is_some() || (row.state == State::Review && row.due.is_none()) {
                 return Ok(Some(row));
             }
@@ -80,9 +78,9 @@ impl Client {
             let folded = self.inspect(row.run).await?;
             let children = folded.steps().filter_map(|(_, step)| Some((step.child?, definition.child(&step.step)?)));
             for (child, definition) in children.filter(|(child, _)| !child.gone) {
-                // Earlier releases removed the ended children of open runs.
+                // Earlier releases purged the ended children of open runs.
                 let Some(row) = self.store.run(child.run).await? else { continue };
-                if let Some(row) = self.needs_a_person(row, definition).await? {
+                if let Some(row) = self.find_blocked_run(row, definition).await? {
                     return Ok(Some(row));
                 }
             }

@@ -1,7 +1,7 @@
-//! Decisions about a quarantined run: made ready here, carried out by the store.
+//! Prepares decisions about a quarantined run, which the store applies.
 //!
-//! Decides what is left when such a run is given up, also where its journal cannot be read: then every effect that was ever
-//! about to be sent, and is not known to be gone, counts as left.
+//! If an abandoned run's journal cannot be read, every intended effect that is not known to have failed or been undone
+//! counts as left behind.
 
 use super::Client;
 use super::error::ClientError;
@@ -13,10 +13,10 @@ use saga_model::run::{CallNumber, RunId};
 use saga_store::{InboxKind, NewEntry, QuarantineDecision, Refused, RunRow, Store, StoreError, limits};
 use std::collections::BTreeSet;
 
-/// How often an abandonment is computed anew because the run moved meanwhile.
-const TRIES: u32 = 5;
+/// The maximum number of attempts to apply a decision to a run that keeps changing.
+const MAX_ATTEMPTS: u32 = 5;
 
-/// Hands a decision in and has it carried out.
+/// Submits a decision, and returns once the store has applied it.
 pub(crate) async fn decide(
     client: &Client,
     run: RunId,
@@ -24,31 +24,31 @@ pub(crate) async fn decide(
     by: &str,
     note: &str,
 ) -> Result<(), ClientError> {
-    let mut tries = 1;
+    let mut attempts = 1;
     loop {
-        let (row, aside) = prepare(client, run, &decision, by, note).await?;
+        let (row, prepared) = prepare(client, run, &decision, by, note).await?;
         let command = Command::Decide {
             review: QUARANTINE_REVIEW,
             decision: decision.clone(),
             by: by.to_owned(),
             note: note.to_owned(),
         };
-        match client.post(client.item(run, InboxKind::Aside(aside), command, by, note)?).await {
+        match client.post(client.item(run, InboxKind::Aside(prepared), command, by, note)?).await {
             Ok(_) if decision == Decision::Abandon => {
                 client.completions.ended(run, None);
                 metrics::counter!("saga_runs_ended_total", "saga" => row.definition.saga, "state" => "abandoned")
                     .increment(1);
                 return Ok(());
             }
-            Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) if tries < TRIES => {
-                tries += 1;
+            Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) if attempts < MAX_ATTEMPTS => {
+                attempts += 1;
             }
-            answer => return answer.map(drop),
+            result => return result.map(drop),
         }
     }
 }
 
-/// What the store is asked to do, from the run as it is now.
+/// Builds the store's request from the current state of the run.
 pub async fn prepare(
     client: &Client,
     run: RunId,
@@ -57,13 +57,13 @@ pub async fn prepare(
     note: &str,
 ) -> Result<(RunRow, QuarantineDecision), ClientError> {
     let row = client.store.run(run).await?.ok_or(Refused::NoSuchRun(run))?;
-    let aside = match decision {
+    let prepared = match decision {
         Decision::Retry => QuarantineDecision::Retry,
         Decision::Escalate { owner } => QuarantineDecision::Escalate { owner: owner.clone() },
         Decision::Abandon => abandon(client, &row, by, note).await?,
         other => return Err(Refused::NotOffered { run, review: QUARANTINE_REVIEW, action: other.action() }.into()),
     };
-    Ok((row, aside))
+    Ok((row, prepared))
 }
 
 async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<QuarantineDecision, ClientError> {
@@ -73,7 +73,7 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
             (Some(run), left)
         }
         Err(LoadError::Store(error)) => return Err(error.into()),
-        Err(_) => (None, perhaps_left(&*client.store, row.run).await?),
+        Err(_) => (None, possibly_left(&*client.store, row.run).await?),
     };
     let mut settled = Entry::ReviewSettled {
         review: QUARANTINE_REVIEW,
@@ -82,15 +82,16 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         by: by.to_owned(),
         note: note.to_owned(),
     };
-    let head = RunSummary::abandoned(by, left.len(), row.past_pivot);
+    let summary = RunSummary::abandoned(by, left.len(), row.past_pivot);
     let mut ended = Entry::Ended { end: End::Abandoned { by: by.to_owned(), left } };
     let encoded =
         |entry: &mut Entry| codec::encode(entry, run.as_ref(), client.encoding()).map_err(ClientError::Journal);
     let entries: Vec<NewEntry> = vec![encoded(&mut settled)?, encoded(&mut ended)?];
-    // Whose journal cannot be read, of that nobody knows a parent or a child.
+    // Without a readable journal, the run's parent and children are unknown.
     let relatives = match run {
         Some(mut run) => {
-            // The descendants also have the pauses that still wait in its inbox. The end lifts those that this copy knows.
+            // Descendants already have the pauses that are still in this run's inbox. Add them to this copy, so that
+            // ending the run lifts them too.
             for cause in client.requested_pauses(row.run).await? {
                 let lifted = Entry::pause_ended(cause, by.to_owned());
                 run.apply(&lifted, row.updated).map_err(|error| ClientError::Journal(error.to_string()))?;
@@ -99,11 +100,11 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         }
         None => Vec::new(),
     };
-    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head, relatives })
+    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head: summary, relatives })
 }
 
-/// What may be left of a run whose entries cannot be read: their kinds and calls stand beside them.
-async fn perhaps_left(store: &dyn Store, run: RunId) -> Result<Vec<CallNumber>, StoreError> {
+/// Returns the calls whose effects may remain, using only the kind and call number that are stored with each entry.
+async fn possibly_left(store: &dyn Store, run: RunId) -> Result<Vec<CallNumber>, StoreError> {
     let (mut left, mut after) = (BTreeSet::new(), 0);
     loop {
         let page = store.journal(run, after, limits::LONGEST_BATCH).await?;

@@ -1,6 +1,6 @@
-//! A start whose key has a run already. Decides whether it is a repetition of the start that created that run.
+//! Checks whether a start whose key is taken repeats the start that created the existing run.
 //!
-//! It is if the saga and the input are the same. The version does not count: a deploy may come between the two.
+//! It does if the saga and the input are the same. The version is ignored, because a deploy may come between the two.
 
 use super::Client;
 use super::error::ClientError;
@@ -14,7 +14,7 @@ use saga_model::payload::Payload;
 use saga_model::run::RunId;
 use saga_store::{Refused, RunRow, StoredEntry};
 
-/// What a start asks for, besides its saga and its key.
+/// The parts of a start that are compared, besides its saga and key.
 pub(crate) struct StartRequest {
     pub(crate) inputs: Payload,
     pub(crate) delay: Option<Delay>,
@@ -30,8 +30,9 @@ pub(crate) struct Existing<'a> {
 }
 
 impl StartRequest {
-    /// Fails unless the start is a repetition. The inputs themselves are compared: with a codec a store has no digest of
-    /// them, because anybody could test guesses against it.
+    /// Fails unless this start repeats the original one.
+    ///
+    /// It compares the inputs themselves. With a codec, the store keeps no digest, which would let anyone test guesses.
     pub(crate) fn check(&self, existing: Existing<'_>, encoding: &Encoding) -> Result<(), ClientError> {
         let Existing { key, run, is_cancelled, entries } = existing;
         let taken = |other| Err(Refused::KeyTaken { key: key.to_owned(), run, other }.into());
@@ -44,7 +45,7 @@ impl StartRequest {
         let second =
             entries.get(1).map(|stored| codec::decode(stored, encoding)).transpose().map_err(LoadError::from)?;
         let is_same_time = match (second, self.delay) {
-            // Only the first turn knows the time of the start.
+            // Only the first turn records the start time.
             (Some(Entry::TurnBegan { .. }), _) => true,
             (Some(Entry::StartDelayed { delay: Delay::After(theirs) }), Some(Delay::After(ours))) => {
                 theirs.as_micros() == ours.min(LONGEST).as_micros()
@@ -52,7 +53,7 @@ impl StartRequest {
             (Some(Entry::StartDelayed { delay }), ours) => Some(delay) == ours,
             (_, ours) => ours.is_none(),
         };
-        // The caller tries to move the run by a cancel and a new start, and would wait for a run that never comes.
+        // The caller is trying to reschedule by cancelling and restarting, and would wait for a run that never starts.
         if !is_same_time {
             return taken("start time");
         }
@@ -62,17 +63,17 @@ impl StartRequest {
 }
 
 impl Client {
-    /// Returns the handle for a start that the store did not create a run for, or the reason why there is none.
+    /// Resolves a start that created no run. Returns a handle to the existing run if the start repeats its start.
     pub(crate) async fn existing(
         &self,
         saga: &'static Definition,
-        answer: Result<Box<RunRow>, Refused>,
-        wanted: &StartRequest,
+        result: Result<Box<RunRow>, Refused>,
+        request: &StartRequest,
     ) -> Result<UntypedHandle, ClientError> {
-        let row = match answer {
+        let row = match result {
             Ok(row) if !self.encoding().has_codec() && !row.is_cancelled() => return self.handle(saga, *row).await,
             Ok(row) => *row,
-            // The digests also differ if the other start was before there was a codec.
+            // The digests also differ if the original start predates the codec.
             Err(Refused::KeyTaken { run, other, .. })
                 if other == "version" || other == "input" && self.encoding().has_codec() =>
             {
@@ -81,7 +82,7 @@ impl Client {
             Err(refused) => return Err(refused.into()),
         };
         let entries = &self.encoding().read_journal(&*self.store, row.run, 0, 2).await?;
-        wanted.check(
+        request.check(
             Existing { key: &row.key, run: row.run, is_cancelled: row.is_cancelled(), entries },
             self.encoding(),
         )?;

@@ -1,6 +1,4 @@
-//! Reads the state of a run, and the answers to requests, from its journal. Needs no worker for that.
-//!
-//! Decides when a request is known to get no answer.
+//! Reads a run's shown state and its answers to requests from the journal, without a worker.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -15,16 +13,17 @@ use saga_model::payload::Payload;
 use saga_model::run::{CallNumber, RunId};
 use saga_store::{Refused, limits};
 
-/// Boxed, because the compiler reports a bound of an `async fn` that does not hold three times.
+/// Boxed, because the compiler reports an unsatisfied bound of an `async fn` three times.
 type Reading<'a, T> = std::pin::Pin<Box<dyn Future<Output = Result<T, ClientError>> + Send + 'a>>;
 
 impl<S: SagaType> Handle<S> {
-    /// Returns the state that the body showed last with [`show_state`](crate::authoring::show_state()), also after the run's end. It reads the journal, and needs no worker.
+    /// Returns the state that the body last published with [`show_state`](crate::authoring::show_state()).
     ///
-    /// A turn of an endless saga that has shown nothing yet has the state of the turn before.
+    /// It reads the journal, so it needs no worker and works after the run has ended. A turn of an endless saga that
+    /// has published nothing yet returns the state of the previous turn.
     ///
     /// # Errors
-    /// When the store does not answer, or the state cannot be read as this program's type.
+    /// Fails if the store is unavailable or the state cannot be deserialized as `State`.
     pub fn shown_state<State: Journaled + 'static>(&self) -> Reading<'_, Option<State>>
     where
         S: Shows<State>,
@@ -32,20 +31,22 @@ impl<S: SagaType> Handle<S> {
         Box::pin(async move { Ok(self.untyped.shown_state().await?.map(|state| state.read()).transpose()?) })
     }
 
-    /// Sends a request, and waits for its answer. The request is stored like a signal, so it stays if you stop waiting.
+    /// Sends a request and waits for its answer. The request is stored like a signal, so it remains if you stop
+    /// waiting.
     ///
     /// # Errors
-    /// As [`Handle::send`], and [`ClientError::Unanswered`] if the run ends or is undone first, or a lost race or a
-    /// rewind drops the request.
+    /// Fails like [`Handle::send`], and with [`ClientError::Unanswered`] if the run ends or is undone first, or if a
+    /// lost race or a rewind drops the request.
     pub fn ask<M: AskedOf<S>>(&self, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, None))
     }
 
-    /// As [`Handle::ask`], unless this request was sent before under the deduplication ID `once`: then it returns the
-    /// answer to that one. So a caller can ask again after its own crash or timeout, and the saga acts once.
+    /// Like [`Handle::ask`], but sends the request at most once per deduplication ID `once`.
+    ///
+    /// A repeated call returns the answer to the first, so a caller can safely retry after a crash or a timeout.
     ///
     /// # Errors
-    /// As [`Handle::ask`] and [`Handle::send_once`].
+    /// Fails like [`Handle::ask`] and [`Handle::send_once`].
     pub fn ask_once<M: AskedOf<S>>(&self, once: &str, request: M) -> Reading<'_, M::Answer> {
         Box::pin(self.answer_to(request, Some(once.to_owned())))
     }
@@ -84,19 +85,19 @@ impl UntypedHandle {
         Box::pin(async move {
             let (client, mut poller) = (&self.client, StorePoller::new(&*self.client.store));
             if may_be_old && client.store.deduplication().is_none() {
-                run = client.turn_that_has(run, number).await?;
+                run = client.find_receiving_turn(run, number).await?;
             }
-            let mut trail = Trail::at(run, number, may_be_old);
+            let mut tracker = RequestTracker::at(run, number, may_be_old);
             loop {
-                match trail.read_on(client).await? {
-                    Some(Fate::Answered(answer)) => return Ok(answer),
-                    Some(Fate::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
-                    Some(Fate::HandedTo(next)) => trail = Trail::at(next, number, may_be_old),
-                    Some(Fate::Removed) => {
+                match tracker.catch_up(client).await? {
+                    Some(RequestResult::Answered(answer)) => return Ok(answer),
+                    Some(RequestResult::Unanswered(why)) => return Err(ClientError::Unanswered { request, why }),
+                    Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, may_be_old),
+                    Some(RequestResult::Purged) => {
                         may_be_old = true;
-                        trail = Trail::at(client.turn_that_has(self.row().await?.run, number).await?, number, true);
+                        tracker = RequestTracker::at(client.find_receiving_turn(self.row().await?.run, number).await?, number, true);
                     }
-                    None => poller.wait(|heard| heard.concerns(trail.run)).await,
+                    None => poller.wait(|updates| updates.concerns(tracker.run)).await,
                 }
             }
         })
@@ -108,10 +109,10 @@ impl Client {
         Ok(self.store.inbox(run, number - 1, 1).await?.first().is_some_and(|item| item.number == number))
     }
 
-    /// The turn from which to follow an item that may have been posted to an earlier turn than `run`.
-    async fn turn_that_has(&self, mut run: RunId, number: u64) -> Result<RunId, ClientError> {
+    /// Returns the turn that received an inbox item, searching backwards from `run`.
+    async fn find_receiving_turn(&self, mut run: RunId, number: u64) -> Result<RunId, ClientError> {
         loop {
-            // The inbox first: an item moves from there into the journal.
+            // Read the inbox first, because an item moves from there to the journal.
             let is_unread = self.is_unread(run, number).await?;
             let turn = self.inspect(run).await?;
             match turn.previous_turn {
@@ -128,50 +129,50 @@ impl Client {
     }
 }
 
-/// What became of a request in one run.
-enum Fate {
+/// The result of a request within one run.
+enum RequestResult {
     Answered(Payload),
     Unanswered(&'static str),
-    /// It was not read, and the next turn has it.
+    /// The request was unread when the turn ended, and passed to this next turn.
     HandedTo(RunId),
     /// The run is no longer in the store.
-    Removed,
+    Purged,
 }
 
 /// Follows one request through the journal of one run.
-struct Trail {
+struct RequestTracker {
     run: RunId,
     /// The request's number in the inbox.
     number: u64,
-    /// Whether a turn that is removed may have received it, so that this run would never mention it.
+    /// Whether a purged turn may have received the request, in which case this run never mentions it.
     may_be_old: bool,
-    /// The wait that has received it.
+    /// The wait that received the request.
     received: Option<CallNumber>,
-    /// The answer that stands, and the call that gave it.
+    /// The current answer, and the call that gave it.
     answer: Option<(CallNumber, Payload)>,
-    /// The first reason why no further answer comes from this run.
-    end: Option<Fate>,
-    /// How many entries were read.
+    /// The first event after which this run cannot answer.
+    end: Option<RequestResult>,
+    /// The number of entries read so far.
     read: u64,
 }
 
-impl Trail {
-    fn at(run: RunId, number: u64, may_be_old: bool) -> Trail {
-        Trail { run, number, may_be_old, received: None, answer: None, end: None, read: 0 }
+impl RequestTracker {
+    fn at(run: RunId, number: u64, may_be_old: bool) -> RequestTracker {
+        RequestTracker { run, number, may_be_old, received: None, answer: None, end: None, read: 0 }
     }
 
-    /// Reads all new entries before it decides: a later one may take an answer back.
-    async fn read_on(&mut self, client: &Client) -> Result<Option<Fate>, ClientError> {
-        // The inbox first: an item moves from there into the journal.
+    /// Reads all new entries before deciding, because a rewind may revert an answer.
+    async fn catch_up(&mut self, client: &Client) -> Result<Option<RequestResult>, ClientError> {
+        // Read the inbox first, because an item moves from there to the journal.
         let was_taken = std::mem::take(&mut self.may_be_old) && !client.is_unread(self.run, self.number).await?;
         loop {
-            // One entry is read again, so that only a removed run gives an empty page.
+            // Reread one entry, so that an empty page means that the run was purged.
             let known = self.read;
             let mut page = client.store.journal(self.run, known.saturating_sub(1), limits::LONGEST_BATCH).await?;
-            let Some(last) = page.last() else { return Ok(Some(Fate::Removed)) };
+            let Some(last) = page.last() else { return Ok(Some(RequestResult::Purged)) };
             let is_last = page.len() < limits::LONGEST_BATCH as usize;
             self.read = last.sequence;
-            // The entries about steps are the most and the largest.
+            // Skip step entries, which are the most numerous and the largest.
             page.retain(|stored| stored.step.is_none() && stored.sequence > known.max(1));
             client.encoding().restore_entries(self.run, &mut page).await?;
             for stored in &page {
@@ -179,8 +180,8 @@ impl Trail {
             }
             if is_last {
                 let is_lost = was_taken && self.received.is_none();
-                let lost = is_lost.then_some(Fate::Unanswered("the turn that received it has ended, and is removed"));
-                return Ok(self.answer.take().map(|(_, answer)| Fate::Answered(answer)).or(self.end.take()).or(lost));
+                let lost = is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended, and is removed"));
+                return Ok(self.answer.take().map(|(_, answer)| RequestResult::Answered(answer)).or(self.end.take()).or(lost));
             }
         }
     }
@@ -201,15 +202,15 @@ impl Trail {
                 if self.received.is_none_or(|wait| wait < to) {
                     return;
                 }
-                Fate::Unanswered("the run was rewound to a step before it received the request: send it again")
+                RequestResult::Unanswered("the run was rewound to a step before it received the request: send it again")
             }
             Entry::BranchesLost { lost, .. } if self.received.is_some_and(|wait| lost.contains(&wait)) => {
-                Fate::Unanswered("the branch that received it has lost a race, and is undone")
+                RequestResult::Unanswered("the branch that received it has lost a race, and is undone")
             }
-            Entry::BeganAgain { next, .. } if self.received.is_none() => Fate::HandedTo(next),
-            Entry::UnwindStarted { .. } => Fate::Unanswered("the run is being undone"),
-            Entry::Held { .. } => Fate::Unanswered("the body of the run has returned"),
-            Entry::BeganAgain { .. } | Entry::Ended { .. } => Fate::Unanswered("the run has ended"),
+            Entry::BeganAgain { next, .. } if self.received.is_none() => RequestResult::HandedTo(next),
+            Entry::UnwindStarted { .. } => RequestResult::Unanswered("the run is being undone"),
+            Entry::Held { .. } => RequestResult::Unanswered("the body of the run has returned"),
+            Entry::BeganAgain { .. } | Entry::Ended { .. } => RequestResult::Unanswered("the run has ended"),
             _ => return,
         };
         self.end.get_or_insert(end);

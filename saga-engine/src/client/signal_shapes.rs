@@ -1,6 +1,6 @@
-//! What workers read as a signal, so that a sender whose type is another one hears of it at once.
+//! Validates a signal against the shape that the workers registered, so that a sender with another type fails at once.
 //!
-//! Decides that only what the store holds now refuses a signal, and that one is never refused because nothing is known.
+//! A signal is rejected only after a fresh read of the store, and never because the shape is unknown.
 
 use super::error::ClientError;
 use saga_model::definition::Values;
@@ -12,18 +12,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// For how long a signal that fits is not looked up again. Workers may register another type at any time.
-const TRUSTED: Duration = Duration::from_secs(10);
+/// How long a cached shape may accept signals. Workers can register another type at any time.
+const CACHE_TTL: Duration = Duration::from_secs(10);
 
 /// The shapes of signals by name, if they are known.
 type Signals = Option<Arc<BTreeMap<String, JsonShape>>>;
 
-/// What the definitions say that this client sent signals to.
+/// The signal shapes of the definitions that this client has sent signals to.
 #[derive(Debug, Default)]
 pub(crate) struct SignalShapeCache(Mutex<HashMap<DefinitionRow, (Instant, Signals)>>);
 
 impl SignalShapeCache {
-    /// Whether the workers can read a signal of this name.
+    /// Checks that the workers can deserialize the signal.
     pub(crate) async fn check(
         &self,
         store: &dyn Store,
@@ -31,45 +31,45 @@ impl SignalShapeCache {
         signal: &str,
         payload: &Payload,
     ) -> Result<(), ClientError> {
-        if self.recent(definition).is_some_and(|signals| misfit(&signals, definition, signal, payload).is_none()) {
+        if self.recent(definition).is_some_and(|signals| mismatch(&signals, definition, signal, payload).is_none()) {
             return Ok(());
         }
-        // A store that does not answer refuses the signal itself.
+        // Ignore a store error here: posting the signal reports it.
         let text = store.described(definition).await.unwrap_or_default();
         let signals = signals(text);
-        let answer = fits(&signals, definition, signal, payload);
+        let result = validate(&signals, definition, signal, payload);
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(definition.clone(), (Instant::now(), signals));
-        answer
+        result
     }
 
     fn recent(&self, definition: &DefinitionRow) -> Option<Signals> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        known.get(definition).filter(|(at, _)| at.elapsed() < TRUSTED).map(|(_, signals)| signals.clone())
+        let cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.get(definition).filter(|(at, _)| at.elapsed() < CACHE_TTL).map(|(_, signals)| signals.clone())
     }
 }
 
-/// The signals in the text of a definition.
+/// Parses the signal shapes from a definition's description.
 pub(crate) fn signals(described: Option<String>) -> Signals {
     Values::read(&described?)?.signals.map(Arc::new)
 }
 
-pub(crate) fn fits(
+pub(crate) fn validate(
     signals: &Signals,
     definition: &DefinitionRow,
     signal: &str,
     payload: &Payload,
 ) -> Result<(), ClientError> {
-    misfit(signals, definition, signal, payload)
+    mismatch(signals, definition, signal, payload)
         .map_or(Ok(()), |why| Err(ClientError::Signal { signal: signal.to_owned(), why }))
 }
 
-/// Why the workers cannot read it, as far as that is known.
-fn misfit(signals: &Signals, definition: &DefinitionRow, signal: &str, payload: &Payload) -> Option<String> {
+/// Returns the reason that the workers cannot deserialize the signal, if one is known.
+fn mismatch(signals: &Signals, definition: &DefinitionRow, signal: &str, payload: &Payload) -> Option<String> {
     let signals = signals.as_ref()?;
     let DefinitionRow { saga, version, .. } = definition;
     let Some(shape) = signals.get(signal) else {
         return Some(format!("the run is of `{saga}` version {version}, which does not wait for it"));
     };
-    let why = shape.refusal(payload.plain().ok()?, "it")?;
-    Some(format!("{why}. The workers were built with another version of the signal's type than this program"))
+    let reason = shape.refusal(payload.plain().ok()?, "it")?;
+    Some(format!("{reason}. The workers were built with another version of the signal's type than this program"))
 }

@@ -1,4 +1,4 @@
-//! Starts a run from a program, for whichever worker takes it.
+//! Starts a run through the store, for any worker to claim.
 
 use super::Client;
 use super::error::{ClientError, ClientFuture};
@@ -20,13 +20,13 @@ use std::pin::Pin;
 use std::time::Duration;
 
 impl Client {
-    /// Prepares the start of a run: `client.start(approval(submission)).key("sub-42").await`.
+    /// Starts a run when awaited: `client.start(approval(submission)).key("sub-42").await`.
     pub fn start<S: SagaType>(&self, start: Start<S>) -> StartRun<S> {
         StartRun { client: self.clone(), start, options: StartOptions::default() }
     }
 }
 
-/// The start of a run, with its options. Nothing starts until you await it.
+/// A builder for the start of a run, returned by [`Client::start`]. It does nothing until it is awaited.
 #[must_use = "a start does nothing until it is awaited"]
 #[derive(Debug)]
 pub struct StartRun<S> {
@@ -35,7 +35,7 @@ pub struct StartRun<S> {
     pub(crate) options: StartOptions,
 }
 
-/// What a caller says about a start besides its saga.
+/// The options of a start.
 #[derive(Debug, Clone, Default)]
 pub struct StartOptions {
     /// The tenant; `None` for a run without one.
@@ -47,33 +47,38 @@ pub struct StartOptions {
 }
 
 impl<S: SagaType> StartRun<S> {
-    /// Sets the tenant of the run: 1 to 255 bytes without control characters. Two tenants can use the same key for different runs. All
-    /// tenants share the workers, see [`TenantLimits`](saga_store::TenantLimits). Steps read the tenant with
+    /// Sets the tenant of the run: 1 to 255 bytes without control characters.
+    ///
+    /// Keys are scoped to the tenant. Workers are shared by all tenants: see
+    /// [`TenantLimits`](saga_store::TenantLimits). Steps read the tenant with
     /// [`StepCx::tenant`](crate::authoring::StepCx::tenant).
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
         self.options.tenant = Some(tenant.into());
         self
     }
 
-    /// Sets the idempotency key of the start. A second start with the same key and the same input returns the same run,
-    /// also if it is of another version of the saga; with another input or another saga it fails with
-    /// [`Refused::KeyTaken`](saga_store::Refused::KeyTaken). Without a key, every start makes a new run.
+    /// Sets the idempotency key of the start. Without a key, every start creates a new run.
     ///
-    /// A cancelled run keeps its key. A second start then returns it, logs a warning, and starts nothing: see
-    /// [`Handle::was_cancelled`]. If that start asks for another time than the first, it fails with `KeyTaken`.
+    /// A second start with the same key and input returns the existing run, even for another version of the saga. With
+    /// a different input or saga, it fails with [`Refused::KeyTaken`](saga_store::Refused::KeyTaken).
+    ///
+    /// A cancelled run keeps its key. A second start then returns that run, logs a warning and starts nothing: see
+    /// [`Handle::was_cancelled`]. If it has a different start time than the first, it fails with `KeyTaken`.
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.options.key = Some(key.into());
         self
     }
 
-    /// Stores the run now, and begins its body this much later by the store's clock. Until then the run keeps its signals and can be cancelled. The saga's
-    /// `deadline` counts from then. More than 36,500 days count as 36,500 days.
+    /// Stores the run now, and starts its body after `delay` on the store's clock.
+    ///
+    /// Until then, the run stores its signals and can be cancelled. The saga's `deadline` counts from the end of the
+    /// delay. The delay is capped at 36,500 days.
     pub fn after(mut self, delay: Duration) -> Self {
         self.options.delay = Some(Delay::After(delay));
         self
     }
 
-    /// As [`StartRun::after`], at this instant. If it has passed, the body begins at once.
+    /// Like [`StartRun::after`], but starts the body at `instant`, or immediately if that has passed.
     pub fn at(mut self, instant: impl Into<Timestamp>) -> Self {
         self.options.delay = Some(Delay::Until(instant.into()));
         self
@@ -89,12 +94,12 @@ impl<S: SagaType> IntoFuture for StartRun<S> {
     }
 }
 
-/// Gives the handle of a start the type of its saga.
+/// Converts the handle that a start returns to a typed one.
 pub(crate) fn typed<S: SagaType>(started: ClientFuture<'_, UntypedHandle>) -> ClientFuture<'_, Handle<S>> {
     Box::pin(async move { started.await.map(Handle::new) })
 }
 
-/// A [`Start`] without the type of its saga.
+/// A type-erased [`Start`].
 pub struct UntypedStart {
     pub(crate) saga: &'static Definition,
     pub(crate) row: DefinitionRow,
@@ -115,7 +120,7 @@ impl UntypedStart {
         }
     }
 
-    /// The run that is to be written; see `new_run::beginning` about `now`.
+    /// Validates the start and builds the run to store. See `new_run::prepare_run` for the use of `now`.
     pub fn prepare(
         self,
         options: StartOptions,
@@ -123,35 +128,35 @@ impl UntypedStart {
         now: Timestamp,
     ) -> Result<PreparedRun, ClientError> {
         let StartOptions { tenant, key, delay } = options;
-        // An empty name would be nobody: whoever looked a tenant up and found nothing must hear of it.
+        // Reject an empty name: it would mean "no tenant", and hide a failed tenant lookup in the caller.
         tenant.as_deref().map_or(Ok(()), |tenant| limits::name("a tenant", tenant))?;
         let mut inputs = self.inputs?;
         encoding.encode("the input", &mut inputs).map_err(EncodeError::Whole)?;
         let run = RunId::fresh();
         (self.can_begin)(run, &inputs)?;
         let key = key.unwrap_or_else(|| run.to_string());
-        let known = RunNames { run, tenant: tenant.unwrap_or_default(), key };
-        new_run::prepare_run(self.saga, self.row, known, &inputs, None, encoding, now)
+        let names = RunNames { run, tenant: tenant.unwrap_or_default(), key };
+        new_run::prepare_run(self.saga, self.row, names, &inputs, None, encoding, now)
             .and_then(|prepared| prepared.delayed(delay, encoding)?.with_metadata(self.labels, encoding))
             .map_err(ClientError::Journal)
     }
 }
 
 impl Client {
-    /// Stores a run for whichever worker takes it.
+    /// Stores a run for any worker to claim.
     #[doc(hidden)]
     pub fn untyped_start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'static, UntypedHandle> {
         let (saga, delay) = (start.saga, options.delay);
         let prepared = start.prepare(options, self.encoding(), Timestamp(0));
         let prepared = prepared.map(|PreparedRun { new, run, .. }| (new, StartRequest { inputs: run.inputs, delay }));
         Box::pin(async move {
-            let (mut new, wanted) = prepared?;
+            let (mut new, request) = prepared?;
             self.encoding().offload_run(&mut new).await?;
             let handle = UntypedHandle::of_new_run(self, saga, &new);
             let client = &handle.client;
             match client.writer.write(Write::Create(new)).await? {
-                Ok(Written::Existing(row)) => client.existing(saga, Ok(row), &wanted).await,
-                Err(refused) => client.existing(saga, Err(refused), &wanted).await,
+                Ok(Written::Existing(row)) => client.existing(saga, Ok(row), &request).await,
+                Err(refused) => client.existing(saga, Err(refused), &request).await,
                 Ok(_) => {
                     metrics::counter!("saga_runs_started_total", "saga" => saga.name).increment(1);
                     client.due.notify_one();

@@ -1,4 +1,4 @@
-//! The state of a run, and why it is not moving, in words.
+//! The reported status of a run.
 
 use super::error::ClientError;
 use saga_model::decide::State;
@@ -7,51 +7,52 @@ use saga_store::{PausedRow, RunRow, Store, StoreError, WorkerRow, rules};
 use serde::Serialize;
 use std::fmt;
 
-/// The state of a run and why it is not moving, for people and programs.
+/// The state of a run, and what it is waiting for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Status {
-    /// Its ID.
+    /// The ID of the run.
     pub run: RunId,
-    /// Its tenant; empty if it has none.
+    /// The run's tenant, or an empty string if it has none.
     pub tenant: String,
-    /// Its key.
+    /// The run's idempotency key.
     pub key: String,
-    /// Its saga.
+    /// The name of the saga.
     pub saga: String,
-    /// Its version.
+    /// The saga version that the run uses.
     pub version: u32,
-    /// Its state.
+    /// The run's position in its lifecycle.
     pub state: State,
-    /// The step it is at.
+    /// The name of the current step, if any.
     pub step: Option<String>,
-    /// Why it is not moving. Begins with `set aside: ` if the run is quarantined. Nothing for a run that has ended.
+    /// The reason that the run is not progressing. Starts with `set aside: ` if the run is quarantined. `None` if the
+    /// run has ended.
     pub why: Option<String>,
-    /// Why the run is quarantined, if it is. Its state is then that from before.
+    /// The cause of the quarantine, if the run is quarantined. `state` is then the state before the quarantine.
     #[serde(skip)]
     pub quarantined: Option<String>,
-    /// The last error. For a run that was undone, the reason for that.
+    /// The most recent error. For an undone run, the reason that it was undone.
     pub error: Option<String>,
-    /// When the run goes on by itself, if it waits for a time.
+    /// The time at which the run resumes, if it is waiting for a timer.
     #[serde(serialize_with = "saga_model::run::optional_as_text")]
     pub until: Option<Timestamp>,
-    /// Whether it can still be cancelled.
+    /// Whether the run can still be cancelled.
     pub cancellable: bool,
     /// Whether a cancel was accepted.
     pub cancel_requested: bool,
-    /// Signals that the run has not waited for yet.
+    /// The number of signals that the run has not consumed yet.
     pub unconsumed_signals: u64,
-    /// The length of its journal: which version of the run this is.
+    /// The number of journal entries. It serves as the run's revision.
     pub length: u64,
-    /// When it was created.
+    /// The time at which the run was created.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub created: Timestamp,
-    /// When its last entry was written.
+    /// The time of the latest journal entry.
     #[serde(serialize_with = "saga_model::run::as_text")]
     pub updated: Timestamp,
 }
 
-/// What lies outside of a run and may be why it is not moving.
+/// The state of the store and the workers, which may explain why a run is not progressing.
 #[derive(Debug)]
 pub struct StatusContext {
     now: Timestamp,
@@ -65,7 +66,7 @@ impl StatusContext {
     pub async fn of(store: &dyn Store) -> Result<StatusContext, StoreError> {
         let (now, trouble) = (store.now().await?, store.trouble().await?);
         if trouble.is_some() {
-            // What else there is to know may not be readable.
+            // The other queries may fail on an unhealthy store.
             return Ok(StatusContext { now, workers: Vec::new(), paused: Vec::new(), trouble });
         }
         Ok(StatusContext { now, workers: store.workers().await?, paused: store.paused().await?, trouble })
@@ -73,21 +74,21 @@ impl StatusContext {
 }
 
 impl Status {
-    /// Makes the status from a row of the store.
+    /// Builds the status from a run's row.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn of(store: &dyn Store, row: RunRow) -> Result<Status, ClientError> {
-        let may_be_outside = !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some();
-        let context = if may_be_outside { Some(StatusContext::of(store).await?) } else { None };
+        let needs_context = !row.state.is_terminal() && row.quarantined.is_none() && row.due.is_some();
+        let context = if needs_context { Some(StatusContext::of(store).await?) } else { None };
         Ok(Status::from_row(row, context.as_ref()))
     }
 
     #[doc(hidden)]
     pub fn from_row(row: RunRow, context: Option<&StatusContext>) -> Status {
-        let outside = outside(&row, context);
-        let rests_by_itself = outside.is_none() && row.worker.is_none() && !row.state.is_terminal();
-        let why = outside.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
+        let external_reason = external_reason(&row, context);
+        let is_sleeping = external_reason.is_none() && row.worker.is_none() && !row.state.is_terminal();
+        let why = external_reason.or_else(|| row.why.clone().filter(|_| !row.state.is_terminal()));
         let unwinding = row.state == State::Unwinding;
         let quarantined = row.quarantined.filter(|_| !row.state.is_terminal());
         Status {
@@ -101,7 +102,7 @@ impl Status {
             why,
             quarantined,
             error: row.error,
-            until: row.due.filter(|_| rests_by_itself),
+            until: row.due.filter(|_| is_sleeping),
             cancellable: !row.state.is_terminal() && !unwinding && !row.past_pivot && !row.cancel_requested,
             cancel_requested: row.cancel_requested,
             unconsumed_signals: row.unconsumed_signals,
@@ -112,8 +113,8 @@ impl Status {
     }
 }
 
-/// Reasons that lie outside the run: it is quarantined, or nobody is there to work on it.
-fn outside(row: &RunRow, context: Option<&StatusContext>) -> Option<String> {
+/// Returns an external reason that the run is not progressing, such as a quarantine or a missing worker.
+fn external_reason(row: &RunRow, context: Option<&StatusContext>) -> Option<String> {
     if row.state.is_terminal() {
         return None;
     }

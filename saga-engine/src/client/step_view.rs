@@ -1,4 +1,4 @@
-//! The steps of a run as a person may see them: inputs and outputs as text, with what was declared `redact` masked.
+//! A displayable view of a run's steps, in which values declared `redact` are masked.
 
 use saga_model::definition::{Promise, StoredDefinition};
 use saga_model::exchange::FailureReport;
@@ -9,34 +9,36 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 
-/// What stands where something is masked.
+/// The placeholder for a masked value.
 pub const MASK: &str = "[redacted]";
 
-/// One step of a run, for people. Numbers in the texts are the digits that were written: nothing passes through a float.
+/// A displayable view of one step of a run.
+///
+/// Numbers in the JSON text keep their exact digits, because they are never converted to floats.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct StepView {
-    /// The call.
+    /// The number of the call within the run.
     pub call: CallNumber,
-    /// The step.
+    /// The name of the step.
     pub step: String,
-    /// Where it is a child: its run.
+    /// The child's run, if the call started a child.
     pub child: Option<RunId>,
-    /// What is known of its effect, in a word or two.
+    /// A short description of the effect's state, such as `applied` or `undone`.
     pub state: &'static str,
-    /// Its inputs by name, as JSON text.
+    /// The inputs by name, as JSON text.
     pub inputs: Vec<(String, String)>,
-    /// Its output, as JSON text.
+    /// The output as JSON text, if there is one.
     pub output: Option<String>,
-    /// How often it was attempted, looked up, and undone.
+    /// The numbers of attempts of the step, its check and its undo.
     pub attempts: (u32, u32, u32),
-    /// The last failure of any of them.
+    /// The latest failure of the undo, the check or the step.
     pub last: Option<FailureReport>,
 }
 
-/// The steps of a run. A step whose promise is not known shows nothing of its payloads.
-pub fn steps(run: &Run, blueprint: Option<&StoredDefinition>) -> Vec<StepView> {
-    run.steps().map(|(call, step)| view(call, step, blueprint.and_then(|known| known.step(&step.step)))).collect()
+/// Returns a view of each step of a run. If a step's contract is unknown, all of its payloads are masked.
+pub fn steps(run: &Run, definition: Option<&StoredDefinition>) -> Vec<StepView> {
+    run.steps().map(|(call, step)| view(call, step, definition.and_then(|definition| definition.step(&step.step)))).collect()
 }
 
 fn view(call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepView {
@@ -54,7 +56,7 @@ fn view(call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepVi
     }
 }
 
-/// Inputs by name; those that `shows` does not allow are masked.
+/// Returns the inputs by name, masking those for which `shows` returns `false`.
 pub fn inputs(payload: &Payload, shows: impl Fn(&str) -> bool) -> Vec<(String, String)> {
     let Ok(members) = serde_json::from_slice::<BTreeMap<String, &RawValue>>(payload.bytes()) else {
         return vec![("?".to_owned(), MASK.to_owned())];

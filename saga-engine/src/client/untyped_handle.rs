@@ -1,6 +1,6 @@
 //! The part of a [`Handle`](crate::Handle) that does not depend on the types of its saga.
 //!
-//! The futures are boxed, so that they are compiled once in this crate, and not for each saga of each program.
+//! The futures are boxed so that they are compiled once in this crate, instead of for each saga of each program.
 
 use super::Client;
 use super::deduplication::Message;
@@ -15,7 +15,7 @@ use saga_model::journal::Entry;
 use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxPost, NewRun, Refused, RunRow, rules};
 
-/// A handle to one run.
+/// A type-erased handle to one run.
 #[derive(Clone)]
 pub struct UntypedHandle {
     pub(crate) client: Client,
@@ -28,11 +28,11 @@ pub struct UntypedHandle {
     pub(crate) tenant: String,
     pub(crate) key: String,
     pub(crate) origin: Origin,
-    /// Identifies an endless saga that was found, not created: its key may pass to another one after it has ended.
+    /// Identifies an endless saga that was looked up, not created. Its key may be reused after it has ended.
     pub(crate) first_turn: Option<RunId>,
 }
 
-/// What was known of a run when its handle was made.
+/// The state of a run when its handle was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
     Created,
@@ -46,18 +46,18 @@ impl Origin {
     }
 }
 
-/// The answer to a cancel.
+/// The result of a request to cancel a run.
 #[must_use = "a run past its pivot is not cancelled: look at the answer"]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CancelAnswer {
-    /// The run stops, and undoes its effects. It cannot complete any more.
+    /// The run will stop and undo its effects. It can no longer complete.
     Accepted,
-    /// The run was undoing its effects already.
+    /// The run was already undoing its effects.
     AlreadyUnwinding,
-    /// The run goes on: it has, or may have, an effect that cannot be undone. Or it is a child that has completed, and only its parent can
-    /// have it undone.
+    /// The run continues, because it has or may have an effect that cannot be undone. Also returned for a completed
+    /// child, which only its parent can undo.
     PastPivot,
-    /// The run had ended.
+    /// The run had already ended in this state.
     AlreadyEnded(State),
 }
 
@@ -100,7 +100,7 @@ impl Client {
         Ok(UntypedHandle { origin, first_turn, ..self.handle_of(saga, row.run, row.definition, row.tenant, row.key)? })
     }
 
-    /// The first turn of the endless saga that a run belongs to, if its journal tells.
+    /// Returns the first turn of the endless saga that `run` belongs to, if its journal records that.
     #[doc(hidden)]
     pub async fn first_turn_of(&self, run: RunId) -> Result<Option<RunId>, ClientError> {
         let encoding = self.encoding().clone().lenient();
@@ -129,7 +129,7 @@ impl Client {
 }
 
 impl UntypedHandle {
-    /// The handle that a start returns if the store creates `new`.
+    /// Returns the handle for `new`, assuming that the store creates it.
     pub(crate) fn of_new_run(client: Client, saga: &'static Definition, new: &NewRun) -> UntypedHandle {
         UntypedHandle {
             client,
@@ -147,16 +147,16 @@ impl UntypedHandle {
     pub(crate) fn completion(&self) -> ClientFuture<'_, Completion> {
         Box::pin(async move {
             let Client { store, leases, completions, .. } = &self.client;
-            let is_here = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
+            let is_local = |run| leases.as_ref().is_some_and(|leases| leases.has(run));
             let mut run = self.run;
             loop {
-                let over = completions.subscribe(run);
-                // Whoever works on the run in this process will tell; others have to look.
-                let over = if let Some(left) = leases.as_ref().and_then(|leases| leases.released(run)) {
+                let completion = completions.subscribe(run);
+                // A local driver announces the completion. For any other run, poll the store.
+                let completion = if let Some(released) = leases.as_ref().and_then(|leases| leases.released(run)) {
                     tokio::select! {
                         biased;
-                        over = over => over,
-                        () = left => None,
+                        completion = completion => completion,
+                        () = released => None,
                     }
                 } else {
                     let row = self.row().await?;
@@ -168,11 +168,11 @@ impl UntypedHandle {
                     }
                     tokio::select! {
                         biased;
-                        over = over => over,
-                        error = completions.poll_store(&**store, is_here) => return Err(error.into()),
+                        completion = completion => completion,
+                        error = completions.poll_store(&**store, is_local) => return Err(error.into()),
                     }
                 };
-                if let Some(completion) = over {
+                if let Some(completion) = completion {
                     return Ok(completion);
                 }
             }
@@ -186,15 +186,15 @@ impl UntypedHandle {
         }
     }
 
-    /// The row of the run, or of the turn that has its key now.
+    /// Returns the row of the run, or of the turn that currently has its key.
     pub(crate) async fn row(&self) -> Result<RunRow, ClientError> {
         let store = &self.client.store;
         let own = store.run(self.run).await?;
-        // A later version may have made the saga endless. Then this run was the first turn.
+        // A later version may have made the saga endless, in which case this run was the first turn.
         let needs_proof = own.is_none() && !self.saga.is_endless();
         let row = match own {
             Some(row) if row.key == self.key => Some(row),
-            // The turn has handed its key over, and may be purged.
+            // The turn has passed its key on, and may have been purged.
             _ => store.find(&self.tenant, &self.key).await?.filter(|row| row.definition.saga == self.definition.saga),
         };
         let row = row.ok_or(Refused::NoSuchRun(self.run))?;
@@ -202,13 +202,13 @@ impl UntypedHandle {
             && let Some(ours) = self.first_turn.or((needs_proof || self.origin == Origin::Created).then_some(self.run))
             && self.client.first_turn_of(row.run).await?.map_or(needs_proof, |theirs| theirs != ours)
         {
-            // The saga has ended and was removed, and a new one has its key.
+            // The saga ended and was purged, and a new one has its key.
             return Err(Refused::NoSuchRun(self.run).into());
         }
         Ok(row)
     }
 
-    /// Posts to a run, and again to the next turn if it has begun meanwhile. Returns that run, and the number in its inbox.
+    /// Posts an item, and retries on the next turn if one has started. Returns the turn and the item's number.
     async fn post(&self, mut item: InboxPost) -> Result<(RunId, u64), ClientError> {
         loop {
             let posted = self.client.post(item.clone()).await.map(|number| (item.run, number));
@@ -244,7 +244,8 @@ impl UntypedHandle {
 
     pub(crate) fn cancel<'a>(&'a self, by: &'a str, reason: &'a str) -> ClientFuture<'a, CancelAnswer> {
         Box::pin(async move {
-            // A head in review does not say what was under way before it; the journal does, and it cannot change its mind.
+            // The summary of a run in review does not show whether it is unwinding, but the journal does. Unwinding is
+            // permanent, so this read cannot go stale.
             let row = self.row().await?;
             if let Some(item) = self.client.cancel_for_paused_unwind(&row, by, reason).await? {
                 return CancelAnswer::of(self.client.post(item).await.map(drop));
@@ -256,7 +257,7 @@ impl UntypedHandle {
         })
     }
 
-    /// Returns the turn whose inbox has the message, as far as the store tells, and its number there.
+    /// Posts a message. Returns the turn that has it, as far as the store can tell, and its number in that inbox.
     pub(crate) fn deliver(&self, message: Message, once: Option<String>) -> ClientFuture<'_, (RunId, u64)> {
         Box::pin(async move {
             let client = &self.client;
@@ -269,7 +270,7 @@ impl UntypedHandle {
         })
     }
 
-    /// As [`Handle::send_once`](crate::Handle::send_once), for the simulator, which does not know the types of signals.
+    /// Like [`Handle::send_once`](crate::Handle::send_once), for the simulator, which does not know the signal types.
     #[cfg(feature = "simulate")]
     pub async fn send_once(
         &self,

@@ -1,7 +1,8 @@
-//! Adopts runs that began in another system: what you know of them becomes the beginning of a journal, and workers go on from there.
+//! Adoption of runs that started in another system. The caller's evidence becomes the start of a journal, from which
+//! workers continue.
 //!
-//! The saga's own code runs once, with your evidence in place of its steps. So the journal is one that this code can have written, and nothing is
-//! sent outside.
+//! The saga's body runs once in a sandbox, with the evidence in place of its steps. The journal is therefore one that
+//! the body could have written, and no request is sent.
 
 use super::{Engine, UntypedEngine};
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput};
@@ -24,10 +25,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long the saga may take to come to where the evidence ends: nothing outside holds it up.
+/// The time limit for replaying the evidence. The replay does no I/O.
 const REPLAY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A run that began in another system, with what you know of it. See [`Engine::adopt`].
+/// A builder that imports a run from another system. See [`Engine::adopt`].
 #[must_use = "nothing is adopted until that is asked for"]
 pub struct Adoption<'a, P, S> {
     engine: &'a Engine<P>,
@@ -35,7 +36,7 @@ pub struct Adoption<'a, P, S> {
     saga: PhantomData<fn() -> S>,
 }
 
-/// An [`Adoption`] without the types of its saga and its engine.
+/// A type-erased [`Adoption`].
 pub struct UntypedAdoption {
     start: UntypedStart,
     options: StartOptions,
@@ -51,7 +52,7 @@ impl<P, S> fmt::Debug for Adoption<'_, P, S> {
 
 /// The operator who authorizes an [`Adoption`]. It is implemented for `Operator`, and for pointers to one.
 pub trait Adopter: Sync {
-    /// The answer if the operator may not adopt the run.
+    /// The error if the operator is not allowed to adopt the run.
     type Refusal;
 
     /// Checks the operator's permission, and stores the run together with its audit record.
@@ -77,33 +78,35 @@ impl<P: Deref<Target: Adopter> + Sync> Adopter for P {
     }
 }
 
-/// What is known of one step.
+/// The caller's evidence about one step.
 #[derive(Debug, Clone)]
 struct StepEvidence {
     step: &'static str,
-    /// Its output; nothing if it was sent and nobody knows what became of it.
+    /// `None` if the step was sent and its outcome is unknown.
     output: Option<Payload>,
     key: String,
     evidence: String,
 }
 
-/// The state in which an adopted run would begin.
+/// The state in which an adopted run would start, returned by [`Adoption::dry_run`].
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Adopted {
-    /// Its state.
+    /// The run's position in its lifecycle.
     pub state: State,
-    /// What it waits for, if it waits.
+    /// The reason that the run would wait, if any.
     pub why: Option<String>,
-    /// The steps that you described, as the run's page would show them.
+    /// The steps that you described, as the console would show them.
     pub steps: Vec<StepView>,
 }
 
 impl<P: Send + Sync + 'static> Engine<P> {
-    /// Prepares the adoption of a run that began in another system. Describe each step with [`Adoption::applied`] or [`Adoption::sent`], in the order
-    /// of their calls; look at [`Adoption::dry_run`]; then adopt the run with [`Adoption::by`]. The engine does not send an applied step again.
+    /// Prepares to adopt a run that started in another system.
     ///
-    /// Waits and the saga's deadline begin with the adoption.
+    /// Describe each step in call order with [`Adoption::applied`] or [`Adoption::sent`], preview the result with
+    /// [`Adoption::dry_run`], and then adopt the run with [`Adoption::by`]. The engine does not repeat an applied step.
+    ///
+    /// Waits and the saga's deadline count from the adoption.
     pub fn adopt<S: RunsOn<P>>(&self, start: Start<S>) -> Adoption<'_, P, S> {
         Adoption {
             engine: self,
@@ -120,38 +123,43 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         self
     }
 
-    /// Sets the key of the run, so that you cannot adopt it twice. See [`StartRun::key`](crate::StartRun::key).
+    /// Sets the run's idempotency key, which prevents adopting it twice. See [`StartRun::key`](crate::StartRun::key).
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.untyped.options.key = Some(key.into());
         self
     }
 
-    /// The next call of this step took place, and returned `output`. `key` is the key that the other side knows the effect by: the undo gets it from
-    /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). `evidence` says how you know this, and goes into the audit records.
+    /// Records that the next call, of the step `T`, succeeded with `output`.
+    ///
+    /// `key` is the key by which the remote service knows the effect. The undo gets it from
+    /// [`StepCx::effect_key`](crate::authoring::StepCx::effect_key). `evidence` explains how you know, and is stored in
+    /// the audit record.
     pub fn applied<T: Step>(mut self, output: &T::Output, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         let output = Payload::of(output).map(Some);
         self.untyped = self.untyped.with(T::CONTRACT.name, output, key.into(), evidence.into());
         self
     }
 
-    /// The next call of this step was sent under `key`, and nobody knows whether it took place. The engine finds out in the way that the step declares: it
-    /// looks the effect up, sends the step again under that key, or opens a review.
+    /// Records that the next call, of the step `T`, was sent under `key` with an unknown outcome.
     ///
-    /// The time for which the other side remembers `key` counts from the adoption. If it may have forgotten the key by now, find the outcome out
-    /// yourself. The adoption of a `transactional` step is refused: the database shows whether it took place.
+    /// The engine resolves the outcome as the step declares: it runs the check, retries under that key, or opens a
+    /// review. The remote service's retention of `key` is counted from the adoption, so if the key may have expired
+    /// already, determine the outcome yourself.
+    ///
+    /// The adoption is refused if the step is `transactional`, because the database shows whether it was applied.
     pub fn sent<T: Step>(mut self, key: impl Into<String>, evidence: impl Into<String>) -> Self {
         if T::CONTRACT.is_transactional() {
-            let words = format!(
+            let message = format!(
                 "`{}` is `transactional`, so it would run again: check the database, then adopt it as `applied` or leave it out",
                 T::CONTRACT.name
             );
-            self.untyped.known = Err(Refused::Rejected(words).into());
+            self.untyped.known = Err(Refused::Rejected(message).into());
         }
         self.untyped = self.untyped.with(T::CONTRACT.name, Ok(None), key.into(), evidence.into());
         self
     }
 
-    /// This signal has arrived already.
+    /// Records that the run has already received this signal.
     pub fn received<M: SentTo<S>>(mut self, message: &M) -> Self {
         match Payload::of(message) {
             Ok(payload) => self.untyped.signals.push((<M as Signal>::NAME, payload)),
@@ -160,20 +168,22 @@ impl<P: Send + Sync + 'static, S: RunsOn<P>> Adoption<'_, P, S> {
         self
     }
 
-    /// Returns the state in which the run would begin, and changes nothing.
+    /// Returns the state in which the run would start, without changing anything.
     ///
     /// # Errors
-    /// When the saga does not reach a step that you described, the evidence does not fit the saga, or the saga cannot start with this input.
+    /// Fails if the saga does not reach a step that you described, the evidence does not match the saga, or the saga
+    /// cannot start with this input.
     pub async fn dry_run(self) -> Result<Adopted, ClientError> {
         self.untyped.dry_run(self.engine.untyped()).await
     }
 
-    /// Adopts the run: it begins where the evidence ends, and a worker takes it up at once. The audit records name the operator.
+    /// Adopts the run on behalf of `operator`, who is named in the audit record. A worker then continues the run from
+    /// where the evidence ends.
     ///
     /// # Errors
-    /// As [`Adoption::dry_run`]; and when the store does not answer: then nothing was done.
-    pub async fn by<O: Adopter>(self, operator: &O, why: &str) -> Result<Result<RunId, O::Refusal>, ClientError> {
-        self.untyped.by(self.engine.untyped(), operator, why).await
+    /// Fails like [`Adoption::dry_run`], or if the store is unavailable. In both cases nothing is stored.
+    pub async fn by<O: Adopter>(self, operator: &O, reason: &str) -> Result<Result<RunId, O::Refusal>, ClientError> {
+        self.untyped.by(self.engine.untyped(), operator, reason).await
     }
 }
 
@@ -194,8 +204,8 @@ impl UntypedAdoption {
         self.known = self.known.and_then(|mut known| {
             limits::name("the key under which a step was sent", &key)?;
             if evidence.trim().is_empty() {
-                let words = format!("say how `{step}` is known: its evidence is empty");
-                return Err(Refused::Rejected(words).into());
+                let message = format!("say how `{step}` is known: its evidence is empty");
+                return Err(Refused::Rejected(message).into());
             }
             known.push(StepEvidence { step, output: output?, key, evidence });
             Ok(known)
@@ -206,10 +216,10 @@ impl UntypedAdoption {
     fn dry_run(self, engine: UntypedEngine<'_>) -> ClientFuture<'_, Adopted> {
         Box::pin(async move {
             if let Some(key) = &self.options.key
-                && let Some(there) =
+                && let Some(existing) =
                     engine.client.store().find(self.options.tenant.as_deref().unwrap_or_default(), key).await?
             {
-                return Err(Refused::KeyTaken { key: key.clone(), run: there.run, other: "beginning" }.into());
+                return Err(Refused::KeyTaken { key: key.clone(), run: existing.run, other: "beginning" }.into());
             }
             let saga = self.start.saga;
             let (_, run, _) = self.replay_evidence(engine).await?;
@@ -224,54 +234,55 @@ impl UntypedAdoption {
         self,
         engine: UntypedEngine<'a>,
         operator: &'a O,
-        why: &'a str,
+        reason: &'a str,
     ) -> ClientFuture<'a, Result<RunId, O::Refusal>> {
         Box::pin(async move {
             let (new, _, evidence) = self.replay_evidence(engine).await?;
-            operator.store_adopted(new, evidence, why).await
+            operator.store_adopted(new, evidence, reason).await
         })
     }
 
-    /// Plays the saga against what is known. What it would be stored as, the run as it then is, and the evidence in words.
+    /// Runs the saga against the evidence. Returns the run to store, its folded state, and the text for the audit
+    /// record.
     async fn replay_evidence(self, engine: UntypedEngine<'_>) -> Result<(NewRun, Run, String), ClientError> {
         let UntypedAdoption { start, options, known, signals } = self;
         let known = known?;
-        let begun = start.prepare(options, &Default::default(), Timestamp(0))?;
-        let (new, inputs) = (begun.new, begun.run.inputs);
+        let prepared = start.prepare(options, &Default::default(), Timestamp(0))?;
+        let (new, inputs) = (prepared.new, prepared.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
-        let told = Arc::new(RemainingEvidence { left: Mutex::new(known.iter().cloned().collect()) });
-        let stage = engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, told: told.clone() }));
+        let remaining = Arc::new(RemainingEvidence { left: Mutex::new(known.iter().cloned().collect()) });
+        let sandbox = engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
-        let stage = stage.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
+        let sandbox = sandbox.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
         for (name, payload) in &signals {
-            stage.send_untyped(id, name, payload.clone()).await?;
+            sandbox.send_untyped(id, name, payload.clone()).await?;
         }
-        let entries = settled(&*store, id, &known, signals.len()).await;
-        stage.stop(Duration::ZERO).await;
+        let entries = await_replay(&*store, id, &known, signals.len()).await;
+        sandbox.stop(Duration::ZERO).await;
         let encoding = &engine.client.encoding();
         let mut adopted: Option<Run> = None;
         let mut encoded = Vec::new();
-        let (mut told, mut received) = (known.iter(), 0);
+        let (mut remaining, mut received) = (known.iter(), 0);
         // Whether the body has reached a call that the workers have to make.
-        let mut is_beyond = false;
+        let mut is_past_evidence = false;
         for (at, mut entry) in entries? {
-            is_beyond |= match &entry {
-                Entry::StepIntended { child, .. } => child.is_some() || told.len() == 0,
+            is_past_evidence |= match &entry {
+                Entry::StepIntended { child, .. } => child.is_some() || remaining.len() == 0,
                 other => matches!(other, Entry::BeganAgain { .. } | Entry::Detached { .. }),
             };
             let is_adopted = |call| adopted.as_ref().is_some_and(|run| run.step(call).is_some());
             match &mut entry {
                 // In branches, the result of a known step may come after that call.
                 Entry::StepDone { call, by, .. } if is_adopted(*call) => *by = By::Person,
-                _ if is_beyond => continue,
-                Entry::StepIntended { step, key, worker, .. } if let Some(known) = told.next() => {
-                    // The tests of this workspace have all features, and no debug assertions.
+                _ if is_past_evidence => continue,
+                Entry::StepIntended { step, key, worker, .. } if let Some(known) = remaining.next() => {
+                    // This workspace's tests enable all features, but not debug assertions.
                     if cfg!(any(debug_assertions, feature = "simulate")) {
                         assert_eq!(known.step, step.as_str());
                     }
                     (*key, *worker) = (Some(known.key.clone()), None);
                 }
-                // The hand's own, behind a step of which nothing more is known.
+                // The sandbox's own attempts of a step with an unknown outcome.
                 Entry::AttemptStarted { .. } | Entry::AttemptFailed { .. } | Entry::AttemptDeferred { .. } => continue,
                 Entry::SignalReceived { signal, .. } => {
                     (*signal, received) = (Item::adopted_number(*signal), received + 1)
@@ -287,7 +298,7 @@ impl UntypedAdoption {
             }
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
-        if let Some(unused) = told.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name)) {
+        if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name)) {
             return Err(ClientError::Journal(format!(
                 "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
                  without evidence"
@@ -310,15 +321,15 @@ impl UntypedAdoption {
     }
 }
 
-/// Waits until everything that is known is in the journal, and nothing more can be.
-async fn settled(
+/// Waits until all evidence is in the sandbox's journal and the journal has stopped growing.
+async fn await_replay(
     store: &dyn Store,
     id: RunId,
     known: &[StepEvidence],
     signals: usize,
 ) -> Result<Vec<(Timestamp, Entry)>, ClientError> {
-    let until = Instant::now() + REPLAY_TIMEOUT;
-    let (mut before, applied) = (0, known.iter().filter(|known| known.output.is_some()).count());
+    let deadline = Instant::now() + REPLAY_TIMEOUT;
+    let (mut previous_len, applied) = (0, known.iter().filter(|known| known.output.is_some()).count());
     loop {
         let row = store.run(id).await?;
         let stored = store.journal(id, 0, limits::LONGEST_BATCH).await?;
@@ -338,7 +349,7 @@ async fn settled(
             )));
         }
         let failed = entries.iter().find_map(|(_, entry)| match entry {
-            // A step of which nothing is known takes as long as it may.
+            // A step without evidence never returns, so its timeout is expected.
             Entry::AttemptFailed { report, .. } if report.code.as_deref() != Some("timed_out") => {
                 Some(report.message.clone())
             }
@@ -351,13 +362,13 @@ async fn settled(
         let all = count(&|entry| matches!(entry, Entry::StepDone { .. })) == applied
             && count(&|entry| matches!(entry, Entry::StepIntended { .. })) >= known.len()
             && count(&|entry| matches!(entry, Entry::SignalReceived { .. })) == signals;
-        // Twice the same: the saga has come as far as it can.
-        if all && stored.len() == before {
+        // The journal has not grown since the last poll, so the saga cannot get any further.
+        if all && stored.len() == previous_len {
             return Ok(entries);
         }
-        before = stored.len();
+        previous_len = stored.len();
         let ended = row.is_some_and(|row| row.state.is_terminal());
-        if Instant::now() > until || (ended && !all) {
+        if Instant::now() > deadline || (ended && !all) {
             let steps: Vec<&str> = known.iter().map(|known| known.step).collect();
             return Err(ClientError::Journal(format!(
                 "with this input and these signals the saga does not call all of {} in this order",
@@ -368,16 +379,16 @@ async fn settled(
     }
 }
 
-/// What is known and was not asked for yet.
+/// The evidence that no step has consumed yet.
 #[derive(Debug)]
 struct RemainingEvidence {
     left: Mutex<VecDeque<StepEvidence>>,
 }
 
-/// Stands in a step's place and says what is known.
+/// Replaces a step in the sandbox, and returns its evidence.
 struct EvidenceStep {
     step: Arc<dyn AnyStep>,
-    told: Arc<RemainingEvidence>,
+    remaining: Arc<RemainingEvidence>,
 }
 
 impl AnyStep for EvidenceStep {
@@ -385,23 +396,23 @@ impl AnyStep for EvidenceStep {
         self.step.contract()
     }
 
-    fn can_read(&self, run: RunId, material: &AttemptInput) -> Result<(), DecodeError> {
-        self.step.can_read(run, material)
+    fn can_read(&self, run: RunId, input: &AttemptInput) -> Result<(), DecodeError> {
+        self.step.can_read(run, input)
     }
 
     fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
         self.step.can_be_output(output)
     }
 
-    fn attempt(&self, phase: Phase, _cx: AttemptCx, _material: AttemptInput) -> AttemptFuture {
-        let mut left = self.told.left.lock().unwrap_or_else(PoisonError::into_inner);
+    fn attempt(&self, phase: Phase, _cx: AttemptCx, _input: AttemptInput) -> AttemptFuture {
+        let mut left = self.remaining.left.lock().unwrap_or_else(PoisonError::into_inner);
         let is_next = phase == Phase::Forward && left.front().is_some_and(|known| known.step == self.contract().name);
         let output = if is_next { left.pop_front().and_then(|known| known.output) } else { None };
         drop(left);
         Box::pin(async move {
             match output {
                 Some(output) => Ok(Outcome::Done(output).into()),
-                // Here the evidence ends.
+                // The evidence ends here.
                 None => std::future::pending().await,
             }
         })

@@ -29,32 +29,32 @@ use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::task::JoinHandle;
 
-/// Why an engine cannot be built.
+/// An error returned by [`EngineBuilder::start`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BuildError {
-    /// The store does not answer.
+    /// The store failed or is unavailable.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The body of a saga was changed under an unchanged version while runs are open.
+    /// A saga's body changed without a new version, and runs of the old body are still open.
     #[error(
         "the body of `{saga}` v{version} was changed, and {open} runs of the old body are open: give the new body a higher \
          version, and register the old one beside it until those runs have ended"
     )]
     ChangedDefinition {
-        /// The saga.
+        /// The name of the saga.
         saga: String,
-        /// Its version.
+        /// The version that both bodies declare.
         version: u32,
-        /// How many runs are open under another fingerprint.
+        /// The number of open runs with another fingerprint.
         open: u64,
     },
     /// Two sagas have the same name and version, and different bodies.
     #[error("`{saga}` v{version} is registered twice with different bodies")]
     RegisteredTwice {
-        /// The saga.
+        /// The name of the saga.
         saga: &'static str,
-        /// Its version.
+        /// The version that both bodies declare.
         version: u32,
     },
     /// A registered saga starts a child whose saga is not registered.
@@ -62,14 +62,14 @@ pub enum BuildError {
         "`{parent}` starts `{child}` v{version} as a child, and that saga is not registered: add `.saga::<{child}>()`"
     )]
     ChildMissing {
-        /// The saga.
+        /// The name of the registered saga.
         parent: &'static str,
-        /// The child.
+        /// The name of the missing saga.
         child: &'static str,
-        /// Its version.
+        /// The version of the child that the parent starts.
         version: u32,
     },
-    /// The version that continues a child breaks what its parent was checked against.
+    /// The version that continues a child breaks an assumption that its parent was checked against.
     #[error(
         "`{child}` v{version} would run the children of `{parent}`, but it {why}: register the version of `{child}` that \
          `{parent}` starts too, or give `{parent}` a new version that starts v{version}"
@@ -78,19 +78,19 @@ pub enum BuildError {
     ChildUnfit {
         /// The saga that starts an earlier version of the child.
         parent: &'static str,
-        /// The child.
+        /// The name of the child saga.
         child: &'static str,
         /// The version that continues the earlier one.
         version: u32,
-        /// The difference that the parent cannot cope with.
+        /// The difference that is incompatible with the parent.
         why: &'static str,
     },
-    /// A setting is out of its range.
+    /// A setting is out of range.
     #[error("{setting} must be {range}")]
     Setting {
-        /// The setting.
+        /// The name of the setting.
         setting: &'static str,
-        /// The values that it can have.
+        /// A description of the allowed values.
         range: &'static str,
     },
 }
@@ -101,12 +101,12 @@ pub struct EngineBuilder<P> {
     store: Arc<dyn Store>,
     environment: Arc<P>,
     registry: Registry,
-    twice: Option<(&'static str, u32)>,
+    duplicate: Option<(&'static str, u32)>,
     settings: Settings,
     notifier: Option<Arc<dyn AnyNotifier>>,
     encoding: Encoding,
     random: Random,
-    /// Whether a simulation plays competing runs, and so keeps to limits.
+    /// Whether a simulation includes competing runs, and so enforces limits.
     simulates_events: bool,
 }
 
@@ -117,10 +117,10 @@ impl<P> fmt::Debug for EngineBuilder<P> {
 }
 
 impl<P: Send + Sync + 'static> EngineBuilder<P> {
-    /// Registers a saga, so that this worker can run it. Compiles only if the environment provides what the saga's steps need.
+    /// Registers a saga with this worker. Compiles only if the environment provides what the saga's steps need.
     pub fn saga<S: RunsOn<P>>(mut self) -> Self {
         if !self.registry.add::<S, P>(&self.environment) {
-            self.twice = Some((S::DEFINITION.name, S::DEFINITION.version));
+            self.duplicate = Some((S::DEFINITION.name, S::DEFINITION.version));
         }
         self
     }
@@ -131,20 +131,24 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// Sets the notifier, which tells the owner of each new review. Without a notifier, the log mentions each review once, and
-    /// [`Client::reviews`] lists the open ones. If only some workers of a store have a notifier, those send all of the notices.
+    /// Sets the notifier that informs the owner of each new review.
+    ///
+    /// Without a notifier, each review is logged once, and [`Client::reviews`] lists the open ones. If only some
+    /// workers of a store have a notifier, they send all notifications.
     pub fn notify(mut self, notifier: impl Notifier) -> Self {
         self.notifier = Some(Arc::new(notifier));
         self
     }
 
-    /// Sets the codec that encodes every payload before it is stored. Every engine and client of the same store needs the same codec.
+    /// Sets the codec that encodes every payload before it is stored. All engines and clients of a store need the same
+    /// codec.
     pub fn codec(mut self, codec: impl PayloadCodec) -> Self {
         self.encoding = self.encoding.with_codec(codec);
         self
     }
 
-    /// Sets the place for large inputs and outputs, and for the blobs that steps write. Every engine and client of the same store needs the same place.
+    /// Sets the blob store for large inputs and outputs, and for the blobs that steps write. All engines and clients of
+    /// a store need the same blob store.
     pub fn blobs(mut self, blobs: Blobs) -> Self {
         // A simulation has one store and one blob store, so there is no ownership to record.
         let blobs = if self.random.is_simulated() { blobs } else { blobs.for_store(self.store.clone()) };
@@ -152,22 +156,21 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
         self
     }
 
-    /// For the simulator: repeatable randomness, and a wrapper around every step. No two values of `worker` draw the same identities.
+    /// Makes randomness deterministic and wraps every step, for the simulator. Each `worker` generates distinct IDs.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn simulated(self, worker: u32, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> EngineBuilder<()> {
         let builder = self.without_environment();
-        // Identities are the same in each replay.
         EngineBuilder { registry: builder.registry.wrapped(wrap), random: Random::deterministic(worker), ..builder }
     }
 
-    /// The registered steps keep their environment.
+    /// Erases the environment type. The registered steps keep their own reference to the environment.
     fn without_environment(self) -> EngineBuilder<()> {
         EngineBuilder {
             store: self.store,
             environment: Arc::new(()),
             registry: self.registry,
-            twice: self.twice,
+            duplicate: self.duplicate,
             settings: self.settings,
             notifier: self.notifier,
             encoding: self.encoding,
@@ -185,8 +188,8 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
     /// Checks the registered sagas against the store, and starts the worker. Call it within a tokio runtime.
     ///
     /// # Errors
-    /// When a setting is out of range, the store does not answer, the body of a saga changed and its version did not, or a saga starts a
-    /// child whose saga is not registered.
+    /// Fails if a setting is out of range, the store is unavailable, a saga's body changed without a new version, or a
+    /// saga starts a child that is not registered.
     pub async fn start(self) -> Result<Engine<P>, BuildError> {
         let environment = self.environment.clone();
         let (worker, client, loops) = self.without_environment().start_worker().await?;
@@ -198,14 +201,14 @@ impl<P: Send + Sync + 'static> EngineBuilder<P> {
 type Started = (Worker, Client, Vec<JoinHandle<()>>);
 
 impl EngineBuilder<()> {
-    /// Boxed, so that the worker is compiled in this crate, and not in each one that awaits it.
+    /// Boxed, so that the worker is compiled in this crate instead of in every crate that awaits it.
     fn start_worker(self) -> Pin<Box<dyn Future<Output = Result<Started, BuildError>> + Send>> {
         Box::pin(self.check_and_spawn())
     }
 
     async fn check_and_spawn(self) -> Result<Started, BuildError> {
-        check(&self.settings)?;
-        if let Some((saga, version)) = self.twice {
+        validate_settings(&self.settings)?;
+        if let Some((saga, version)) = self.duplicate {
             return Err(BuildError::RegisteredTwice { saga, version });
         }
         if let Some((parent, child)) = self.registry.missing_child() {
@@ -214,14 +217,14 @@ impl EngineBuilder<()> {
         if let Some((parent, child, why)) = self.registry.unfit_child() {
             return Err(BuildError::ChildUnfit { parent: parent.name, child: child.name, version: child.version, why });
         }
-        let wrong = |setting, range| BuildError::Setting { setting, range };
+        let invalid = |setting, range| BuildError::Setting { setting, range };
         let mut limits =
-            self.registry.limits().ok_or(wrong("all limits with one name", "the same: share one constant"))?;
+            self.registry.limits().ok_or(invalid("all limits with one name", "the same: share one constant"))?;
         if self.random.is_simulated() && !self.simulates_events {
-            // Its summary lists limits as skipped.
+            // The simulation's summary lists limits as skipped.
             limits.clear();
         } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
-            return Err(wrong("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
+            return Err(invalid("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);
@@ -233,7 +236,7 @@ impl EngineBuilder<()> {
             self.store.leave(&worker).await?;
             return Err(BuildError::ChangedDefinition { saga: row.saga, version: row.version, open });
         }
-        // The simulator describes them itself, from a text that it makes once.
+        // The simulator stores the descriptions itself, so that it renders them only once.
         if !self.random.is_simulated() {
             crate::runtime::registry::describe(&*self.store, self.registry.described(self.encoding.has_codec()))
                 .await?;
@@ -287,7 +290,7 @@ impl EngineBuilder<()> {
             #[cfg(feature = "schedules")]
             loops.push(tokio::spawn(crate::worker::schedules::schedule_loop(shared.clone())));
         }
-        // In a simulation, every definition is there.
+        // A simulation has every definition, so there is nothing to sweep.
         loops.extend((!shared.random.is_simulated()).then(|| tokio::spawn(sweep_loop(shared.clone()))));
         let to_wake = shared.registry.to_wake().into_iter();
         loops.extend(to_wake.map(|(old, version)| tokio::spawn(wake_continued(client.clone(), old, version))));
@@ -296,44 +299,45 @@ impl EngineBuilder<()> {
     }
 }
 
-fn check(settings: &Settings) -> Result<(), BuildError> {
-    let wrong = |setting, range| Err(BuildError::Setting { setting, range });
+fn validate_settings(settings: &Settings) -> Result<(), BuildError> {
+    let invalid = |setting, range| Err(BuildError::Setting { setting, range });
     if limits::name("the worker's name", &settings.name).is_err() || settings.name.len() > 200 {
-        return wrong("the worker's name", "1 to 200 bytes of text without control characters");
+        return invalid("the worker's name", "1 to 200 bytes of text without control characters");
     }
     if settings.lease < Duration::from_millis(100) || settings.lease > Duration::from_secs(86_400) {
-        return wrong("lease", "100ms to 24h");
+        return invalid("lease", "100ms to 24h");
     }
     if settings.renew.is_zero() || settings.renew > settings.lease / 2 {
-        return wrong("renew", "more than zero and at most half of lease");
+        return invalid("renew", "more than zero and at most half of lease");
     }
     if settings.poll.is_zero() || settings.poll > Duration::from_secs(3_600) {
-        return wrong("poll", "more than zero and at most 1h");
+        return invalid("poll", "more than zero and at most 1h");
     }
     if settings.missing_after < Duration::from_millis(100) || settings.missing_after > Duration::from_secs(86_400) {
-        return wrong("missing_after", "100ms to 24h");
+        return invalid("missing_after", "100ms to 24h");
     }
     if settings.notify_within < Duration::from_millis(100) || settings.notify_within > rules::LONGEST_NOTIFY_WAIT {
-        return wrong("notify_within", "100ms to 1h");
+        return invalid("notify_within", "100ms to 1h");
     }
     if settings.tenants.named().any(|(tenant, _)| limits::name("a tenant", tenant).is_err()) {
-        return wrong("the name of a tenant with a limit", "1 to 255 bytes of text without control characters");
+        return invalid("the name of a tenant with a limit", "1 to 255 bytes of text without control characters");
     }
     if settings.concurrency == 0 || settings.concurrency > 100_000 {
-        return wrong("concurrency", "1 to 100000");
+        return invalid("concurrency", "1 to 100000");
     }
     Ok(())
 }
 
 impl Engine<()> {
-    /// Begins to build an engine for this store. Steps get the environment from [`StepCx::env`](crate::authoring::StepCx::env); use `()` if they need
-    /// none.
+    /// Returns a builder for an engine on this store.
+    ///
+    /// Steps get `environment` from [`StepCx::env`](crate::authoring::StepCx::env). Pass `()` if they need none.
     pub fn builder<P: Send + Sync + 'static>(store: Arc<dyn Store>, environment: P) -> EngineBuilder<P> {
         EngineBuilder {
             store,
             environment: Arc::new(environment),
             registry: Registry::new(),
-            twice: None,
+            duplicate: None,
             settings: Settings::default(),
             notifier: None,
             encoding: Encoding::default(),
@@ -344,7 +348,8 @@ impl Engine<()> {
 }
 
 impl UntypedEngine<'_> {
-    /// Begins an engine with the same sagas on another store, with another hand on each step, so that nothing is done outside.
+    /// Returns a builder for an engine with the same sagas on another store. `wrap` replaces each step, so that nothing
+    /// has an external effect.
     pub(crate) fn sandbox(
         &self,
         store: Arc<dyn Store>,
@@ -352,7 +357,7 @@ impl UntypedEngine<'_> {
     ) -> EngineBuilder<()> {
         EngineBuilder {
             registry: self.worker.shared.registry.wrapped(wrap).without_limits(),
-            // In a simulation, it must not start threads or read the system's clock either.
+            // In a simulation, the sandbox must not start threads or read the system clock either.
             random: if self.worker.shared.random.is_simulated() { Random::deterministic(0) } else { Random::default() },
             ..Engine::builder(store, ())
         }

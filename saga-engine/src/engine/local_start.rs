@@ -1,4 +1,4 @@
-//! Decides whether the worker on which a run is started keeps it. If so, the run and its first step are stored in one commit.
+//! Starts a run on the local worker if possible, which stores the run and its first step in one commit.
 
 use super::{Engine, UntypedEngine};
 use crate::authoring::{RunsOn, SagaType, Start};
@@ -24,24 +24,26 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::Instant;
 
 impl<P: Send + Sync + 'static> Engine<P> {
-    /// Starts a run: `engine.start(order(cart)).key("order-42").await`. This worker runs it at once if it has room, and then stores the new run
-    /// and its first step in one commit.
+    /// Starts a run when awaited: `engine.start(order(cart)).key("order-42").await`.
+    ///
+    /// If this worker has a free slot, it executes the run immediately, and stores the run and its first step in one
+    /// commit.
     pub fn start<S: RunsOn<P>>(&self, start: Start<S>) -> EngineStart<'_, P, S> {
         EngineStart { engine: self, start, options: StartOptions::default() }
     }
 
-    /// Begins a run here, as it was prepared.
+    /// Starts a prepared run on this worker.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
-    pub async fn begin(&self, beginning: PreparedRun) -> Result<CreateResult, StoreError> {
+    pub async fn begin(&self, prepared: PreparedRun) -> Result<CreateResult, StoreError> {
         let missing = || StoreError::Unavailable("this worker has no room, or does not know the saga".to_owned());
-        let registered = self.worker.shared.registry.get(&beginning.new.definition).cloned().ok_or_else(missing)?;
+        let registered = self.worker.shared.registry.get(&prepared.new.definition).cloned().ok_or_else(missing)?;
         let slot = self.worker.shared.slots.acquire_for_start().ok_or_else(missing)?;
-        created(&self.worker, beginning, registered, slot).await
+        spawn_driver(&self.worker, prepared, registered, slot).await
     }
 }
 
-/// The start of a run on an engine, with its options. Nothing starts until you await it.
+/// A builder for the start of a run, returned by [`Engine::start`]. It does nothing until it is awaited.
 #[must_use = "a start does nothing until it is awaited"]
 pub struct EngineStart<'a, P, S> {
     engine: &'a Engine<P>,
@@ -71,19 +73,19 @@ impl<P, S: SagaType> EngineStart<'_, P, S> {
         self
     }
 
-    /// Begins the body this much later; see [`StartRun::after`].
+    /// Starts the body after `delay`; see [`StartRun::after`].
     pub fn after(mut self, delay: Duration) -> Self {
         self.options.delay = Some(Delay::After(delay));
         self
     }
 
-    /// Begins the body at this instant; see [`StartRun::at`].
+    /// Starts the body at `instant`; see [`StartRun::at`].
     pub fn at(mut self, instant: impl Into<Timestamp>) -> Self {
         self.options.delay = Some(Delay::Until(instant.into()));
         self
     }
 
-    /// Starts the run in your own transaction; see [`StartRun::inside`]. Any worker may take it up after the commit.
+    /// Starts the run inside your own transaction; see [`StartRun::inside`]. Any worker may claim it after the commit.
     pub fn inside<'a, D: JoinsTransactions>(
         self,
         store: &D,
@@ -106,14 +108,14 @@ impl<'a> UntypedEngine<'a> {
     fn start(self, start: UntypedStart, options: StartOptions) -> ClientFuture<'a, UntypedHandle> {
         let (shared, client) = (&self.worker.shared, self.client.clone());
         let (saga, definition) = (start.saga, &start.row);
-        // How many runs a limited tenant has already is known to the store alone.
+        // Only the store knows how many runs a limited tenant has in flight.
         let is_limited = shared.settings.tenants.of(options.tenant.as_deref().unwrap_or_default()).is_some();
-        let is_for_others = is_limited
+        let must_enqueue = is_limited
             || options.delay.is_some()
             || shared.is_stopping()
             || !shared.can_renew()
             || shared.paused.has(definition);
-        let slot = if is_for_others { None } else { shared.slots.acquire_for_start() };
+        let slot = if must_enqueue { None } else { shared.slots.acquire_for_start() };
         let registered = shared.registry.get(definition).cloned();
         if registered.is_none() {
             tracing::info!(
@@ -126,32 +128,32 @@ impl<'a> UntypedEngine<'a> {
             return client.untyped_start(start, options);
         };
         Box::pin(async move {
-            // In a block, so that the future has no room for the new run.
+            // The block keeps the prepared run out of the future's state.
             let (handle, inputs, created) = {
-                let beginning = start.prepare(options, client.encoding(), shared.clock.now())?;
+                let prepared = start.prepare(options, client.encoding(), shared.clock.now())?;
                 let (handle, inputs) =
-                    (UntypedHandle::of_new_run(client, saga, &beginning.new), beginning.run.inputs.clone());
-                (handle, inputs, created(self.worker, beginning, registered, slot))
+                    (UntypedHandle::of_new_run(client, saga, &prepared.new), prepared.run.inputs.clone());
+                (handle, inputs, spawn_driver(self.worker, prepared, registered, slot))
             };
-            let there = match created.await? {
+            let existing = match created.await? {
                 CreateResult::Created => return Ok(handle),
                 CreateResult::Existing(row) => Ok(row),
                 CreateResult::Refused(refused) => Err(refused),
             };
-            // A delayed start does not come here.
-            Box::pin(handle.client.existing(saga, there, &StartRequest { inputs, delay: None })).await
+            // A delayed start never takes this path.
+            Box::pin(handle.client.existing(saga, existing, &StartRequest { inputs, delay: None })).await
         })
     }
 }
 
-/// Has a run created by whoever drives it, together with its first step.
-fn created(
+/// Spawns a driver that creates the run in the same commit as its first step.
+fn spawn_driver(
     worker: &Worker,
-    beginning: PreparedRun,
+    prepared: PreparedRun,
     registered: Arc<RegisteredSaga>,
     slot: OwnedSemaphorePermit,
 ) -> impl Future<Output = Result<CreateResult, StoreError>> + use<> {
-    let PreparedRun { new, first, run } = beginning;
+    let PreparedRun { new, first, run } = prepared;
     let (leases, length) = (&worker.shared.leases, worker.shared.settings.lease);
     let lease = leases.add(run.id, 1, 0, Instant::now(), length);
     lease.hold_slot(slot);
@@ -165,6 +167,6 @@ fn created(
         drive_run(&worker, driver, key).await;
         drop(guard);
     });
-    let gone = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());
-    async move { created.await.map_err(gone)? }
+    let stopped = |_| StoreError::Unavailable("the engine stopped before it stored the run".to_owned());
+    async move { created.await.map_err(stopped)? }
 }

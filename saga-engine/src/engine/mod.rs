@@ -17,12 +17,13 @@ use tokio::time::Instant;
 
 /// A running engine: a worker that runs sagas, and a [`Client`] in the same process.
 ///
-/// Call [`Engine::stop`] before you drop it. Otherwise other workers take over its runs only when the leases end.
+/// Call [`Engine::stop`] before dropping it. Otherwise, other workers can take over its runs only when the leases
+/// expire.
 pub struct Engine<P = ()> {
     pub(crate) worker: Worker,
     client: Client,
     loops: Mutex<Vec<JoinHandle<()>>>,
-    /// Lives as long as the engine, also if no step has it.
+    /// Keeps the environment alive as long as the engine, even if no step uses it.
     _environment: Arc<P>,
 }
 
@@ -52,28 +53,28 @@ impl<P: Send + Sync + 'static> Engine<P> {
         UntypedEngine { worker: &self.worker, client: &self.client }
     }
 
-    /// The definitions, as a real worker describes them to its store.
+    /// Returns the descriptions that a real worker would store for its definitions.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn described(&self) -> Vec<(saga_store::DefinitionRow, String)> {
         self.worker.shared.registry.described(false)
     }
 
-    /// Reads which sagas are paused now, and not with the next renewal.
+    /// Refreshes the paused sagas without waiting for the next lease renewal.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub async fn read_paused_sagas(&self) {
         crate::worker::read_paused(&self.worker.shared).await;
     }
 
-    /// Looks for due runs now.
+    /// Polls for due runs immediately.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn poll_now(&self) {
         self.worker.shared.due.notify_one();
     }
 
-    /// Makes the worker leave all its runs, as when its leases run out.
+    /// Makes the worker drop all its runs, as if its leases had expired.
     #[cfg(feature = "simulate")]
     #[doc(hidden)]
     pub fn lose_leases(&self) {
@@ -94,16 +95,18 @@ impl<P: Send + Sync + 'static> Engine<P> {
         crate::worker::schedules::start_due(&self.worker.shared, Duration::ZERO).await.is_ok()
     }
 
-    /// The ID of this worker.
+    /// Returns the ID of this worker.
     pub fn worker(&self) -> &WorkerId {
         &self.worker.shared.worker
     }
 
-    /// Stops the worker. It claims no more runs, gives running attempts up to `grace` to end, and hands its runs over
-    /// to other workers. An attempt that it interrupts does not count as failed, and a stop never undoes a run.
+    /// Stops the worker gracefully.
     ///
-    /// Returns `false` if other workers have to wait for the end of a lease. Runs that you start on this engine
-    /// afterwards are stored, and other workers run them.
+    /// The worker claims no more runs, gives attempts in flight up to `grace` to finish, and hands its runs over to
+    /// other workers. An interrupted attempt does not count as failed, and stopping never undoes a run. Runs that you
+    /// start on this engine afterwards are stored for other workers.
+    ///
+    /// Returns `false` if other workers have to wait for a lease to expire.
     pub async fn stop(&self, grace: Duration) -> bool {
         let grace = grace.min(LONGEST);
         self.worker.shared.stop(Instant::now() + grace);

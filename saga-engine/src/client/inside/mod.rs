@@ -1,10 +1,10 @@
-//! Starts, signals and cancels in a transaction of the caller's.
+//! Starts, signals and cancels inside the caller's own transaction.
 //!
-//! Decides that nobody can wait for a run through a value from an open transaction: no worker sees the run before the commit.
+//! No worker sees the run before the commit, so the types prevent waiting for it until then.
 
 pub mod request;
 
-use self::request::{Asked, Item, JoinsTransactions, KnownRun, Request};
+use self::request::{Operation, Item, JoinsTransactions, KnownRun, Request};
 use super::Client;
 use super::deduplication::Message;
 use super::error::ClientError;
@@ -23,13 +23,13 @@ use std::fmt;
 pub type Answer<'a, D, T> = <D as JoinsTransactions>::Answer<'a, Result<T, ClientError>>;
 
 impl<S: SagaType> StartRun<S> {
-    /// Starts the run in your own transaction: your rows and the run are committed together, or not at all.
+    /// Starts the run inside your own transaction, so that your rows and the run are committed atomically.
     ///
-    /// `store` is the store of this client. With a `PgStore`, pass `&mut tx` of sqlx and await the answer. With a `SqliteStore`, pass `&tx` of
-    /// rusqlite; the call blocks, as rusqlite does.
+    /// `store` must be this client's store. With a `PgStore`, pass sqlx's `&mut tx` and await the result. With a
+    /// `SqliteStore`, pass rusqlite's `&tx`; the call blocks, as rusqlite does.
     ///
     /// # Errors
-    /// As a start that you await. After [`ClientError::Refused`] the transaction can go on.
+    /// Fails like an awaited start. The transaction remains usable after [`ClientError::Refused`].
     pub fn inside<'a, D: JoinsTransactions>(
         self,
         store: &D,
@@ -37,22 +37,22 @@ impl<S: SagaType> StartRun<S> {
     ) -> Answer<'a, D, Uncommitted<S, D>> {
         let StartRun { client, start, options } = self;
         let delay = options.delay;
-        let asked = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0)).map(
+        let operation = UntypedStart::of(start).prepare(options, client.encoding(), Timestamp(0)).map(
             |PreparedRun { new, run, .. }| {
-                let (encoding, wanted) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
+                let (encoding, request) = (client.encoding().clone(), StartRequest { inputs: run.inputs, delay });
                 let then = Box::new(Uncommitted::finder(client, store, &new.tenant, &new.key));
-                Asked::Start { new: Box::new(new), wanted, encoding, then }
+                Operation::Start { new: Box::new(new), request, encoding, then }
             },
         );
-        store.perform_inside(tx, Request(asked))
+        store.perform_inside(tx, Request(operation))
     }
 }
 
 impl<S: SagaType> FindRun<'_, S> {
-    /// Searches in your own transaction, to signal or cancel the run there; see [`StartRun::inside`].
+    /// Looks up the run inside your own transaction, to signal or cancel it there. See [`StartRun::inside`].
     ///
     /// # Errors
-    /// When the run belongs to another saga, or the database fails.
+    /// Fails if the run belongs to another saga or the database returns an error.
     pub fn inside<'a, D: JoinsTransactions>(
         self,
         store: &D,
@@ -62,12 +62,12 @@ impl<S: SagaType> FindRun<'_, S> {
         let then = Box::new(move |known: Option<(KnownRun, Origin)>| known.map(found).transpose());
         store.perform_inside(
             tx,
-            Request(Ok(Asked::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then })),
+            Request(Ok(Operation::Find { tenant: self.tenant.to_owned(), key: self.key.to_owned(), then })),
         )
     }
 }
 
-/// A run of the saga `S`, as your open transaction in the store `D` sees it. Workers see your changes to it when you commit.
+/// A run of the saga `S` inside your open transaction on the store `D`. Workers see your changes once you commit.
 pub struct Uncommitted<S, D> {
     handle: Handle<S>,
     store: D,
@@ -93,12 +93,12 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         }
     }
 
-    /// The ID of the run, for example to store it in your own row.
+    /// Returns the ID of the run, for example to store in your own row.
     pub fn run(&self) -> RunId {
         self.handle.untyped.run
     }
 
-    /// Whether this start created the run. `false` if the run was there already under its key.
+    /// Returns whether this start created the run, or `false` if the key already had one.
     pub fn is_new(&self) -> bool {
         self.handle.is_new()
     }
@@ -111,7 +111,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// Sends a signal in the transaction.
     ///
     /// # Errors
-    /// As [`Handle::send`].
+    /// Fails like [`Handle::send`].
     pub fn send<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, message: M) -> Answer<'a, D, ()> {
         self.store.perform_inside(tx, Request(self.signal(&message, None)))
     }
@@ -119,27 +119,29 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// Sends a signal in the transaction, unless it was sent before under the deduplication ID `once`.
     ///
     /// # Errors
-    /// As [`Handle::send_once`].
+    /// Fails like [`Handle::send_once`].
     pub fn send_once<'a, M: SentTo<S>>(&self, tx: D::Connection<'a>, once: &str, message: M) -> Answer<'a, D, ()> {
         self.store.perform_inside(tx, Request(self.signal(&message, Some(once.to_owned()))))
     }
 
-    /// Cancels the run in the transaction. If the answer is [`CancelAnswer::Accepted`] and the commit succeeds, the run cannot complete any more.
+    /// Cancels the run in the transaction. After [`CancelAnswer::Accepted`] and a successful commit, the run can no
+    /// longer complete.
     ///
     /// # Errors
-    /// As [`Handle::cancel`].
+    /// Fails like [`Handle::cancel`].
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
-        let asked = post.map(|post| Asked::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
-        self.store.perform_inside(tx, Request(asked))
+        let operation = post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
+        self.store.perform_inside(tx, Request(operation))
     }
 
     /// Commits the transaction, wakes the workers, and returns a handle that can wait for the run.
     ///
-    /// You can also commit the transaction yourself. Workers then find the run at their next poll, and [`Client::run`] returns a handle.
+    /// You can also commit the transaction yourself. Workers then find the run at their next poll, and [`Client::run`]
+    /// returns a handle.
     ///
     /// # Errors
-    /// Those of the driver's own commit.
+    /// Returns the database driver's error if the commit fails.
     pub fn commit<'a>(self, tx: D::Transaction<'a>) -> D::Answer<'a, Result<Handle<S>, D::Error>> {
         let Uncommitted { handle, store } = self;
         store.commit_then(tx, move || {
@@ -150,7 +152,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         })
     }
 
-    /// Never compiles. It exists so that the compiler can say why.
+    /// Exists only to produce a helpful compile error.
     #[doc(hidden)]
     pub fn outcome<Never>(&self) -> std::future::Pending<Outcome<S>>
     where
@@ -159,11 +161,11 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
         std::future::pending()
     }
 
-    fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Asked<()>, ClientError> {
+    fn signal<M: Signal>(&self, message: &M, once: Option<String>) -> Result<Operation<()>, ClientError> {
         crate::authoring::check_sent_to::<S, M>();
         let message = Message::of(message)?;
         let post = self.handle.untyped.client.signal_item(self.run(), M::NAME, message.payload.clone(), once)?;
-        Ok(Asked::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
+        Ok(Operation::Post { item: self.item(post, Some(message)), then: Box::new(|posted| posted) })
     }
 
     fn item(&self, post: InboxPost, message: Option<Message>) -> Box<Item> {
@@ -174,7 +176,7 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
 
 type Outcome<S> = Result<RunOutcome<<S as SagaType>::Output, <S as SagaType>::Error>, ClientError>;
 
-/// Nothing implements it.
+/// Never implemented. The bound produces a helpful error when a caller waits for an uncommitted run.
 #[diagnostic::on_unimplemented(
     message = "this would wait for ever: no worker sees your transaction before its commit",
     label = "commit first: `commit(tx)` on this value returns the handle that can wait"

@@ -1,6 +1,5 @@
-//! What a client asks of the caller's transaction, in the same way for every database.
-//!
-//! Decides what the answers mean. Knows no SQL, and does not know whether a database blocks or is awaited.
+//! The database-independent logic of requests inside the caller's transaction. It serves both blocking and async
+//! drivers.
 
 use crate::client::deduplication::Message;
 use crate::client::error::ClientError;
@@ -12,7 +11,7 @@ use saga_model::run::RunId;
 use saga_store::{DefinitionRow, InboxItem, InboxPost, NewRun, Refused, StoreError, StoredEntry, limits};
 use std::fmt;
 
-/// A store that can write in a transaction that you began: see [`StartRun::inside`](crate::StartRun::inside).
+/// A store that can write inside a transaction that you began. See [`StartRun::inside`](crate::StartRun::inside).
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot write in a transaction of yours",
     label = "pass the store of the transaction's database: a `PgStore` for sqlx, a `SqliteStore` for rusqlite"
@@ -22,19 +21,19 @@ pub trait JoinsTransactions: Clone + Send + 'static {
     type Connection<'a>;
     /// A transaction that can be committed.
     type Transaction<'a>;
-    /// The error of the database's driver.
+    /// The database driver's error type.
     type Error: Send + 'static;
-    /// `T` itself if the driver blocks; otherwise a future of it.
+    /// `T` for a blocking driver, or a future of `T` for an async one.
     type Answer<'a, T: Send + 'static>;
 
-    /// Carries the request out, with [`Request::perform`].
+    /// Executes the request by calling [`Request::perform`].
     fn perform_inside<'a, T: Send + 'static>(
         &self,
         connection: Self::Connection<'a>,
         request: Request<T>,
     ) -> Self::Answer<'a, Result<T, ClientError>>;
 
-    /// Commits, and answers with the result of `then`.
+    /// Commits the transaction, and returns the result of `then`.
     fn commit_then<'a, T: Send + 'static>(
         &self,
         transaction: Self::Transaction<'a>,
@@ -42,30 +41,32 @@ pub trait JoinsTransactions: Clone + Send + 'static {
     ) -> Self::Answer<'a, Result<T, Self::Error>>;
 }
 
-/// The caller's transaction, as a store presents it to a [`Request`]. It sees its own writes, and a refusal leaves it usable.
+/// The operations that a [`Request`] needs from the caller's transaction.
+///
+/// They must see the transaction's own writes, and a refusal must leave the transaction usable.
 pub trait OpenTransaction {
-    /// The run with this key.
+    /// Returns the run with this key.
     fn find(&mut self, tenant: &str, key: &str) -> impl Future<Output = Result<Option<KnownRun>, StoreError>>;
 
-    /// The first two entries of a run's journal.
+    /// Returns the first two entries of a run's journal.
     fn first_entries(&mut self, run: RunId) -> impl Future<Output = Result<Vec<StoredEntry>, StoreError>>;
 
     /// See [`Store::described`](saga_store::Store::described).
     fn described(&mut self, definition: &DefinitionRow) -> impl Future<Output = Result<Option<String>, StoreError>>;
 
-    /// Creates the run, unless its key is taken. Answers with the run that has the key now.
+    /// Creates the run unless its key is taken, and returns the run that has the key.
     fn create(&mut self, new: NewRun) -> impl Future<Output = Result<KnownRun, ClientError>>;
 
     /// Posts a signal or a cancel to the run with this key.
     fn post(&mut self, tenant: &str, key: &str, post: InboxPost) -> impl Future<Output = Result<(), ClientError>>;
 
-    /// See [`RunRow::is_cancelled`](saga_store::RunRow::is_cancelled). A store that cannot tell answers `false`.
+    /// See [`RunRow::is_cancelled`](saga_store::RunRow::is_cancelled). The default returns `false`.
     fn is_cancelled(&mut self, run: RunId) -> impl Future<Output = Result<bool, StoreError>> {
         let _ = run;
         std::future::ready(Ok(false))
     }
 
-    /// The item that has this deduplication ID for the run with this key, if the store can tell: see
+    /// Returns the inbox item with this deduplication ID for the run with this key, if the store supports that. See
     /// [`DeduplicationStore`](saga_store::DeduplicationStore).
     fn sent_once(
         &mut self,
@@ -81,13 +82,13 @@ pub trait OpenTransaction {
 /// A run and its definition.
 pub type KnownRun = (RunId, DefinitionRow);
 
-/// A start, a search, a signal or a cancel that ends with a `T`.
-pub struct Request<T>(pub(super) Result<Asked<T>, ClientError>);
+/// A start, lookup, signal or cancel that yields a `T`.
+pub struct Request<T>(pub(super) Result<Operation<T>, ClientError>);
 
 type Then<A, T> = Box<dyn FnOnce(A) -> Result<T, ClientError> + Send>;
 
-pub(super) enum Asked<T> {
-    Start { new: Box<NewRun>, wanted: StartRequest, encoding: Encoding, then: Then<(KnownRun, Origin), T> },
+pub(super) enum Operation<T> {
+    Start { new: Box<NewRun>, request: StartRequest, encoding: Encoding, then: Then<(KnownRun, Origin), T> },
     Find { tenant: String, key: String, then: Then<Option<(KnownRun, Origin)>, T> },
     Post { item: Box<Item>, then: Then<Result<(), ClientError>, T> },
 }
@@ -97,7 +98,7 @@ pub(super) struct Item {
     pub(super) key: String,
     pub(super) definition: DefinitionRow,
     pub(super) post: InboxPost,
-    /// None for a cancel.
+    /// `None` for a cancel.
     pub(super) message: Option<Message>,
     pub(super) encoding: Encoding,
 }
@@ -109,18 +110,18 @@ impl<T> fmt::Debug for Request<T> {
 }
 
 impl<T> Request<T> {
-    /// Carries it out. It awaits nothing but the transaction.
+    /// Executes the request. It awaits only the methods of `open`.
     ///
     /// # Errors
-    /// When the request is refused, or the database fails.
+    /// Fails if the request is refused or the database returns an error.
     pub async fn perform(self, open: &mut impl OpenTransaction) -> Result<T, ClientError> {
         match self.0? {
-            Asked::Start { new, wanted, encoding, then } => then(start(open, *new, &wanted, &encoding).await?),
-            Asked::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
+            Operation::Start { new, request, encoding, then } => then(start(open, *new, &request, &encoding).await?),
+            Operation::Find { tenant, key, then } => match open.find(&tenant, &key).await? {
                 Some((run, definition)) => then(Some(((run, definition), origin(open, run).await?))),
                 None => then(None),
             },
-            Asked::Post { item, then } => then(post(open, *item).await),
+            Operation::Post { item, then } => then(post(open, *item).await),
         }
     }
 }
@@ -128,7 +129,7 @@ impl<T> Request<T> {
 async fn start(
     open: &mut impl OpenTransaction,
     new: NewRun,
-    wanted: &StartRequest,
+    request: &StartRequest,
     encoding: &Encoding,
 ) -> Result<(KnownRun, Origin), ClientError> {
     limits::new(&new)?;
@@ -141,7 +142,7 @@ async fn start(
         return Err(Refused::KeyTaken { key, run, other: "saga" }.into());
     }
     let (origin, entries) = (origin(open, run).await?, &open.first_entries(run).await?);
-    wanted.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, encoding)?;
+    request.check(Existing { key: &key, run, is_cancelled: origin == Origin::Cancelled, entries }, encoding)?;
     Ok(((run, definition), origin))
 }
 
@@ -153,7 +154,7 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     let Item { tenant, key, definition, post, message, encoding } = item;
     limits::post(&post)?;
     if let Some(Message { name, payload, .. }) = &message {
-        signal_shapes::fits(&signal_shapes::signals(open.described(&definition).await?), &definition, name, payload)?;
+        signal_shapes::validate(&signal_shapes::signals(open.described(&definition).await?), &definition, name, payload)?;
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;
@@ -166,7 +167,7 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     Ok(())
 }
 
-/// The answer to a request on a connection that has no open transaction. `begin` is the driver's call that opens one.
+/// Returns the error for a connection without an open transaction. `begin` names the driver call that opens one.
 pub fn no_transaction(begin: &str) -> ClientError {
     Refused::Rejected(format!("the connection has no open transaction: begin one with `{begin}`, and pass that")).into()
 }

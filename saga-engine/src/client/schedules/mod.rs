@@ -19,16 +19,16 @@ use saga_store::{Refused, ScheduleRow, ScheduleWrite, limits};
 use std::pin::Pin;
 use std::time::Duration;
 
-/// A run's key is the name and a time.
-const LONGEST_NAME: usize = 200;
+/// Leaves room for the time that is appended to the name to form a run's key.
+const MAX_NAME_LEN: usize = 200;
 
 impl Client {
     /// Declares a schedule: `client.schedule("settle", NIGHTLY, settle_day(ScheduledTime::EACH)).await`.
     ///
-    /// The store keeps it until somebody deletes it. A second declaration with the same name replaces the first, and keeps its backlog and its pause. So
-    /// every worker can declare its schedules when it starts.
+    /// The schedule is stored until it is deleted. Declaring the same name again replaces the declaration but keeps the
+    /// backlog and any pause, so every worker can declare its schedules at startup.
     ///
-    /// During a rollout, the declaration of an older version of the saga changes nothing, and logs a warning: see
+    /// During a rollout, a declaration by an older version of the saga changes nothing and logs a warning. See
     /// [`NewSchedule::rollback`].
     pub fn schedule<S: SagaType>(&self, name: impl Into<String>, cron: Cron, start: Start<S>) -> NewSchedule {
         self.untyped_schedule(name.into(), cron, UntypedStart::of(start))
@@ -37,8 +37,8 @@ impl Client {
     #[doc(hidden)]
     pub fn untyped_schedule(&self, name: String, cron: Cron, start: UntypedStart) -> NewSchedule {
         let declared = || {
-            if name.len() > LONGEST_NAME || limits::name("", &name).is_err() {
-                return Err(Refused::BadText { what: "the name of a schedule", limit: LONGEST_NAME }.into());
+            if name.len() > MAX_NAME_LEN || limits::name("", &name).is_err() {
+                return Err(Refused::BadText { what: "the name of a schedule", limit: MAX_NAME_LEN }.into());
             }
             let mut inputs = start.inputs?;
             let any_time = cron.validated_calendar().map_err(|error| refusal(&name, error))?.time(Timestamp(0));
@@ -52,26 +52,26 @@ impl Client {
     /// Finds the schedule with this name.
     ///
     /// # Errors
-    /// When the store does not answer.
+    /// Fails if the store is unavailable.
     pub async fn find_schedule(&self, name: &str) -> Result<Option<Schedule>, ClientError> {
         Ok(find(&*self.store, name).await?.map(|row| Schedule { client: self.clone(), name: row.name }))
     }
 
-    /// The schedule after an action, which is not stored yet.
+    /// Returns the schedule as it would be after `action`, without storing it.
     #[doc(hidden)]
     pub async fn preview_schedule_action(
         &self,
         row: &ScheduleRow,
         action: ScheduleAction,
-        (by, why): (&str, &str),
+        (by, reason): (&str, &str),
         now: Timestamp,
     ) -> Result<Option<LoadedSchedule>, ClientError> {
-        // Also one that cannot be read.
+        // Even an unreadable schedule can be deleted.
         if action == ScheduleAction::Delete {
             return Ok(None);
         }
         let loaded = LoadedSchedule::of(&*self.store, row, now).await?;
-        let plan = loaded.plan.after(action, by, why, now).map_err(|why| refusal(&row.name, why))?;
+        let plan = loaded.plan.after(action, by, reason, now).map_err(|error| refusal(&row.name, error))?;
         Ok(plan.map(|plan| LoadedSchedule { plan, ..loaded }))
     }
 
@@ -80,14 +80,14 @@ impl Client {
         &self,
         name: &str,
         action: ScheduleAction,
-        who: (&str, &str),
+        by_and_reason: (&str, &str),
         record: Option<AuditRecord>,
     ) -> Result<Timestamp, ClientError> {
-        // Read once: if a write is repeated, "run now" keeps its key.
+        // Read the clock once, so that "run now" keeps its key if the write is retried.
         let now = self.store.now().await?;
         loop {
             let before = existing(&*self.store, name).await?;
-            let after = self.preview_schedule_action(&before, action, who, now).await?;
+            let after = self.preview_schedule_action(&before, action, by_and_reason, now).await?;
             let row = after.as_ref().map(|after| after.row(name, now)).transpose()?;
             let write = ScheduleWrite { record: record.clone(), ..replace(name, Some(before), row) };
             if table(&*self.store, name)?.write_schedule(write).await? {
@@ -115,32 +115,32 @@ impl NewSchedule {
         self
     }
 
-    /// Sets which missed times get a run. The default is all of them.
+    /// Sets which missed occurrences get a run. By default, all do.
     pub fn missed(self, missed: Missed) -> Self {
         self.with(|declared| declared.missed = missed)
     }
 
-    /// Sets how late a worker may be before a time counts as missed. The default is a minute, the minimum a second.
+    /// Sets how late an occurrence may start before it counts as missed. The default is a minute, the minimum a second.
     pub fn missed_after(self, late: Duration) -> Self {
         self.with(|declared| declared.missed_after = late.max(Duration::from_secs(1)))
     }
 
-    /// Sets what happens to a time at which the last run has not ended. By default it waits.
+    /// Sets what happens to an occurrence while the previous run is still open. By default, it waits.
     pub fn overlap(self, overlap: Overlap) -> Self {
         self.with(|declared| declared.overlap = overlap)
     }
 
-    /// Leaves out the times before this instant. Times that have passed when the schedule is made get runs only by a backfill.
+    /// Skips occurrences before `instant`. Occurrences before the schedule was created run only in a backfill.
     pub fn not_before(self, instant: impl Into<Timestamp>) -> Self {
         self.with(|declared| declared.from = instant.into())
     }
 
-    /// Leaves out the times after this instant.
+    /// Skips occurrences after `instant`.
     pub fn not_after(self, instant: impl Into<Timestamp>) -> Self {
         self.with(|declared| declared.until = instant.into())
     }
 
-    /// Sets the tenant of the runs. All tenants share the names of schedules, so put the tenant into the name too.
+    /// Sets the tenant of the runs. Schedule names are shared by all tenants, so include the tenant in the name too.
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
         let tenant = tenant.into();
         if let Err(refused) = limits::name("a tenant", &tenant) {
@@ -149,8 +149,9 @@ impl NewSchedule {
         self.with(|declared| declared.tenant = tenant)
     }
 
-    /// Replaces the stored declaration even if that is of a newer version of the saga. Without this, an older version
-    /// replaces a newer one only after the last worker with the newer one has stopped.
+    /// Replaces the stored declaration even if it is for a newer version of the saga.
+    ///
+    /// By default, an older version replaces a newer one only after the last worker with the newer one has stopped.
     pub fn rollback(self) -> Self {
         NewSchedule { is_rollback: true, ..self }
     }
@@ -197,7 +198,7 @@ impl IntoFuture for NewSchedule {
     }
 }
 
-/// A handle to a stored schedule. Each method fails with [`ClientError::Schedule`] if somebody has deleted it.
+/// A handle to a stored schedule. Its methods fail with [`ClientError::Schedule`] if the schedule was deleted.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     client: Client,
@@ -205,38 +206,40 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// Returns its state and its next five times.
+    /// Returns the schedule's state and its next five occurrences.
     pub async fn status(&self) -> Result<ScheduleStatus, ClientError> {
         let store = &*self.client.store;
         ScheduleStatus::of(store, existing(store, &self.name).await?, store.now().await?).await
     }
 
-    /// The key of the run for one of its times, for [`Client::find`].
+    /// Returns the key of the run for the occurrence at `time`, for use with [`Client::find`].
     pub fn key(&self, time: Timestamp) -> String {
         saga_model::schedule::plan::key(&self.name, time)
     }
 
-    /// See [`ScheduleAction::Pause`].
+    /// Pauses the schedule. See [`ScheduleAction::Pause`].
     pub async fn pause(&self, by: &str, reason: &str) -> Result<(), ClientError> {
         self.client.change_schedule(&self.name, ScheduleAction::Pause, (by, reason), None).await.map(drop)
     }
 
-    /// See [`ScheduleAction::Resume`].
+    /// Resumes the schedule. See [`ScheduleAction::Resume`].
     pub async fn resume(&self) -> Result<(), ClientError> {
         self.change(ScheduleAction::Resume).await.map(drop)
     }
 
-    /// See [`ScheduleAction::RunNow`]. Returns the key that the run gets when a worker starts it.
+    /// Requests an extra run, and returns the key that it gets when a worker starts it. See [`ScheduleAction::RunNow`].
     pub async fn run_now(&self) -> Result<String, ClientError> {
         self.change(ScheduleAction::RunNow).await.map(|now| self.key(now))
     }
 
-    /// See [`ScheduleAction::Backfill`]. It fails for a period without past times, or with more than 10,000.
+    /// Requests runs for past occurrences. See [`ScheduleAction::Backfill`].
+    ///
+    /// Fails if the period has no past occurrences, or more than 10,000.
     pub async fn backfill(&self, from: impl Into<Timestamp>, to: impl Into<Timestamp>) -> Result<(), ClientError> {
         self.change(ScheduleAction::Backfill { from: from.into(), to: to.into() }).await.map(drop)
     }
 
-    /// See [`ScheduleAction::Delete`].
+    /// Deletes the schedule. See [`ScheduleAction::Delete`].
     pub async fn delete(self) -> Result<(), ClientError> {
         self.change(ScheduleAction::Delete).await.map(drop)
     }

@@ -1,4 +1,4 @@
-//! A schedule as people and programs see it. Decides when it counts as overdue.
+//! The reported status of a schedule.
 
 use super::stored::LoadedSchedule;
 use crate::client::error::ClientError;
@@ -8,43 +8,43 @@ use saga_store::{ScheduleRow, Store};
 use serde::Serialize;
 use std::time::Duration;
 
-/// A schedule that has been due for so long has no worker.
+/// A schedule that has been due for this long is assumed to have no worker.
 pub const OVERDUE: Duration = Duration::from_secs(60);
 
 /// The state of a schedule.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ScheduleStatus {
-    /// Its name.
+    /// The unique name that the schedule was declared with.
     pub name: String,
     /// The saga that it starts.
     pub saga: String,
-    /// The declared version of the saga: no run starts with an older one. None if the schedule cannot be read.
+    /// The declared version of the saga. No run starts with an older one. `None` if the schedule cannot be read.
     pub version: Option<u32>,
     /// The tenant of its runs; empty if they have none.
     pub tenant: String,
-    /// Its times; none if the schedule cannot be read.
+    /// The cron expression. `None` if the schedule cannot be read.
     pub cron: Option<Cron>,
-    /// What happens to missed times.
+    /// The policy for missed occurrences.
     pub missed: Missed,
-    /// What happens to a time beside an open run.
+    /// The policy for an occurrence while the previous run is still open.
     pub overlap: Overlap,
-    /// Who paused it, if it is paused.
+    /// The current pause, if any.
     pub paused: Option<Pause>,
-    /// The next five times, also during a pause.
+    /// The next five occurrences, even during a pause.
     pub next: Vec<ScheduledTime>,
-    /// How many times have come and wait for their runs, counted up to [`ScheduleStatus::LONGEST_COUNT`].
+    /// The number of due occurrences that have no run yet, capped at [`ScheduleStatus::LONGEST_COUNT`].
     pub backlog: usize,
-    /// The run that started last, if it has not ended.
+    /// The most recent run, if it is still open.
     pub open_run: Option<RunId>,
-    /// The times that were skipped last, and why.
+    /// A description of the most recently skipped occurrences, with the reason.
     pub skipped: Option<String>,
-    /// Why it starts no runs although it should.
+    /// The problem that prevents the schedule from starting runs, if any.
     pub problem: Option<String>,
 }
 
 impl ScheduleStatus {
-    /// A longer backlog is not counted to its end.
+    /// The cap on [`ScheduleStatus::backlog`].
     pub const LONGEST_COUNT: usize = 10_000;
 
     #[doc(hidden)]
@@ -78,17 +78,17 @@ impl ScheduleStatus {
         })
     }
 
-    /// The backfill of a period that a person has typed: see [`Cron::period`].
+    /// Parses a period into a backfill action. See [`Cron::period`].
     ///
     /// # Errors
-    /// What to type instead.
+    /// Returns a message that describes the expected input.
     pub fn backfill(&self, from: &str, to: &str) -> Result<ScheduleAction, String> {
         let (from, to) =
             self.cron.as_ref().ok_or_else(|| self.in_words())?.period(from, to).map_err(|error| error.to_string())?;
         Ok(ScheduleAction::Backfill { from, to })
     }
 
-    /// Its state in a few words: `active`, `paused by anna: stocktaking; 2 times wait for their runs`.
+    /// Returns a short description, such as `active` or `paused by anna: stocktaking; 2 times wait for their runs`.
     pub fn in_words(&self) -> String {
         let state = match (&self.problem, &self.paused) {
             (Some(problem), _) => format!("stuck: {problem}"),

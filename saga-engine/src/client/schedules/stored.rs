@@ -1,4 +1,4 @@
-//! A schedule between its read and its write. Decides when a worker has to look at it next.
+//! Loads a schedule from its row, and computes the row to write back.
 
 use crate::client::error::ClientError;
 use saga_model::run::{RunId, Timestamp};
@@ -7,11 +7,11 @@ use saga_model::schedule::plan::Plan;
 use saga_store::{ScheduleRow, ScheduleStore, ScheduleWrite, Store};
 use std::time::Duration;
 
-/// A worker looks at least this often: the rules of a zone may change before a distant time.
-const LONGEST_REST: Duration = Duration::from_secs(86_400);
+/// The longest that a schedule goes unchecked. Time zone rules may change before a distant occurrence.
+const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(86_400);
 
-pub(crate) fn refusal(name: &str, why: impl ToString) -> ClientError {
-    ClientError::Schedule { name: name.to_owned(), why: why.to_string() }
+pub(crate) fn refusal(name: &str, reason: impl ToString) -> ClientError {
+    ClientError::Schedule { name: name.to_owned(), why: reason.to_string() }
 }
 
 /// Returns the store's schedule operations, or an error about the schedule `name` if it has none.
@@ -30,19 +30,19 @@ pub async fn existing(store: &dyn Store, name: &str) -> Result<ScheduleRow, Clie
     find(store, name).await?.ok_or_else(|| refusal(name, "there is none with this name"))
 }
 
-/// The versions of a saga that live workers have.
+/// Returns the versions of a saga that live workers have registered.
 pub(crate) async fn running_versions(store: &dyn Store, saga: &str) -> Result<Vec<u32>, ClientError> {
     let definitions = store.workers().await?.into_iter().flat_map(|worker| worker.definitions);
     Ok(definitions.filter(|definition| definition.saga == saga).map(|definition| definition.version).collect())
 }
 
-/// A plan that is advanced to the present.
+/// A schedule's plan, advanced to the current time.
 pub struct LoadedSchedule {
     /// The declaration and the backlog.
     pub plan: Plan,
-    /// The last run, if it has not ended.
+    /// The most recent run, if it is still open.
     pub(crate) open: Option<RunId>,
-    /// Whether advancing has skipped times.
+    /// Whether advancing skipped any occurrences.
     pub(crate) has_skipped: bool,
 }
 
@@ -57,7 +57,7 @@ impl LoadedSchedule {
         now: Timestamp,
     ) -> Result<LoadedSchedule, ClientError> {
         let unreadable =
-            |why: String| refusal(&row.name, format!("it cannot be read ({why}): delete it, and declare it again"));
+            |cause: String| refusal(&row.name, format!("it cannot be read ({cause}): delete it, and declare it again"));
         let mut plan: Plan =
             serde_json::from_str(&row.plan).map_err(|error| unreadable(saga_model::payload::unreadable(&error)))?;
         let last = match &plan.last_run {
@@ -77,7 +77,7 @@ impl LoadedSchedule {
             .upcoming()
             .next()
             .filter(|_| plan.paused.is_none())
-            .map(|time| time.instant().min(now.plus(LONGEST_REST)));
+            .map(|time| time.instant().min(now.plus(MAX_CHECK_INTERVAL)));
         Ok(ScheduleRow {
             name: name.to_owned(),
             saga: plan.declared.saga.clone(),
@@ -87,7 +87,7 @@ impl LoadedSchedule {
         })
     }
 
-    /// Tells the log and the metrics what was skipped, once that is stored.
+    /// Logs and counts skipped occurrences. Call it after the row is stored.
     pub(crate) fn report(&self, name: &str) {
         if self.has_skipped {
             metrics::counter!("saga_schedule_skips_total", "saga" => self.plan.declared.saga.clone()).increment(1);
@@ -96,7 +96,7 @@ impl LoadedSchedule {
     }
 }
 
-/// The write that puts `row` in the place of `before`.
+/// Returns the compare-and-swap write that replaces `before` with `row`.
 pub(crate) fn replace(name: &str, before: Option<ScheduleRow>, row: Option<ScheduleRow>) -> ScheduleWrite {
     ScheduleWrite {
         name: name.to_owned(),
