@@ -1,4 +1,4 @@
-//! The saga that `after_undo` names. Decides that it begins in the commit that ends the undone run, and that the run does not end without it.
+//! Starts the `after_undo` saga in the commit that ends the undone run, so that the run cannot end without it.
 
 use super::{RunDriver, Stop};
 use crate::authoring::{InputReader, UndoReason};
@@ -8,7 +8,7 @@ use saga_model::journal::{End, Entry, Reason};
 use saga_model::run::RunId;
 
 impl RunDriver {
-    /// Puts its start before the entry that ends the run as undone.
+    /// Inserts the follow-up start if `entries` ends the run as undone.
     pub(super) fn add_run_after_undo(&self, shared: &Shared, entries: &mut Vec<Entry>) -> Result<(), Stop> {
         let (Some(start), Some(cause), [Entry::Ended { end: End::Refused { .. } | End::Cancelled }]) =
             (self.registered.after_undo, &self.run.cause, &entries[..])
@@ -22,10 +22,10 @@ impl RunDriver {
             shared.encoding.encode("its input", &mut inputs)?;
             Ok(Entry::Detached { call: None, saga: next.saga.to_owned(), run: RunId(shared.random.uuid()), inputs })
         };
-        let broken = |why| {
+        let broken = |error| {
             Stop::Broken(
                 Reason::JournalBroken,
-                format!("all is undone, but the saga of `after_undo` cannot start: {why}"),
+                format!("all is undone, but the saga of `after_undo` cannot start: {error}"),
             )
         };
         entries.insert(0, entry().map_err(broken)?);

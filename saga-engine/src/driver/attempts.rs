@@ -1,6 +1,4 @@
-//! The attempts of a run: those that may begin, and those that go on, more than one where branches do.
-//!
-//! Decides in which order what they brought is recorded. Knows no journal.
+//! A run's due and in-flight attempts. Branches can have several at once.
 
 use crate::authoring::step_table::AttemptResult;
 use crate::authoring::{CancelFlag, StoreFailure};
@@ -18,52 +16,48 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-/// So many attempts are recorded at once: what they brought must fit into one append, and into the first after a reload.
-const MOST_AT_ONCE: usize = 128;
+/// The most outcomes recorded at once. They must fit into one append, including the first append after a reload.
+const MAX_OUTCOMES: usize = 128;
 
-/// What an attempt brought, or why its inputs could not be read.
+/// The result of an attempt, or the error from deserializing its inputs.
 pub(super) type AttemptEnd = Result<AttemptResult, DecodeError>;
 
-/// The attempts of one run.
 #[derive(Default)]
 pub(super) struct Attempts {
-    /// Their start is written: they begin when nothing more is to be written, all behind one commit.
+    /// Attempts whose start is in the journal buffer. They all begin after the next commit.
     due: Vec<AttemptStart>,
     in_flight: Vec<InFlight>,
-    /// The calls of both, in order, as the core is told.
+    /// A reusable buffer for [`Attempts::busy`].
     busy: Vec<CallNumber>,
 }
 
-/// Which attempt it is.
 pub(super) struct AttemptInfo {
     pub(super) call: CallNumber,
     pub(super) phase: Phase,
     pub(super) contract: &'static StepContract,
-    /// When it began, by the store's clock.
-    pub(super) asked: Timestamp,
+    /// The start time on the store's clock.
+    pub(super) started_at: Timestamp,
     pub(super) failures: StoreFailures,
     pub(super) spans: AttemptSpans,
 }
 
-/// An attempt that goes on.
 pub(super) struct InFlight {
-    pub(super) began: AttemptInfo,
+    pub(super) info: AttemptInfo,
     pub(super) cancelled: Arc<CancelFlag>,
-    pub(super) performing: Pin<Box<dyn Future<Output = AttemptEnd> + Send>>,
+    pub(super) future: Pin<Box<dyn Future<Output = AttemptEnd> + Send>>,
 }
 
 impl Attempts {
-    /// The start of this one is written.
+    /// Adds an attempt whose start has been written to the journal buffer.
     pub(super) fn schedule(&mut self, start: AttemptStart) {
         self.due.push(start);
     }
 
-    /// Whether any is to begin.
     pub(super) fn has_due(&self) -> bool {
         !self.due.is_empty()
     }
 
-    /// Whether there are any, under way or to begin.
+    /// Returns whether any attempt is due or in flight.
     pub(super) fn has_any(&self) -> bool {
         self.has_due() || !self.in_flight.is_empty()
     }
@@ -73,32 +67,32 @@ impl Attempts {
     }
 
     pub(super) fn is_in_flight(&self, call: CallNumber) -> bool {
-        self.in_flight.iter().any(|attempt| attempt.began.call == call)
+        self.in_flight.iter().any(|attempt| attempt.info.call == call)
     }
 
-    pub(super) fn has_a_transaction(&self) -> bool {
-        self.in_flight.iter().any(|attempt| attempt.began.contract.is_transactional())
+    pub(super) fn has_transaction(&self) -> bool {
+        self.in_flight.iter().any(|attempt| attempt.info.contract.is_transactional())
     }
 
     pub(super) fn take_due(&mut self) -> Vec<AttemptStart> {
         std::mem::take(&mut self.due)
     }
 
-    /// What was to begin will not: memory and store differ.
+    /// Drops the due attempts, before a reload.
     pub(super) fn forget_due(&mut self) {
         self.due.clear();
     }
 
-    /// The calls that have an attempt, in order.
+    /// Returns the sorted calls that have an attempt due or in flight.
     pub(super) fn busy(&mut self) -> &[CallNumber] {
         self.busy.clear();
-        let begun = self.in_flight.iter().map(|attempt| attempt.began.call);
-        self.busy.extend(self.due.iter().map(|start| start.call).chain(begun));
+        let in_flight = self.in_flight.iter().map(|attempt| attempt.info.call);
+        self.busy.extend(self.due.iter().map(|start| start.call).chain(in_flight));
         self.busy.sort_unstable();
         &self.busy
     }
 
-    pub(super) fn began(&mut self, attempt: InFlight) {
+    pub(super) fn add_in_flight(&mut self, attempt: InFlight) {
         // Most runs have one at a time.
         if self.in_flight.is_empty() {
             self.in_flight.reserve_exact(1);
@@ -106,30 +100,31 @@ impl Attempts {
         self.in_flight.push(attempt);
     }
 
-    /// Tells steps and checks that the run is being cancelled. An undo goes on.
+    /// Signals cancellation to steps and checks, but not to undos.
     pub(super) fn signal_cancel(&self) {
-        let forward = self.in_flight.iter().filter(|attempt| attempt.began.phase != Phase::Undo);
+        let forward = self.in_flight.iter().filter(|attempt| attempt.info.phase != Phase::Undo);
         forward.for_each(|attempt| attempt.cancelled.set());
     }
 
-    /// Tells the steps of these calls that nobody wants their outcome any more. Returns those that were not sent yet, and never will be.
+    /// Cancels the steps of these calls. Removes and returns the attempts that were not sent yet.
     pub(super) fn withdraw(&mut self, lost: &[CallNumber]) -> Vec<AttemptStart> {
         let is_lost = |call: CallNumber, phase: Phase| phase == Phase::Forward && lost.contains(&call);
-        let in_flight = self.in_flight.iter().filter(|attempt| is_lost(attempt.began.call, attempt.began.phase));
+        let in_flight = self.in_flight.iter().filter(|attempt| is_lost(attempt.info.call, attempt.info.phase));
         in_flight.for_each(|attempt| attempt.cancelled.set());
         self.due.extract_if(.., |start| is_lost(start.call, start.phase)).collect()
     }
 
-    /// Gives up all that goes on.
+    /// Drops all in-flight attempts.
     pub(super) fn interrupt(&mut self) -> Vec<AttemptInfo> {
-        self.in_flight.drain(..).map(|attempt| attempt.began).collect()
+        self.in_flight.drain(..).map(|attempt| attempt.info).collect()
     }
 
-    /// Waits until one of them ends: that one and others that have ended by then, in the order in which they began, and what
-    /// each brought. Those beyond [`MOST_AT_ONCE`] are found when the first are recorded. With `only_transactions`, the other
-    /// attempts are not polled: no more outcomes fit into the next append.
+    /// Waits until an attempt ends, and returns up to [`MAX_OUTCOMES`] ended attempts in the order in which they
+    /// started.
     ///
-    /// `None` if the lease is over: a process that stood still must not go on with its attempts, not even for one poll.
+    /// With `only_transactions`, other attempts are not polled, because no more outcomes fit into the next append.
+    ///
+    /// Returns `None` if the lease has expired. A process that was stalled must not poll its attempts even once more.
     pub(super) async fn any_ended(
         &mut self,
         lease: &HeldLease,
@@ -143,14 +138,14 @@ impl Attempts {
             }
             let mut ended = Vec::new();
             let mut index = 0;
-            while index < self.in_flight.len() && ended.len() < MOST_AT_ONCE {
-                let InFlight { began, performing, .. } = &mut self.in_flight[index];
-                if only_transactions && !began.contract.is_transactional() {
+            while index < self.in_flight.len() && ended.len() < MAX_OUTCOMES {
+                let InFlight { info, future, .. } = &mut self.in_flight[index];
+                if only_transactions && !info.contract.is_transactional() {
                     index += 1;
                     continue;
                 }
-                match polls.track(run, began.contract.name, || performing.as_mut().poll(context)) {
-                    Poll::Ready(brought) => ended.push((self.in_flight.remove(index).began, brought)),
+                match polls.track(run, info.contract.name, || future.as_mut().poll(context)) {
+                    Poll::Ready(result) => ended.push((self.in_flight.remove(index).info, result)),
                     Poll::Pending => index += 1,
                 }
             }
@@ -160,7 +155,7 @@ impl Attempts {
     }
 }
 
-/// How often the store failed under one attempt.
+/// The number of store failures during one attempt.
 #[derive(Clone, Copy, Default)]
 pub(super) struct StoreFailures {
     before: u16,
@@ -168,10 +163,10 @@ pub(super) struct StoreFailures {
 }
 
 impl StoreFailures {
-    /// The longest time between two tries.
-    const LONGEST: Duration = Duration::from_secs(2);
+    /// The maximum backoff.
+    const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
-    /// One more. `false` if that is the step's own doing after all: whenever it is made, the store fails in the middle of it.
+    /// Counts a failure. Returns `false` if the store has failed mid-transaction so often that the step is to blame.
     pub(super) fn add(&mut self, when: StoreFailure) -> bool {
         let count = match when {
             StoreFailure::Before => &mut self.before,
@@ -181,11 +176,11 @@ impl StoreFailures {
         u32::from(self.within) < CRASH_LIMIT
     }
 
-    /// Before the attempt is made again.
-    pub(super) fn pause(self) -> Duration {
+    /// Returns the delay before the attempt is retried.
+    pub(super) fn backoff(self) -> Duration {
         match u32::from(self.before) + u32::from(self.within) {
             0 => Duration::ZERO,
-            times => (Duration::from_millis(50) * 2_u32.pow(times.min(8))).min(Self::LONGEST),
+            count => (Duration::from_millis(50) * 2_u32.pow(count.min(8))).min(Self::MAX_BACKOFF),
         }
     }
 }

@@ -1,5 +1,4 @@
-//! The driver's part for the user's body. Decides what stands for a value that cannot be journaled; `runtime/body.rs`
-//! polls the future.
+//! Tracks the state of the user's body, and handles results that cannot be journaled.
 
 use crate::runtime::body::{Body, NO_ERROR};
 use crate::storage::encoding::Encoding;
@@ -24,9 +23,8 @@ impl BodyDriver {
         &self.state
     }
 
-    /// It cannot go on, for this reason.
-    pub(super) fn set_stuck(&mut self, why: String) {
-        self.state = BodyState::Stuck(why);
+    pub(super) fn set_stuck(&mut self, reason: String) {
+        self.state = BodyState::Stuck(reason);
     }
 
     pub(super) fn answer(&mut self, call: CallNumber, answer: Answer) {
@@ -35,19 +33,19 @@ impl BodyDriver {
         }
     }
 
-    /// Polls it until it asks, returns or is stuck. `begin` makes it where there is none.
-    pub(super) fn poll(&mut self, begin: impl FnOnce() -> Body, encoding: &Encoding) {
-        self.state = self.body.get_or_insert_with(begin).poll();
+    /// Polls the body until it submits a request, returns or gets stuck. `create` builds the body on first use.
+    pub(super) fn poll(&mut self, create: impl FnOnce() -> Body, encoding: &Encoding) {
+        self.state = self.body.get_or_insert_with(create).poll();
         match &mut self.state {
             BodyState::Returned(Ok(payload), _) => {
                 if let Err(error) = encoding.encode("the value", payload) {
                     self.set_stuck(format!("what the body returned: {error}"));
                 }
             }
-            BodyState::Returned(Err((payload, words)), _) => {
+            BodyState::Returned(Err((payload, message)), _) => {
                 if let Err(error) = encoding.encode("the error", payload) {
                     *payload = Payload::from_bytes(NO_ERROR);
-                    *words = cut(&format!("{words} (the error itself cannot be journaled: {error})"));
+                    *message = cut(&format!("{message} (the error itself cannot be journaled: {error})"));
                 }
             }
             _ => {}

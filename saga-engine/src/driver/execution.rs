@@ -1,4 +1,4 @@
-//! Performs one attempt: its time limit, its panics, its interruption. The only place where effects happen.
+//! Executes one attempt, with its timeout and panic handling. All effects happen here.
 
 use crate::authoring::AttemptCx;
 use crate::authoring::step_table::{AnyStep, AttemptFuture, AttemptInput, AttemptResult};
@@ -17,78 +17,78 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::Instrument;
 
-/// Runs an attempt to its end, its time limit, or its panic. Dropping the future gives the attempt up.
+/// Runs an attempt until it returns, times out or panics. Dropping the future interrupts the attempt.
 pub(crate) fn perform(
     step: &dyn AnyStep,
     phase: Phase,
     cx: AttemptCx,
-    material: AttemptInput,
+    input: AttemptInput,
 ) -> impl Future<Output = Result<AttemptResult, DecodeError>> + Send + use<> {
     let (contract, span, blobs) = (step.contract(), cx.span.clone(), cx.blobs.clone());
-    // What it needs is moved there at once, and not kept here too.
-    let attempt = step.attempt(phase, cx, material);
-    timed(contract, phase, attempt, blobs).instrument(span)
+    // Move the inputs into the attempt first, so that this future does not hold a second copy.
+    let attempt = step.attempt(phase, cx, input);
+    run_with_timeout(contract, phase, attempt, blobs).instrument(span)
 }
 
-/// A timer has a longest span of its own; a longer limit is no limit a person would see the end of.
-fn limit(contract: &StepContract) -> Duration {
+/// Returns the step's timeout, capped to a duration that the timer supports.
+fn attempt_timeout(contract: &StepContract) -> Duration {
     contract.timeout.min(LONGEST)
 }
 
-async fn timed(
+async fn run_with_timeout(
     contract: &'static StepContract,
     phase: Phase,
     attempt: AttemptFuture,
     blobs: Option<Arc<BlobAccess>>,
 ) -> Result<AttemptResult, DecodeError> {
-    let began = Instant::now();
-    let mut outcome = match tokio::time::timeout(limit(contract), catch_async_panic(attempt)).await {
+    let started = Instant::now();
+    let mut outcome = match tokio::time::timeout(attempt_timeout(contract), catch_async_panic(attempt)).await {
         Ok(Ok(outcome)) => outcome,
-        Ok(Err(words)) => {
-            let who = match phase {
+        Ok(Err(message)) => {
+            let function = match phase {
                 Phase::Forward => "the step",
                 Phase::Check => "the check",
                 Phase::Undo => "the undo",
             };
-            let report = FailureReport::internal(Class::Unknown, "panicked", format!("{who} panicked: {words}"));
+            let report = FailureReport::internal(Class::Unknown, "panicked", format!("{function} panicked: {message}"));
             Ok(Outcome::Failed(report, None).into())
         }
         Err(_) => {
             let report =
-                FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {:?}", limit(contract)));
+                FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {:?}", attempt_timeout(contract)));
             Ok(Outcome::Failed(report, None).into())
         }
     };
-    if outcome.as_ref().is_ok_and(|attempted| attempted.store_failed.is_some()) {
-        // It is made once more, and counts then.
+    if outcome.as_ref().is_ok_and(|result| result.store_failed.is_some()) {
+        // The attempt will be retried, and is counted then.
         return outcome;
     }
-    if let (Ok(attempted), Some(blobs)) = (&mut outcome, &blobs) {
-        attribute_to_blob_store(&mut attempted.outcome, blobs);
+    if let (Ok(result), Some(blobs)) = (&mut outcome, &blobs) {
+        attribute_to_blob_store(&mut result.outcome, blobs);
     }
-    let label = outcome.as_ref().map_or("unreadable", |attempted| attempted.outcome.label());
+    let label = outcome.as_ref().map_or("unreadable", |result| result.outcome.label());
     let labels = [("step", contract.name), ("phase", phase.name()), ("outcome", label)];
     metrics::counter!("saga_attempts_total", &labels).increment(1);
-    metrics::histogram!("saga_attempt_seconds", &labels[..2]).record(began.elapsed().as_secs_f64());
+    metrics::histogram!("saga_attempt_seconds", &labels[..2]).record(started.elapsed().as_secs_f64());
     outcome
 }
 
-/// Reports a failure that followed one of the blob store as the blob store's, whatever error the step made of it.
+/// Attributes a failure to the blob store if that failed during the attempt, whatever error the step returned.
 fn attribute_to_blob_store(outcome: &mut Outcome, blobs: &BlobAccess) {
     let (Outcome::Failed(report, _), Some(error)) = (&*outcome, blobs.failure()) else { return };
     metrics::counter!("saga_blob_store_failures_total").increment(1);
     tracing::warn!(%error, "the attempt failed because of the blob store");
     let class = if report.class == Class::Unknown { Class::Unknown } else { Class::Transient };
-    let seen = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
-    *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..seen }, None);
+    let attributed = FailureReport::internal(class, BLOB_STORE_FAILED, error.to_string());
+    *outcome = Outcome::Failed(FailureReport { reference: report.reference.clone(), ..attributed }, None);
 }
 
-/// The idempotency key of a call: a function of run, call, step and nothing else; an undo has its own.
+/// Returns the idempotency key of a call. It depends only on the run, the call and the step. An undo has its own key.
 pub fn key_of(run: RunId, call: CallNumber, step: &str, phase: Phase) -> String {
     let mut key = String::with_capacity(64 + step.len());
-    // Into a string nothing fails to be written.
+    // Writing to a `String` cannot fail.
     let _ = write!(key, "{run}:{call}:{step}");
-    // A check must ask about the very key under which the effect was sent.
+    // A check must use the same key as the effect.
     if phase == Phase::Undo {
         key.extend([":", phase.name()]);
     }

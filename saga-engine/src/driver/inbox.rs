@@ -1,6 +1,6 @@
-//! What arrived for a run in memory and was not taken up.
+//! The in-memory copy of a run's unconsumed inbox items.
 //!
-//! Decides that a message which the body cannot read stops nothing: it is left where it is, and the next one is taken.
+//! A signal that the body cannot deserialize does not block the run. It stays in the store and is skipped.
 
 use saga_model::decide::{BodyState, Command, Item};
 use saga_model::exchange::RequestKind;
@@ -9,9 +9,9 @@ use saga_model::run::{RunId, Timestamp};
 #[derive(Debug, Default)]
 pub(super) struct Inbox {
     pub(super) items: Vec<Item>,
-    /// When each of them arrived.
+    /// The arrival time of each item.
     pub(super) arrived: Vec<Timestamp>,
-    /// The number up to which the store was read.
+    /// The highest item number read from the store.
     pub(super) seen: u64,
 }
 
@@ -21,20 +21,19 @@ impl Inbox {
         self.arrived.push(at);
     }
 
-    /// Keeps those with a number for which `wanted` holds.
-    pub(super) fn retain(&mut self, wanted: impl Fn(&Item) -> bool) {
-        let mut kept = self.items.iter().map(&wanted).collect::<Vec<bool>>().into_iter();
+    pub(super) fn retain(&mut self, keep: impl Fn(&Item) -> bool) {
+        let mut kept = self.items.iter().map(&keep).collect::<Vec<bool>>().into_iter();
         self.arrived.retain(|_| kept.next().unwrap_or_default());
-        self.items.retain(wanted);
+        self.items.retain(keep);
     }
 
-    pub(super) fn has_a_cancel(&self) -> bool {
+    pub(super) fn has_cancel(&self) -> bool {
         self.items.iter().any(|item| matches!(item.command, Command::Cancel { .. }))
     }
 
-    /// Leaves out the signals for which the body waits, and which it cannot read.
-    pub(super) fn skip_unreadable(&mut self, run: RunId, at: &BodyState) {
-        let BodyState::Pending(requests) = at else { return };
+    /// Drops the signals that the body waits for but cannot deserialize.
+    pub(super) fn skip_unreadable(&mut self, run: RunId, body: &BodyState) {
+        let BodyState::Pending(requests) = body else { return };
         if self.items.is_empty() {
             return;
         }

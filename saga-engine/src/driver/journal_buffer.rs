@@ -1,6 +1,4 @@
-//! The end of a run's journal that is not in the store yet, and how much is.
-//!
-//! Decides nothing, and knows no store: it gives what is to be appended, and hears what became of that.
+//! The buffer of a run's uncommitted journal entries.
 
 use crate::storage::encoding::Encoding;
 use crate::storage::{codec, reviews};
@@ -9,33 +7,33 @@ use saga_model::journal::{Decision, Entry, Run};
 use saga_model::run::Timestamp;
 use saga_store::{Append, LeaseAction, NewEntry, RelatedWrite, ReviewChange};
 
-/// So many entries are written even where nothing asks for it: well below what one append may hold.
-const FULL: usize = 256;
+/// The number of buffered entries that forces a commit. It is well below the limit of one append.
+const MAX_BUFFERED: usize = 256;
 
-/// Entries that are part of the run in memory, and wait for a commit.
+/// Entries that have been applied to the in-memory run but not committed.
 #[derive(Debug, Default)]
 pub(super) struct JournalBuffer {
     entries: Vec<Entry>,
     encoded: Vec<NewEntry>,
-    /// What the entries write to other runs.
+    /// The writes to other runs that accompany the entries.
     relatives: Vec<RelatedWrite>,
-    /// What the entries do to side reviews.
+    /// The changes to non-blocking reviews that accompany the entries.
     pub(super) review_changes: Vec<ReviewChange>,
-    /// Why the run does not move, where the journal cannot tell: it waits for its turn.
+    /// A reason for waiting that the journal does not record, such as a limit or an exclusive key.
     pub(super) wait_reason: Option<String>,
-    /// How many of the entries are facts: they are kept whatever is decided about the rest.
+    /// The number of leading entries that are facts, such as outcomes. They are kept even if the rest is refused.
     facts: usize,
     /// The length of the journal in the store.
     stored: u64,
 }
 
 impl JournalBuffer {
-    /// For a journal of which the store has so many entries.
+    /// Creates an empty buffer for a journal that has `stored` entries in the store.
     pub(super) fn after(stored: u64) -> JournalBuffer {
         JournalBuffer { stored, ..JournalBuffer::default() }
     }
 
-    /// For a run that is not in the store yet.
+    /// Creates the buffer of a run that is not in the store yet.
     pub(super) fn of_new_run(first: Entry, encoded: Vec<NewEntry>) -> JournalBuffer {
         JournalBuffer { entries: vec![first], encoded, ..JournalBuffer::default() }
     }
@@ -59,14 +57,14 @@ impl JournalBuffer {
     }
 
     pub(super) fn is_full(&self) -> bool {
-        self.entries.len() >= FULL
+        self.entries.len() >= MAX_BUFFERED
     }
 
     pub(super) fn stored(&self) -> u64 {
         self.stored
     }
 
-    /// All that waits is a fact: no decision of the core can be refused with it.
+    /// Marks all buffered entries as facts.
     pub(super) fn mark_as_facts(&mut self) {
         self.facts = self.entries.len();
     }
@@ -75,17 +73,16 @@ impl JournalBuffer {
         &self.entries[..self.facts]
     }
 
-    /// The entries after the facts. They were decided from the inbox as it was then.
+    /// Returns the entries after the facts. They were decided from the inbox as it was at the time.
     pub(super) fn decisions(&self) -> &[Entry] {
         &self.entries[self.facts..]
     }
 
-    /// Whether there are facts, and decisions after them.
     pub(super) fn has_decisions_after_facts(&self) -> bool {
         !self.facts().is_empty() && !self.decisions().is_empty()
     }
 
-    /// All that waits, as one append.
+    /// Builds the append for all buffered entries.
     pub(super) fn append(&mut self, run: &Run, fence: u64, inbox_seen: Option<u64>, then: LeaseAction) -> Append {
         Append {
             run: run.id,
@@ -108,8 +105,8 @@ impl JournalBuffer {
 
     fn summary(&self, run: &Run) -> RunSummary {
         let mut summary = RunSummary::of(run);
-        if let Some(why) = &self.wait_reason {
-            summary.why = Some(why.clone());
+        if let Some(reason) = &self.wait_reason {
+            summary.why = Some(reason.clone());
             if summary.state == State::Running {
                 summary.state = State::Waiting;
             }
@@ -121,29 +118,29 @@ impl JournalBuffer {
         std::mem::take(&mut self.encoded)
     }
 
-    /// After an append that did not take place: encodes all anew, in place of a copy for each commit. Hardly any fails.
+    /// Re-encodes the entries after a failed append. Failures are rare, so this is cheaper than a copy per commit.
     pub(super) fn encode_again(&mut self, run: &Run, encoding: &Encoding) -> Result<(), String> {
         self.encoded =
             self.entries.iter_mut().map(|entry| codec::encode(entry, Some(run), encoding)).collect::<Result<_, _>>()?;
         Ok(())
     }
 
-    /// The store has all of it, as the `run` in memory does. `at` is the time of the commit, where the store told it.
+    /// Clears the buffer after a commit. `at` is the commit time, if the store returned one.
     pub(super) fn mark_stored(&mut self, run: &mut Run, at: Option<Timestamp>) {
         for (entry, at) in self.entries.iter().zip(std::iter::repeat(at)) {
             at.into_iter().for_each(|at| run.written(entry, at));
         }
-        // Not kept for the next entries: until then a step may take its time.
+        // Free the memory instead of reusing it, because the next step may take a long time.
         *self = JournalBuffer::after(run.length);
     }
 }
 
-/// Whether somebody is to be told of what the entry says.
+/// Returns whether the entry opens or escalates a review, whose owner must be notified.
 pub(super) fn notifies_owner(entry: &Entry) -> bool {
     matches!(entry, Entry::ReviewOpened { .. } | Entry::ReviewSettled { decision: Decision::Escalate { .. }, .. })
 }
 
-/// Whether another run begins with the entry.
+/// Returns whether the entry starts another run.
 pub(super) fn starts_run(entry: &Entry) -> bool {
     matches!(entry, Entry::StepIntended { child: Some(_), .. } | Entry::BeganAgain { .. } | Entry::Detached { .. })
 }

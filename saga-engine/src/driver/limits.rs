@@ -24,7 +24,7 @@ use tokio::time::Instant;
 const REPORT_AFTER: Duration = Duration::from_millis(50);
 
 /// The most attempts that wait in a worker's memory at one limit. Further runs wait in the store.
-const LONGEST_QUEUE: usize = 1_000;
+const MAX_QUEUE_LEN: usize = 1_000;
 
 /// A run that waits in the store is claimed again after half of this time to all of it, unless it is woken before.
 const RECHECK: Duration = Duration::from_secs(10);
@@ -35,20 +35,20 @@ const RESERVED: Duration = Duration::from_secs(1);
 /// How often the worker checks during that time whether another worker has claimed the run.
 const RESERVATION_POLL: Duration = Duration::from_millis(50);
 
-type Performing = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
+type PendingAttempt = Pin<Box<dyn Future<Output = AttemptEnd> + Send>>;
 
-/// The places of one run at its limits.
+/// A run's tickets in the queues of its limits.
 #[derive(Default)]
 pub(super) struct Tickets {
     unsent: RunTickets,
-    /// The tickets of attempts under way.
+    /// The tickets of attempts in flight.
     sent: Vec<(CallNumber, Arc<Ticket>)>,
-    /// When a worker woke the run because it had a permit for it.
+    /// The time at which a worker woke the run because it had a permit for it.
     woken: Option<Timestamp>,
 }
 
-/// How a wait in memory ended.
-enum Waited {
+/// The result of waiting in memory.
+enum WaitResult {
     /// There is something to decide.
     Decide,
     /// The run has to release its lease.
@@ -56,7 +56,7 @@ enum Waited {
 }
 
 impl RunDriver {
-    /// The attempts that have permits, in ascending order. A paused saga gets none.
+    /// Returns the attempts that have permits, in ascending order. A paused saga gets none.
     pub(super) fn granted(&self, shared: &Shared) -> Vec<LimitedCall> {
         let Some(tickets) = self.tickets.as_ref().filter(|_| !self.is_saga_paused(shared)) else { return Vec::new() };
         tickets.unsent.iter().filter(|(_, ticket)| ticket.is_granted()).map(|(attempt, _)| *attempt).collect()
@@ -75,7 +75,7 @@ impl RunDriver {
         }
     }
 
-    pub(super) fn was_woken_for_a_permit(&mut self, at: Timestamp) {
+    pub(super) fn note_permit_wakeup(&mut self, at: Timestamp) {
         self.tickets.get_or_insert_default().woken = Some(at);
     }
 
@@ -104,24 +104,24 @@ impl RunDriver {
     }
 
     /// Makes an attempt count against its limit from when it is sent.
-    pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, performing: Performing) -> Performing {
-        let Some(tickets) = &mut self.tickets else { return performing };
+    pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, future: PendingAttempt) -> PendingAttempt {
+        let Some(tickets) = &mut self.tickets else { return future };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
             attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
         };
         let granted = tickets.unsent.extract_if(.., is_for).map(|(_, ticket)| (start.call, Arc::new(ticket)));
         tickets.sent.extend(granted);
         // An attempt that is repeated after a failure of the store still has its ticket.
-        let Some((_, ticket)) = tickets.sent.iter().find(|(call, _)| *call == start.call) else { return performing };
+        let Some((_, ticket)) = tickets.sent.iter().find(|(call, _)| *call == start.call) else { return future };
         let (ticket, now, created) = (ticket.clone(), shared.clock.now(), Instant::now());
         tickets.woken = None;
         Box::pin(async move {
             ticket.send(now.plus(created.elapsed()));
-            performing.await
+            future.await
         })
     }
 
-    /// Frees the places of the attempts that have ended.
+    /// Releases the permits of the attempts that have ended.
     pub(super) fn release_permits(&mut self) {
         if let Some(tickets) = &mut self.tickets {
             tickets.sent.retain(|(call, _)| self.attempts.is_in_flight(*call));
@@ -132,33 +132,33 @@ impl RunDriver {
         self.tickets.iter().flat_map(|tickets| tickets.unsent.values())
     }
 
-    /// Waits until an attempt has a permit, `until` comes, or something else is to be decided.
+    /// Waits until an attempt has a permit, `until` passes, or something else needs a decision.
     pub(super) async fn wait_at_limit(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let Some(limit) = self.waiting().next().map(Ticket::limit) else {
             // The saga is paused. No worker claims the run before it is resumed.
             self.persist(shared, LeaseAction::Release(Due::Now), true).await?;
             return Err(Stop::Parked);
         };
-        let why = format!("waits for its turn at the limit `{limit}`");
+        let reason = format!("waits for its turn at the limit `{limit}`");
         self.persist(shared, LeaseAction::Keep, true).await?;
-        if self.waiting().all(|ticket| ticket.is_preceded_by(LONGEST_QUEUE)) {
+        if self.waiting().all(|ticket| ticket.is_preceded_by(MAX_QUEUE_LEN)) {
             self.tickets = None;
-        } else if let Waited::Decide = self.wait_in_memory(shared, until, &why).await? {
+        } else if let WaitResult::Decide = self.wait_in_memory(shared, until, &reason).await? {
             if !shared.is_stopping() {
                 shared.slots.next_slot().await.into_iter().for_each(|slot| self.lease.hold_slot(slot));
             }
             return Ok(());
         }
-        self.journal.wait_reason = Some(why);
+        self.journal.wait_reason = Some(reason);
         self.wait_in_store(shared, until).await
     }
 
-    async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, why: &str) -> Result<Waited, Stop> {
+    async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, reason: &str) -> Result<WaitResult, Stop> {
         shared.leases.release_slot(&self.lease);
-        let (began, now) = (Instant::now(), shared.clock.now());
-        let parks_at = self.keeps_lease_for(shared).map(|duration| began + duration);
-        let mut reports_at = Some(began + REPORT_AFTER);
-        let until = until.and_then(|until| began.checked_add(until.since(now)));
+        let (started, now) = (Instant::now(), shared.clock.now());
+        let parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);
+        let mut reports_at = Some(started + REPORT_AFTER);
+        let until = until.and_then(|until| started.checked_add(until.since(now)));
         loop {
             let now = Instant::now();
             if !self.lease.may_act() {
@@ -169,10 +169,10 @@ impl RunDriver {
                 || self.lease.inbox_last() > self.inbox.seen
                 || until.is_some_and(|until| until <= now)
             {
-                return Ok(Waited::Decide);
+                return Ok(WaitResult::Decide);
             }
             if parks_at.is_some_and(|at| at <= now) && self.waiting().all(Ticket::is_answered) {
-                return Ok(Waited::Park);
+                return Ok(WaitResult::Park);
             }
             if reports_at.take_if(|at| *at <= now).is_some() {
                 // The worker otherwise learns of a pause at its next renewal, and the summary would blame the limit.
@@ -182,9 +182,9 @@ impl RunDriver {
                     shared.due.notify_one();
                 }
                 if self.is_saga_paused(shared) {
-                    return Ok(Waited::Decide);
+                    return Ok(WaitResult::Decide);
                 }
-                self.journal.wait_reason = Some(why.to_owned());
+                self.journal.wait_reason = Some(reason.to_owned());
                 self.persist(shared, LeaseAction::Keep, false).await?;
                 continue;
             }
@@ -194,7 +194,7 @@ impl RunDriver {
         }
     }
 
-    /// How long a run that only waits may keep its lease; `None` if there is no bound.
+    /// Returns how long a waiting run may keep its lease, or `None` if there is no bound.
     fn keeps_lease_for(&self, shared: &Shared) -> Option<Duration> {
         shared.settings.tenants.of(&self.run.tenant)?;
         let Some(woken) = self.tickets.as_ref().and_then(|tickets| tickets.woken) else { return Some(Duration::ZERO) };
@@ -210,7 +210,7 @@ impl RunDriver {
         let recheck = shared.clock.now().plus(RECHECK.mul_f64(0.5 + shared.jitter() / 2.0));
         let due = until.map_or(recheck, |until| until.min(recheck));
         shared.paused_time.note_due(due);
-        // Before the release, because the next claim can follow it at once.
+        // Park the tickets before releasing the lease, because the next claim can follow immediately.
         let reservation = self.tickets.take().map(|tickets| {
             shared.parked_tickets.park(self.id(), self.lease.fence, tickets.unsent);
             Reservation { run: self.id(), lease: self.lease.clone(), parked: shared.parked_tickets.clone() }

@@ -1,4 +1,4 @@
-//! A run that comes into memory: as it is created, from a claim, again after a rest, or anew where memory and store differ.
+//! Creates a driver for a new run, a claimed run or a reclaimed one, and reloads it when memory and store disagree.
 
 use super::alone::KeyState;
 use super::attempts::Attempts;
@@ -32,7 +32,7 @@ impl RunDriver {
         }
     }
 
-    /// A run that is not in the store yet: its creation and its first intent will be one commit.
+    /// Creates the driver of a run that is not stored yet. Its creation and its first intent will share a commit.
     pub(crate) fn of_new_run(
         mut create: Box<PendingCreate>,
         run: Run,
@@ -44,20 +44,20 @@ impl RunDriver {
         Box::new(RunDriver { journal, create: Some(create), ..RunDriver::new(run, registered, lease) })
     }
 
-    /// A run that was claimed. `beginning` is what has been read of its journal.
+    /// Loads a claimed run. `prefix` holds the journal entries that were already read.
     pub(crate) async fn load(
         shared: &Shared,
         registered: Arc<RegisteredSaga>,
         row: &RunRow,
         lease: Arc<HeldLease>,
-        mut beginning: Vec<StoredEntry>,
+        mut prefix: Vec<StoredEntry>,
     ) -> Result<Self, LoadError> {
-        shared.encoding.restore_entries(row.run, &mut beginning).await?;
-        let begun = codec::fold(None, row.run, &beginning, &shared.encoding)?;
-        drop(beginning);
-        let run = match begun {
+        shared.encoding.restore_entries(row.run, &mut prefix).await?;
+        let partial = codec::fold(None, row.run, &prefix, &shared.encoding)?;
+        drop(prefix);
+        let run = match partial {
             Some(run) if run.length == row.length => run,
-            begun => codec::load_remaining(begun, &*shared.store, &shared.encoding, row.run).await?,
+            partial => codec::load_remaining(partial, &*shared.store, &shared.encoding, row.run).await?,
         };
         if run.length != row.length {
             return Err(Broken::Miscounted { counted: row.length, found: run.length }.into());
@@ -68,12 +68,12 @@ impl RunDriver {
         Ok(driver)
     }
 
-    /// Whether this memory is the beginning of what a new claim of the run would load.
+    /// Returns whether the in-memory journal can be a prefix of the stored one.
     pub(crate) fn is_prefix_of(&self, row: &RunRow) -> bool {
         self.journal.stored() <= row.length && self.journal.is_empty()
     }
 
-    /// The same memory under a new claim. What another worker wrote meanwhile is read, and nothing else.
+    /// Resumes a parked driver under a new lease, reading only the entries that were added meanwhile.
     pub(crate) async fn reclaim(
         mut self: Box<Self>,
         shared: &Shared,
@@ -85,17 +85,17 @@ impl RunDriver {
             return Ok(self);
         }
         let RunDriver { run, registered, body, inbox, .. } = *self;
-        // Somebody may have put an older state of the store back, and the run went another way since.
+        // The store may have been restored from a backup, after which the run took a different path.
         let last = shared.store.journal(row.run, run.length - 1, 1).await?;
         if last.first().is_none_or(|last| last.at != run.updated) {
             return RunDriver::load(shared, registered, row, lease, Vec::new()).await.map(Box::new);
         }
-        let reviewed = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
-        let before = reviewed(&run);
+        let review_state = |run: &Run| (run.reviews.len(), run.open_review().is_some(), run.withdrawn().len());
+        let before = review_state(&run);
         let run = codec::load_remaining(Some(run), &*shared.store, &shared.encoding, row.run).await?;
         let mut driver = Box::new(RunDriver::new(run, registered, lease));
-        // What a body was stuck on may be over when a person has decided, and it may be past a step to which the run went back.
-        if before == reviewed(&driver.run) {
+        // Replay the body after a decision or a rewind: it may no longer be stuck, or be past the rewind's target.
+        if before == review_state(&driver.run) {
             driver.body = body;
         }
         driver.derive_non_blocking_reviews();
@@ -115,7 +115,7 @@ impl RunDriver {
                 let item = codec::decode_item(stored, &shared.encoding)?;
                 if !self.run.inbox_taken.contains(&item.number) {
                     if item.directive() == Some(Directive::PermitGranted) {
-                        self.was_woken_for_a_permit(stored.at);
+                        self.note_permit_wakeup(stored.at);
                     }
                     self.inbox.push(item, stored.at);
                 }
@@ -128,8 +128,8 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Takes the store's word for it, then writes the facts that only this worker knows: those of a write that did not take place. Where
-    /// the journal is longer than it was, it did.
+    /// Reloads the run from the store, and then writes the `facts` of a failed commit again. If the journal has grown,
+    /// that commit succeeded after all and the facts are dropped.
     pub(super) async fn reload(&mut self, shared: &Shared, mut facts: Vec<Entry>) -> Result<(), Stop> {
         self.run = codec::load(&*shared.store, &shared.encoding, self.id()).await?;
         if self.run.length != self.journal.stored() {

@@ -1,10 +1,13 @@
-//! A run in memory, on its way: asks the core what follows, does it, and keeps store and memory in step.
+//! Executes one leased run: asks `saga_model::decide` what comes next, does it, and keeps the store and memory in sync.
 //!
-//! Decides nothing about sagas. Its care is durability: what must be durable before an effect is stored before it; an
-//! outcome and the next intent travel in one commit; an outcome is never lost because a decision behind it was refused.
+//! The driver contains no saga rules. It is responsible for durability:
 //!
-//! The driver has four parts that know nothing of each other: the [`BodyDriver`] with the user's body, the [`JournalBuffer`] with what is still to be
-//! stored, the [`Attempts`], and the [`Inbox`]. It asks them in turn.
+//! - An intent is stored before its effect is sent.
+//! - An outcome and the next intent share one commit.
+//! - An outcome is never lost because a later decision in the same commit was refused.
+//!
+//! It coordinates four independent parts: the [`BodyDriver`], the [`JournalBuffer`], the [`Attempts`] and the
+//! [`Inbox`].
 
 mod after_undo;
 mod alone;
@@ -45,7 +48,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
 
-/// A rest shorter than this keeps the lease: giving it up and claiming again would cost two commits.
+/// A sleep of up to this duration keeps the lease, because releasing and reclaiming it would cost two commits.
 const SHORT_SLEEP: Duration = Duration::from_secs(1);
 
 /// Drives one run for as long as this worker has its lease.
@@ -61,7 +64,7 @@ pub(crate) struct RunDriver {
     inherited_waits: Vec<CallNumber>,
     /// Set until the run itself is durable.
     create: Option<Box<PendingCreate>>,
-    /// Its places at limits. Most runs have none.
+    /// The run's tickets at limits. Boxed, because most runs have none.
     tickets: Option<Box<Tickets>>,
     key: KeyState,
 }
@@ -72,7 +75,7 @@ pub(crate) struct PendingCreate {
     pub(crate) answer: oneshot::Sender<Result<CreateResult, StoreError>>,
 }
 
-/// What became of it.
+/// The result of creating a run.
 #[derive(Debug)]
 pub enum CreateResult {
     /// The run is stored.
@@ -83,35 +86,35 @@ pub enum CreateResult {
     Refused(Refused),
 }
 
-/// How a stay in memory ended.
+/// The result of [`RunDriver::drive`].
 pub(crate) enum Exit {
-    /// It rests in the store; the memory may be kept.
+    /// The run is suspended in the store. The driver may be cached for its next claim.
     Parked(Box<RunDriver>),
-    /// It is over, somebody else has it, it was handed over, or it never came to be.
+    /// The run has ended, was lost or handed over to another worker, or was never created.
     Gone,
 }
 
-/// What a run waits for.
+/// The event that a run has to wait for.
 enum WaitFor {
-    /// That it is in the store.
+    /// The commit that creates the run.
     Create,
-    /// What is due or under way; or, if that is nothing, something to arrive.
+    /// The run's attempts or, if it has none, an inbox item. The value is the time limit.
     Until(Option<Timestamp>),
-    /// The same, or a permit of a limit.
+    /// Like `Until`, or a permit from a limit.
     Permit(Option<Timestamp>),
-    /// The key of `alone`, at most until then.
+    /// The exclusive key of `alone`. The value is the time limit.
     Key(Option<Timestamp>),
-    /// That its end is in the store.
+    /// The commit that ends the run.
     End,
 }
 
-/// Why the present stay in memory cannot simply go on.
+/// The reason that the drive loop is interrupted.
 enum Stop {
     Parked,
     Gone,
-    /// The run cannot be read, does not fit its code, or cannot be written.
+    /// The run cannot be read or written, or does not match its code.
     Broken(Reason, String),
-    /// Memory and store differ: read the journal again, and write these facts.
+    /// Memory and store disagree. Reload the journal, and then write these facts.
     Reload(Vec<Entry>),
     Store(StoreError),
 }
@@ -132,26 +135,26 @@ impl From<LoadError> for Stop {
 }
 
 impl RunDriver {
-    /// About how many bytes this memory has: a body and a journal of small entries have some of their own.
+    /// Estimates the driver's memory use in bytes, including a fixed overhead for the body and small entries.
     pub(crate) fn size(&self) -> usize {
-        const SMALL: usize = 4_096;
-        self.run.calls.iter().map(CallState::size).fold(SMALL + self.run.inputs.bytes().len(), usize::saturating_add)
+        const OVERHEAD: usize = 4_096;
+        self.run.calls.iter().map(CallState::size).fold(OVERHEAD + self.run.inputs.bytes().len(), usize::saturating_add)
     }
 
     pub(super) fn id(&self) -> RunId {
         self.run.id
     }
 
-    /// Drives the run until it rests, ends, or is no longer this worker's.
+    /// Drives the run until it is suspended, ends, or passes to another worker.
     pub(crate) async fn drive(mut self: Box<Self>, shared: &Shared) -> Exit {
         self.resume_tickets(shared);
-        let mut begun = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
+        let mut startup = self.record_metadata(shared).and_then(|()| self.record_unsent(shared));
         loop {
-            let turned = match std::mem::replace(&mut begun, Ok(())) {
+            let result = match std::mem::replace(&mut startup, Ok(())) {
                 Ok(()) => self.advance(shared).await,
                 stopped => stopped,
             };
-            let stop = match turned {
+            let stop = match result {
                 Ok(()) => continue,
                 Err(Stop::Parked) => {
                     self.tickets = None;
@@ -160,14 +163,14 @@ impl RunDriver {
                 Err(Stop::Gone) => return Exit::Gone,
                 Err(stop) => stop,
             };
-            // By itself: hardly any run comes here, and all of them would have room for it.
+            // Boxed, so that this rare path does not enlarge the future of every run.
             if !Box::pin(self.recover(shared, stop)).await {
                 return Exit::Gone;
             }
         }
     }
 
-    /// Writes what describes the run, where its start could not.
+    /// Writes the labels and other metadata that the run's start could not write.
     fn record_metadata(&mut self, shared: &Shared) -> Result<(), Stop> {
         if self.run.open_review().is_none() && self.run.ended().is_none() {
             for entry in crate::storage::metadata::missing(&self.run, self.registered.labels) {
@@ -177,7 +180,7 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Whether the run goes on here after something went wrong.
+    /// Handles an interruption, and returns whether this worker continues the run.
     async fn recover(&mut self, shared: &Shared, mut stop: Stop) -> bool {
         loop {
             stop = match stop {
@@ -188,7 +191,7 @@ impl RunDriver {
                 Stop::Parked | Stop::Gone | Stop::Reload(_) => return false,
                 Stop::Broken(reason, cause) => {
                     match self.create.take() {
-                        // Whoever started it may have gone; then there is nobody to tell.
+                        // The caller that started the run may no longer be waiting.
                         Some(create) => drop(create.answer.send(Ok(CreateResult::Refused(Refused::Rejected(cause))))),
                         None => shared.quarantine(self.id(), Some(self.lease.fence), reason, cause).await,
                     }
@@ -202,9 +205,9 @@ impl RunDriver {
         }
     }
 
-    /// One decision and what follows from it.
+    /// Makes one decision and acts on it.
     async fn advance(&mut self, shared: &Shared) -> Result<(), Stop> {
-        if self.locks_the_store(shared) {
+        if self.may_hold_write_lock(shared) {
             return self.wait_for_attempts(shared, None).await;
         }
         if shared.is_stopping() && self.create.is_none() && self.run.ended().is_none() {
@@ -215,15 +218,16 @@ impl RunDriver {
             self.begin(shared).await?;
             return self.persist_and_wait(shared, None).await;
         }
-        // The commit vouches for all that was read. Decisions that are older than an item must be refused with `InboxMoved`.
+        // A guarded commit vouches for every item read so far. While decisions are buffered, leave new items unread, so
+        // that the commit is refused with `InboxMoved`.
         if self.lease.inbox_last() > self.inbox.seen && self.create.is_none() && self.journal.decisions().is_empty() {
             Box::pin(self.read_inbox(shared)).await?;
         }
         if self.journal.is_full() && self.run.ended().is_none() {
             self.persist(shared, LeaseAction::Keep, true).await?;
         }
-        let Some(pause) = self.decide_and_apply(shared)? else { return Ok(()) };
-        match pause {
+        let Some(wait_for) = self.decide_and_apply(shared)? else { return Ok(()) };
+        match wait_for {
             WaitFor::Create => self.persist(shared, LeaseAction::Keep, false).await,
             WaitFor::Until(_) | WaitFor::Permit(_) if self.attempts.has_due() => self.begin(shared).await,
             WaitFor::Until(until) | WaitFor::Permit(until) if self.attempts.has_any() => {
@@ -244,7 +248,7 @@ impl RunDriver {
         }
     }
 
-    /// Decides, and does what needs no waiting.
+    /// Makes one decision and applies it in memory. Returns the event to wait for, if any.
     fn decide_and_apply(&mut self, shared: &Shared) -> Result<Option<WaitFor>, Stop> {
         match self.decide(shared) {
             Next::Write(entries) if !self.may_begin(shared, &entries) => {
@@ -253,10 +257,10 @@ impl RunDriver {
             }
             Next::Write(mut entries) => {
                 self.add_run_after_undo(shared, &mut entries)?;
-                // A review, or the beginning of a child, is written by an append: what creates a run does nothing else. It is decided once more then.
-                let appends =
-                    |entry: &Entry| notifies_owner(entry) || starts_run(entry) || self.asks_for_a_signal(entry);
-                if self.create.is_some() && entries.iter().any(appends) {
+                // Only an append can open a review or start another run. Create this run first, and then decide again.
+                let needs_append =
+                    |entry: &Entry| notifies_owner(entry) || starts_run(entry) || self.opens_signal_review(entry);
+                if self.create.is_some() && entries.iter().any(needs_append) {
                     return Ok(Some(WaitFor::Create));
                 }
                 let is_queued = matches!(entries.last(), Some(Entry::StepQueued { .. }));
@@ -297,18 +301,18 @@ impl RunDriver {
                 return Ok(Some(WaitFor::Permit(until)));
             }
             Next::Blocked { on: Blocker::Key, until } => return Ok(Some(WaitFor::Key(until))),
-            Next::Diverged(why) => {
+            Next::Diverged(divergence) => {
                 let is_too_late = self.run.past_pivot() || self.run.cancel.is_some() || self.run.cause.is_some();
-                let way_out = if is_too_late { "" } else { ", or cancel the run, which undoes what it did" };
-                let why = format!("{why}: run the code that fits the journal{way_out}");
-                return Err(Stop::Broken(Reason::JournalBroken, why));
+                let cancel_hint = if is_too_late { "" } else { ", or cancel the run, which undoes what it did" };
+                let cause = format!("{divergence}: run the code that fits the journal{cancel_hint}");
+                return Err(Stop::Broken(Reason::JournalBroken, cause));
             }
             Next::Ended => return Ok(Some(WaitFor::End)),
         }
         Ok(None)
     }
 
-    /// Whether the attempts that would begin may do so now.
+    /// Returns whether the crash throttle allows the attempts in `entries` to start.
     fn may_begin(&self, shared: &Shared, entries: &[Entry]) -> bool {
         entries.iter().all(|entry| match entry {
             Entry::AttemptStarted { call, phase, .. } => {
@@ -319,11 +323,10 @@ impl RunDriver {
         })
     }
 
-    /// What follows now.
     fn decide(&mut self, shared: &Shared) -> Next {
         self.inbox.skip_unreadable(self.run.id, self.body.state());
         let granted = self.granted(shared);
-        // A simulation that plays no limits has no queues.
+        // A simulation that skips limits has no queues.
         let limited = if shared.limits.is_empty() { &[] } else { self.registered.limited.as_slice() };
         let endless_holder = self.key.endless_holder.take();
         let situation = Situation {
@@ -346,9 +349,9 @@ impl RunDriver {
         self.body.poll(|| registered.body(run), &shared.encoding);
     }
 
-    /// Folds an entry and keeps it for the next commit; `false` if it cannot be journaled and the body is stuck instead.
+    /// Applies an entry to the run and buffers it. If it cannot be journaled, marks the body stuck and returns `false`.
     fn write(&mut self, shared: &Shared, mut entry: Entry) -> Result<bool, Stop> {
-        let broken = |why: String| Stop::Broken(Reason::JournalBroken, why);
+        let broken = |cause: String| Stop::Broken(Reason::JournalBroken, cause);
         if let Entry::StepIntended { child: Some(run), .. } | Entry::Detached { run, .. } = &mut entry {
             *run = shared.random.run_id(*run);
         }
@@ -361,7 +364,7 @@ impl RunDriver {
         {
             self.write(shared, note)?;
         }
-        let asking = self.asking();
+        let waits_with_reviews = self.waits_with_reviews();
         self.run.apply(&entry, shared.clock.now()).map_err(|error| broken(error.to_string()))?;
         let encoded = codec::encode(&mut entry, Some(&self.run), &shared.encoding).map_err(broken)?;
         let effects = child_effects(&self.run, &entry).into_iter();
@@ -377,8 +380,8 @@ impl RunDriver {
         };
         let relatives: Vec<_> = effects.map(relative).collect::<Result<_, _>>().map_err(broken)?;
         self.log_entry(&entry);
-        if self.may_ask() || matches!(entry, Entry::EffectReported { .. }) {
-            let changes = self.review_changes(&entry, &asking);
+        if self.may_have_signal_reviews() || matches!(entry, Entry::EffectReported { .. }) {
+            let changes = self.review_changes(&entry, &waits_with_reviews);
             for change in &changes {
                 if let ReviewChange::Open(review) = change {
                     count_reviews(review.reason, 1);
@@ -387,7 +390,7 @@ impl RunDriver {
             self.journal.review_changes.extend(changes);
         }
         if matches!(entry, Entry::ReviewSettled { .. } | Entry::WentBack { .. }) {
-            // Whatever it was stuck on may be over, or it has to begin again.
+            // Replay the body: it may no longer be stuck, or the run was rewound.
             self.body = BodyDriver::default();
         }
         if let Some(number) = entry.inbox_item() {
@@ -397,7 +400,7 @@ impl RunDriver {
         Ok(true)
     }
 
-    /// What people who watch the logs and figures have to know of an entry.
+    /// Emits the logs and metrics for an entry.
     fn log_entry(&self, entry: &Entry) {
         if let Entry::ReviewOpened { reason, owner, last, .. } = entry {
             count_reviews(*reason, 1);
@@ -419,9 +422,9 @@ impl RunDriver {
 
     async fn suspend(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let length = until.map(|until| until.since(shared.clock.now()));
-        // Who rests again and again must not keep others out.
-        let gives_up = shared.random.is_simulated() || shared.slots.is_full();
-        let short = if gives_up { Duration::ZERO } else { SHORT_SLEEP };
+        // A run that sleeps often must release its slot when the worker is full.
+        let must_release = shared.random.is_simulated() || shared.slots.is_full();
+        let short = if must_release { Duration::ZERO } else { SHORT_SLEEP };
         if let Some(length) = length.filter(|length| *length <= short) {
             self.persist(shared, LeaseAction::Keep, true).await?;
             let lease = self.lease.clone();
@@ -437,7 +440,7 @@ impl RunDriver {
         Err(Stop::Parked)
     }
 
-    /// The span of one stay in memory. `key` is that of the run.
+    /// Returns the span that covers the run while this driver holds it. `key` is the run's idempotency key.
     pub(crate) fn span(&self, key: &str) -> tracing::Span {
         let span = crate::telemetry::spans::of_run(&self.run, key);
         crate::telemetry::trace::join(&span, self.run.trace.as_deref());

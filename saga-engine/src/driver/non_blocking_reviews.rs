@@ -1,7 +1,8 @@
-//! The non-blocking reviews that follow from a journal. A review asks for a signal exactly as long as the run waits for it.
+//! Derives a run's non-blocking reviews from its journal. A review that asks for a signal is open exactly as long as
+//! the run waits for that signal.
 //!
 //! They are derived again whenever a run is loaded, because other code may have written its journal: an adoption, or a
-//! version in which the signal had no `ask`, or had one. Stores ignore a review that exists, and the end of one that
+//! version in which the signal's `ask` was different. Stores ignore opening a review that exists, and settling one that
 //! does not.
 
 use super::RunDriver;
@@ -18,7 +19,7 @@ use saga_model::run::CallNumber;
 use saga_store::ReviewChange;
 
 impl RunDriver {
-    /// The signal for which a wait asks a person.
+    /// Returns the signal of this wait, if it declares `ask`.
     fn asked_signal(&self, wait: &str) -> Option<&SignalShape> {
         self.registered.asked.iter().find(|signal| WaitName(wait).is_for(signal.name))
     }
@@ -30,8 +31,8 @@ impl RunDriver {
         }
     }
 
-    /// Whether the entry begins a wait that asks a person.
-    pub(super) fn asks_for_a_signal(&self, entry: &Entry) -> bool {
+    /// Returns whether the entry starts a wait that asks a person.
+    pub(super) fn opens_signal_review(&self, entry: &Entry) -> bool {
         match entry {
             Entry::WaitStarted { wait: WaitKind::Signal { name, .. }, .. }
             | Entry::WaitStartedUntil { signal: Some(name), .. } => self.asked_signal(name).is_some(),
@@ -39,9 +40,9 @@ impl RunDriver {
         }
     }
 
-    /// The open waits that have a review, or may have one from other code.
-    pub(super) fn asking(&self) -> Vec<CallNumber> {
-        if !self.may_ask() || self.run.phase != RunPhase::Forward {
+    /// Returns the open waits that have a review, or may have one from other code.
+    pub(super) fn waits_with_reviews(&self) -> Vec<CallNumber> {
+        if !self.may_have_signal_reviews() || self.run.phase != RunPhase::Forward {
             return Vec::new();
         }
         let asks = |call: &CallNumber| {
@@ -51,19 +52,20 @@ impl RunDriver {
         self.run.open_waits().map(|(call, _)| call).filter(asks).collect()
     }
 
-    pub(super) fn may_ask(&self) -> bool {
+    pub(super) fn may_have_signal_reviews(&self) -> bool {
         !self.registered.asked.is_empty() || !self.inherited_waits.is_empty()
     }
 
-    /// After a load: opens the reviews of the open waits that ask a person, with the next commit.
+    /// Buffers the reviews of the open waits that ask a person. Call it after each load.
     pub(super) fn derive_non_blocking_reviews(&mut self) {
         let signals = self.run.open_waits().filter(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
         self.inherited_waits = signals.map(|(call, _)| call).collect();
-        let reviews: Vec<ReviewChange> = self.asking().into_iter().filter_map(|call| self.ask(call)).collect();
+        let reviews: Vec<ReviewChange> = self.waits_with_reviews().into_iter().filter_map(|call| self.open_signal_review(call)).collect();
         self.journal.review_changes.extend(reviews);
     }
 
-    /// What an entry that was just folded does to side reviews. `before` is what [`RunDriver::asking`] said before it.
+    /// Returns the review changes for an entry that was just applied. `before` is the result of
+    /// [`RunDriver::waits_with_reviews`] before that entry.
     pub(super) fn review_changes(&self, entry: &Entry, before: &[CallNumber]) -> Vec<ReviewChange> {
         let (settlement, by) = match entry {
             Entry::SignalReceived { .. } => (Settlement::Answered, "a signal"),
@@ -75,19 +77,19 @@ impl RunDriver {
             decision: settlement.name().to_owned(),
             by: by.to_owned(),
         };
-        let now = self.asking();
-        let settled = before.iter().filter(|call| !now.contains(call)).map(settle);
-        let opened = now.iter().filter(|call| !before.contains(call)).filter_map(|call| self.ask(*call));
-        settled.chain(opened).chain(self.contradicted(entry)).collect()
+        let after = self.waits_with_reviews();
+        let settled = before.iter().filter(|call| !after.contains(call)).map(settle);
+        let opened = after.iter().filter(|call| !before.contains(call)).filter_map(|call| self.open_signal_review(*call));
+        settled.chain(opened).chain(self.discrepancy_review(entry)).collect()
     }
 
-    fn ask(&self, call: CallNumber) -> Option<ReviewChange> {
+    fn open_signal_review(&self, call: CallNumber) -> Option<ReviewChange> {
         let wait = self.wait_name(call)?;
         let SignalShape { name, form, .. } = self.asked_signal(wait)?;
-        let about = form.docs.first().map(|(_, doc)| *doc).filter(|doc| !doc.is_empty());
-        let words = match about {
-            Some(about) if wait == *name => about.to_owned(),
-            Some(about) => format!("{about} ({wait})"),
+        let description = form.docs.first().map(|(_, doc)| *doc).filter(|doc| !doc.is_empty());
+        let message = match description {
+            Some(description) if wait == *name => description.to_owned(),
+            Some(description) => format!("{description} ({wait})"),
             None => format!("the run waits for {wait}"),
         };
         Some(answer_wanted(
@@ -95,11 +97,11 @@ impl RunDriver {
             call,
             name,
             form.ask?,
-            FailureReport::internal(Class::Transient, Reason::AnswerWanted.name(), words),
+            FailureReport::internal(Class::Transient, Reason::AnswerWanted.name(), message),
         ))
     }
 
-    fn contradicted(&self, entry: &Entry) -> Option<ReviewChange> {
+    fn discrepancy_review(&self, entry: &Entry) -> Option<ReviewChange> {
         let Entry::EffectReported { call, by, contradicts: Some(kind), .. } = entry else { return None };
         let (definition, step) = (self.registered.definition, self.run.step(*call)?);
         let owner = definition.step(&step.step).and_then(|step| step.owner).unwrap_or(definition.owner);
@@ -112,7 +114,7 @@ impl RunDriver {
         Some(discrepancy(&self.run, *call, kind.review(*call), owner, message))
     }
 
-    /// Why a person's answer is not what this wait is for.
+    /// Returns the reason that a person's answer does not match this wait, if any.
     pub(super) fn answer_mismatch(&self, call: CallNumber, answer: &Payload) -> Option<String> {
         let wait = self.wait_name(call)?;
         // The review may be from a version in which the signal had `ask`.

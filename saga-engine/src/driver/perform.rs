@@ -1,6 +1,6 @@
-//! Begins attempts, side by side where branches go on, waits beside them, and records what they brought.
+//! Starts attempts, waits for them, and records their outcomes.
 //!
-//! Decides when an attempt may begin, which is when its start is durable and the lease holds, and what ends the wait for it.
+//! An attempt is sent only when its start is durable and the lease is still valid.
 
 use super::attempts::{AttemptEnd, AttemptInfo, InFlight, StoreFailures};
 use super::execution::{key_of, perform};
@@ -24,14 +24,14 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What an attempt brought, and its transaction.
+/// A finished transactional attempt whose transaction is still open.
 type Uncommitted = (AttemptInfo, Outcome, Commit);
 
 impl RunDriver {
-    /// Makes the starts that were written durable, and begins these attempts.
+    /// Commits the starts of the due attempts, and then sends them.
     pub(super) async fn begin(&mut self, shared: &Shared) -> Result<(), Stop> {
         let due = self.attempts.take_due();
-        // An undo or a check need not wait for what arrives meanwhile, unless a decision comes with it that the arrival could change.
+        // A new inbox item need not delay an undo or a check, unless the commit has a decision that it could change.
         let is_independent = |entry: &Entry| match entry {
             Entry::AttemptStarted { phase, .. } => *phase != Phase::Forward,
             _ => matches!(entry, Entry::AttemptLost { .. } | Entry::StepFailed { .. } | Entry::Kept { .. }),
@@ -39,16 +39,16 @@ impl RunDriver {
         let guarded = !self.journal.decisions().iter().all(is_independent);
         let persisted = self.persist(shared, LeaseAction::Keep, guarded).await;
         if let Err(stop) = persisted {
-            // Their starts may be in the store all the same. After a reload, this lease may still send them.
+            // The starts may have been stored anyway. After a reload, this lease may still send them.
             if !matches!(stop, Stop::Reload(_)) {
                 shared.unsent.remember(self.id(), self.lease.fence, due);
             }
             return Err(stop);
         }
-        for (begun, start) in due.iter().enumerate() {
-            // Each anew: a lease may end between two of them.
+        for (index, start) in due.iter().enumerate() {
+            // Check each time, because the lease may expire between two attempts.
             if !self.lease.may_act() {
-                shared.unsent.remember(self.id(), self.lease.fence, due[begun..].to_vec());
+                shared.unsent.remember(self.id(), self.lease.fence, due[index..].to_vec());
                 return Err(Stop::Gone);
             }
             self.begin_one(shared, *start, StoreFailures::default())?;
@@ -56,8 +56,8 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Records the attempts that this worker did not make although the journal says that they began: its lease had ended. Nobody has to find out
-    /// what became of them.
+    /// Records the attempts that this worker journaled but never sent because its lease had expired. This avoids having
+    /// to resolve them as unknown outcomes.
     pub(super) fn record_unsent(&mut self, shared: &Shared) -> Result<(), Stop> {
         let unsent = shared.unsent.take(self.id(), self.lease.fence);
         self.record_not_sent(shared, unsent, "the worker lost its lease before it sent this attempt")?;
@@ -69,7 +69,7 @@ impl RunDriver {
         &mut self,
         shared: &Shared,
         starts: Vec<AttemptStart>,
-        why: &str,
+        reason: &str,
     ) -> Result<(), Stop> {
         for AttemptStart { call, phase, attempt } in starts {
             let Some(state) = self.run.step(call).filter(|state| state.attempts(phase).started == attempt) else {
@@ -78,10 +78,10 @@ impl RunDriver {
             let is_running = self.run.running().any(|running| running == (call, phase));
             let Some(step) = self.registered.steps.get(&state.step).filter(|_| is_running) else { continue };
             let contract = step.contract();
-            let report = FailureReport::internal(Class::Transient, "not_sent", why);
+            let report = FailureReport::internal(Class::Transient, "not_sent", reason);
             let unsent = Outcome::Deferred(report, None, Duration::ZERO);
-            let asked = shared.clock.now();
-            for entry in outcome(&self.run, contract, call, phase, unsent, asked, shared.jitter()) {
+            let started_at = shared.clock.now();
+            for entry in outcome(&self.run, contract, call, phase, unsent, started_at, shared.jitter()) {
                 self.write(shared, entry)?;
             }
         }
@@ -101,7 +101,7 @@ impl RunDriver {
             None => key_of(self.id(), call, name, Phase::Forward).into(),
         };
         let own = if phase == Phase::Undo { key_of(self.id(), call, name, phase).into() } else { sent.clone() };
-        let material = AttemptInput {
+        let input = AttemptInput {
             inputs: state.inputs.clone(),
             evidence: self.evidence(state.needs.iter().chain(&state.consumes)),
             made: state.output().cloned(),
@@ -119,52 +119,54 @@ impl RunDriver {
             store: StoreRef(shared.store.clone()),
             blobs: shared.encoding.blob_access(self.id(), contract.is_transactional()),
             fence: Fence { epoch: self.lease.fence, deadline: self.lease.until().into_std() },
-            deadline: Instant::now() + failures.pause() + contract.timeout,
+            deadline: Instant::now() + failures.backoff() + contract.timeout,
             cancelled: cancelled.clone(),
             span: spans.attempt.clone(),
         };
-        let asked = shared.clock.now();
-        let performing = perform(&*step, phase, cx, material);
-        let performing: Pin<Box<dyn Future<Output = AttemptEnd> + Send>> = match failures.pause() {
-            Duration::ZERO => Box::pin(performing),
-            pause => Box::pin(async move {
-                tokio::time::sleep(pause).await;
-                performing.await
+        let started_at = shared.clock.now();
+        let future = perform(&*step, phase, cx, input);
+        let future: Pin<Box<dyn Future<Output = AttemptEnd> + Send>> = match failures.backoff() {
+            Duration::ZERO => Box::pin(future),
+            backoff => Box::pin(async move {
+                tokio::time::sleep(backoff).await;
+                future.await
             }),
         };
-        let performing = self.with_ticket(shared, start, performing);
-        let began = AttemptInfo { call, phase, contract, asked, failures, spans };
-        self.attempts.began(InFlight { began, cancelled, performing });
+        let future = self.with_ticket(shared, start, future);
+        let info = AttemptInfo { call, phase, contract, started_at, failures, spans };
+        self.attempts.add_in_flight(InFlight { info, cancelled, future });
         Ok(())
     }
 
-    /// Waits until an attempt ends, `until` comes, or something else happens meanwhile: a lost lease, a cancel, a stop.
+    /// Commits, and then waits until an attempt ends, `until` passes, the lease is lost, or a cancel or stop arrives.
     pub(super) async fn persist_and_wait(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        // What is known already must not wait for what is still under way.
+        // Known outcomes must not wait for attempts that are still in flight.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.wait_for_attempts(shared, until).await
     }
 
-    /// Whether a transactional attempt may hold the store's only write lock. Until it ends, the run must not wait for a write: nothing would
-    /// poll the attempt meanwhile. The outcomes of other attempts are committed with it.
-    pub(super) fn locks_the_store(&self, shared: &Shared) -> bool {
-        self.attempts.has_a_transaction() && shared.store.has_one_writer()
+    /// Returns whether a transactional attempt may hold the store's only write lock.
+    ///
+    /// Until that attempt ends, the run must not wait for a write, because nothing would poll the attempt meanwhile.
+    /// The outcomes of other attempts are committed with it.
+    pub(super) fn may_hold_write_lock(&self, shared: &Shared) -> bool {
+        self.attempts.has_transaction() && shared.store.has_one_writer()
     }
 
-    /// As [`RunDriver::persist_and_wait`], without a commit first.
+    /// Like [`RunDriver::persist_and_wait`], without the commit.
     pub(super) async fn wait_for_attempts(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
         let only_transactions = self.journal.is_full();
         let lease = self.lease.clone();
         let until = until.map(|until| Instant::now() + until.since(shared.clock.now()).min(LONGEST));
         let ended = loop {
-            // One timer for all that time can end, and one word for all else: a run whose step takes its time is that much smaller.
+            // One timer for all deadlines and one notification for all events keep the future of a waiting run small.
             let next = until.into_iter().chain(shared.grace()).fold(lease.until(), Instant::min);
             tokio::select! {
                 biased;
                 ended = self.attempts.any_ended(&lease, &shared.leases.polls, self.run.id, only_transactions) => break ended,
                 () = lease.changed.notified() => {
                     Box::pin(self.read_inbox(shared)).await?;
-                    if self.inbox.has_a_cancel() {
+                    if self.inbox.has_cancel() {
                         self.attempts.signal_cancel();
                     }
                     return Ok(());
@@ -174,7 +176,7 @@ impl RunDriver {
             let now = Instant::now();
             if shared.grace().is_some_and(|end| end <= now) {
                 let interrupted = self.attempts.interrupt().into_iter();
-                break Some(interrupted.map(|began| (began, Ok(Outcome::Interrupted.into()))).collect());
+                break Some(interrupted.map(|info| (info, Ok(Outcome::Interrupted.into()))).collect());
             }
             if until.is_some_and(|until| until <= now) {
                 return Ok(());
@@ -182,21 +184,21 @@ impl RunDriver {
         };
         let Some(ended) = ended else {
             metrics::counter!("saga_leases_lost_total").increment(1);
-            self.attempts.interrupt().iter().for_each(|began| began.spans.fail("lease_lost"));
+            self.attempts.interrupt().iter().for_each(|info| info.spans.fail("lease_lost"));
             return Err(Stop::Gone);
         };
         let in_transactions = self.record_all(shared, ended)?;
         if in_transactions.is_empty() { Ok(()) } else { Box::pin(self.commit_all(shared, in_transactions)).await }
     }
 
-    /// Records what attempts brought; those that are still to be committed are left.
+    /// Records the outcomes of attempts, and returns those whose transactions still need a commit.
     fn record_all(&mut self, shared: &Shared, ended: Vec<(AttemptInfo, AttemptEnd)>) -> Result<Vec<Uncommitted>, Stop> {
         shared.crash_throttle.ended(self.id());
         let mut in_transactions = Vec::new();
-        for (ended, brought) in ended {
-            let brought = brought.inspect_err(|_| ended.spans.fail("unreadable"));
-            let brought = brought.map_err(|error| Stop::Broken(Reason::JournalBroken, error.to_string()))?;
-            match recordable(&shared.encoding, brought) {
+        for (ended, result) in ended {
+            let result = result.inspect_err(|_| ended.spans.fail("unreadable"));
+            let result = result.map_err(|error| Stop::Broken(Reason::JournalBroken, error.to_string()))?;
+            match encode_outcome(&shared.encoding, result) {
                 AttemptResult { outcome, store_failed: Some(when), .. } => {
                     self.store_failed(shared, ended, when, outcome)?;
                 }
@@ -209,8 +211,8 @@ impl RunDriver {
         Ok(in_transactions)
     }
 
-    /// The store failed under a step that works in its transaction. Nothing of it is there, and the step is not to blame: the same attempt is made
-    /// again when the store may be back, without a word in the journal. Unless the run has something else to do by now.
+    /// Handles a store failure during a transactional step. The step left no effect and is not to blame, so the same
+    /// attempt is retried after a backoff, without a journal entry, unless the run no longer wants it.
     fn store_failed(
         &mut self,
         shared: &Shared,
@@ -235,9 +237,9 @@ impl RunDriver {
         self.begin_one(shared, AttemptStart { call, phase, attempt }, failures)
     }
 
-    /// Whether the run will not go forward after what is under way: a cancel has come, or its deadline, and no pivot stands in the way.
+    /// Returns whether the run has to stop going forward: it is cancelled or past its deadline, and not past its pivot.
     pub(super) fn must_stop(&self, shared: &Shared) -> bool {
-        let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_a_cancel();
+        let is_cancelled = || self.run.cancel.is_some() || self.inbox.has_cancel();
         let is_late = || self.run.deadline.is_some_and(|deadline| deadline <= shared.clock.now());
         !self.run.past_pivot() && (is_cancelled() || is_late())
     }
@@ -249,52 +251,53 @@ impl RunDriver {
         Ok(())
     }
 
-    fn record(&mut self, shared: &Shared, ended: &AttemptInfo, brought: Outcome) -> Result<(), Stop> {
-        let AttemptInfo { call, phase, contract, asked, .. } = *ended;
-        ended.spans.record(&brought);
-        for entry in outcome(&self.run, contract, call, phase, brought, asked, shared.jitter()) {
+    fn record(&mut self, shared: &Shared, ended: &AttemptInfo, result: Outcome) -> Result<(), Stop> {
+        let AttemptInfo { call, phase, contract, started_at, .. } = *ended;
+        ended.spans.record(&result);
+        for entry in outcome(&self.run, contract, call, phase, result, started_at, shared.jitter()) {
             self.write(shared, entry)?;
         }
         Ok(())
     }
 
-    /// Commits what a step wrote in its transaction, with the entry that says so, and with the facts that came beside it: nothing can be
-    /// written before, where the store has one writer and the transaction is open. What is not committed is not there: then the journal
-    /// shows an attempt that was lost, and it is made once more.
+    /// Commits a step's transaction together with its outcome and all other buffered facts. Those cannot be written
+    /// earlier if the store has a single writer, which the transaction holds.
+    ///
+    /// If the commit fails, the effect does not exist. The journal then shows a lost attempt, which is retried.
     async fn commit(
         &mut self,
         shared: &Shared,
         ended: AttemptInfo,
-        brought: Outcome,
+        result: Outcome,
         commit: Commit,
     ) -> Result<(), Stop> {
-        let mut beside = self.journal.entries().to_vec();
-        self.record(shared, &ended, brought)?;
+        let mut facts = self.journal.entries().to_vec();
+        self.record(shared, &ended, result)?;
         let append = self.journal.append(&self.run, self.lease.fence, None, LeaseAction::Keep);
         match commit(append).await {
-            Ok(Err(Refused::Rejected(words))) => {
-                let AttemptInfo { call, phase, contract, asked, .. } = ended;
-                let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", words), None);
+            Ok(Err(Refused::Rejected(message))) => {
+                let AttemptInfo { call, phase, contract, started_at, .. } = ended;
+                let failed = Outcome::Failed(FailureReport::internal(Class::Refused, "rejected", message), None);
                 ended.spans.record(&failed);
-                beside.extend(outcome(&self.run, contract, call, phase, failed, asked, 0.0));
-                Err(Stop::Reload(beside))
+                facts.extend(outcome(&self.run, contract, call, phase, failed, started_at, 0.0));
+                Err(Stop::Reload(facts))
             }
-            Ok(answer) => self.handle_append_result(shared, answer),
+            Ok(written) => self.handle_append_result(shared, written),
             Err(error) if !self.lease.may_act() => Err(Stop::Store(error)),
             Err(error) => {
                 tracing::warn!(run = %self.id(), %error, "the store did not answer the commit of a step's transaction: the engine reads the journal to see whether it is there");
-                Err(Stop::Reload(beside))
+                Err(Stop::Reload(facts))
             }
         }
     }
 }
 
-/// An outcome whose payload can be stored. Of an effect that is there, but whose output cannot be kept, nothing can be proven; one
-/// that is in a transaction is then not committed.
-fn recordable(encoding: &Encoding, mut brought: AttemptResult) -> AttemptResult {
-    // No upload may hold up an open transaction.
-    let encoding = if brought.commit.is_some() { &encoding.without_blobs() } else { encoding };
-    let kept = match &mut brought.outcome {
+/// Encodes an outcome's payload. If the output cannot be journaled, the outcome becomes unknown, and a transaction is
+/// rolled back.
+fn encode_outcome(encoding: &Encoding, mut result: AttemptResult) -> AttemptResult {
+    // A blob upload must not delay an open transaction.
+    let encoding = if result.commit.is_some() { &encoding.without_blobs() } else { encoding };
+    let encoded = match &mut result.outcome {
         Outcome::Done(output) | Outcome::Found(Found::Applied(output)) => encoding.encode("the output", output),
         Outcome::Failed(_, error) | Outcome::Deferred(_, error, _) => {
             if error.as_mut().is_some_and(|error| encoding.encode("the error", error).is_err()) {
@@ -304,5 +307,5 @@ fn recordable(encoding: &Encoding, mut brought: AttemptResult) -> AttemptResult 
         }
         _ => Ok(()),
     };
-    kept.map_or_else(|error| unrecordable(&error).into(), |()| brought)
+    encoded.map_or_else(|error| unrecordable(&error).into(), |()| result)
 }

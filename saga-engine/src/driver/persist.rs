@@ -1,6 +1,4 @@
-//! Makes what is written durable.
-//!
-//! Decides what an answer of the store means for the memory: go on, read again, or leave.
+//! Commits the journal buffer, and maps the store's response to continuing, reloading or leaving the run.
 
 use super::journal_buffer::{notifies_owner, starts_run};
 use super::{CreateResult, PendingCreate, RunDriver, Stop};
@@ -11,12 +9,12 @@ use saga_store::{Append, LeaseAction, Refused, StoreError, Write, Written};
 use std::time::Duration;
 
 impl RunDriver {
-    /// Makes everything written so far durable. `guarded`: refused if something arrived that was not seen.
+    /// Commits all buffered entries. If `guarded`, the store refuses the commit when the inbox has unseen items.
     pub(super) async fn persist(&mut self, shared: &Shared, then: LeaseAction, guarded: bool) -> Result<(), Stop> {
         if self.journal.is_empty() && then == LeaseAction::Keep && self.journal.wait_reason.is_none() {
             return Ok(());
         }
-        // By themselves: what a commit needs is given back when it is over, and a run whose step takes its time is that much smaller.
+        // Boxed, so that a commit's state is freed afterwards and does not enlarge the future of a waiting run.
         match self.create.take() {
             Some(create) => Box::pin(self.create(shared, create, then)).await,
             None => Box::pin(self.commit_journal(shared, then, guarded)).await,
@@ -28,7 +26,7 @@ impl RunDriver {
         loop {
             let seen = guarded.then_some(self.inbox.seen);
             let append = self.journal.append(&self.run, self.lease.fence, seen, then);
-            // What is rare is boxed: each run in memory pays for the size of this future.
+            // Rare paths are boxed, because every run in memory pays for the size of this future.
             let written = if matches!(self.journal.entries().last(), Some(Entry::BeganAgain { .. })) {
                 self.begin_again(shared, append).await
             } else if shared.encoding.blobs().is_some() {
@@ -39,21 +37,21 @@ impl RunDriver {
             match written {
                 Ok(Err(Refused::InboxMoved { last, .. }))
                     if Box::pin(self.can_ignore_new_items(shared, last)).await? => {}
-                Ok(answer) => return self.handle_append_result(shared, answer),
-                // Nothing was written; an outcome in hand is worth waiting for as long as the run is ours.
+                Ok(result) => return self.handle_append_result(shared, result),
+                // Nothing was written. Retry while the lease holds, so that a known outcome is not lost.
                 Err(error) if !self.lease.may_act() => return Err(Stop::Store(error)),
                 Err(_) => {
                     tokio::time::sleep(delay).await;
                     delay = (delay * 2).min(Duration::from_secs(1));
                 }
             }
-            let again = self.journal.encode_again(&self.run, &shared.encoding);
-            again.map_err(|why| Stop::Broken(Reason::JournalBroken, why))?;
+            let encoded = self.journal.encode_again(&self.run, &shared.encoding);
+            encoded.map_err(|cause| Stop::Broken(Reason::JournalBroken, cause))?;
         }
     }
 
-    /// Whether what arrived meanwhile changes nothing about what was decided: signals for which the run does not wait. To decide once more would
-    /// take time, and a run that was done in time could be found too late.
+    /// Returns whether all new inbox items are signals that the run is not waiting for, so that the decisions still
+    /// hold. Deciding again would take time, and could make a run that finished in time miss its deadline.
     async fn can_ignore_new_items(&mut self, shared: &Shared, last: u64) -> Result<bool, Stop> {
         shared.leases.notify_inbox(self.id(), last);
         let known = self.inbox.items.len();
@@ -65,13 +63,12 @@ impl RunDriver {
         Ok(!waits && self.inbox.items[known..].iter().all(|item| item.signal().is_some()))
     }
 
-    /// What the answer to an append means for the memory.
     pub(super) fn handle_append_result(
         &mut self,
         shared: &Shared,
-        answer: Result<Written, Refused>,
+        result: Result<Written, Refused>,
     ) -> Result<(), Stop> {
-        match answer {
+        match result {
             Ok(Written::Appended { at, told }) => {
                 shared.clock.observe(at);
                 self.lease.wrote.notify_one();
@@ -97,7 +94,7 @@ impl RunDriver {
                 metrics::counter!("saga_leases_lost_total").increment(1);
                 Err(Stop::Gone)
             }
-            // The fault may lie in what was decided; the facts before it are tried by themselves, once.
+            // A decision may have caused the refusal, so retry once with only the facts.
             Err(_) if self.journal.has_decisions_after_facts() => Err(Stop::Reload(self.journal.facts().to_vec())),
             Err(refused) => Err(Stop::Broken(Reason::JournalBroken, refused.to_string())),
         }
@@ -111,7 +108,7 @@ impl RunDriver {
             let _ = create.answer.send(Err(error));
             return Err(Stop::Gone);
         }
-        // In a block, so that the future has no room for the new run.
+        // The block keeps the new run out of the future's state.
         let (written, answer) = {
             let PendingCreate { run, answer } = *create;
             (shared.writer.write(Write::Create(run)), answer)
@@ -130,7 +127,7 @@ impl RunDriver {
             Ok(Err(refused)) => (Ok(CreateResult::Refused(refused)), Err(Stop::Gone)),
             Err(error) => (Err(error), Err(Stop::Gone)),
         };
-        // Whoever started the run may have gone; the run is durable all the same.
+        // The caller that started the run may no longer be waiting.
         let _ = answer.send(created);
         result
     }

@@ -1,4 +1,4 @@
-//! The next turn of an endless saga. Decides that it runs the newest version that this worker has for its input.
+//! Starts the next turn of an endless saga, with the newest registered version that accepts its input.
 
 use super::RunDriver;
 use crate::runtime::shared::Shared;
@@ -20,7 +20,7 @@ impl RunDriver {
                 shared.encoding.offload_run(&mut next).await?;
                 shared.store.begin_again(append, next).await
             }),
-            Err(why) => Box::pin(std::future::ready(Ok(Err(Refused::Rejected(why))))),
+            Err(error) => Box::pin(std::future::ready(Ok(Err(Refused::Rejected(error))))),
         }
     }
 
@@ -30,10 +30,10 @@ impl RunDriver {
         };
         let saga = shared.registry.newest(&run.saga, run.version, inputs)?;
         // The store gives it the key of this turn.
-        let known = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
+        let names = RunNames { run: *next, tenant: run.tenant.clone(), key: next.to_string() };
         let mut turn =
-            prepare_run(saga.definition, saga.row.clone(), known, inputs, None, &shared.encoding, run.updated)?;
-        // A caller that repeats its start still finds its run.
+            prepare_run(saga.definition, saga.row.clone(), names, inputs, None, &shared.encoding, run.updated)?;
+        // Keep the digest of the first input, so that a repeated start still finds its run.
         let digest = run.first_input_digest();
         let first_input = Payload::from_bytes(digest.as_bytes());
         turn.add(

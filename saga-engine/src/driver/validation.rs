@@ -1,4 +1,4 @@
-//! What may enter the journal: only what this code could read back after a crash.
+//! Validates entries before they are journaled. This code must be able to read each of them back after a crash.
 
 use super::RunDriver;
 use crate::authoring::InputReader;
@@ -11,18 +11,18 @@ use saga_model::payload::Payload;
 use saga_model::run::CallNumber;
 use std::sync::Arc;
 
-/// A longer name of a currency is cut.
-const LONGEST_CURRENCY: usize = 32;
+/// The length in bytes to which a currency name is truncated.
+const MAX_CURRENCY_LEN: usize = 32;
 
 impl RunDriver {
-    /// Inputs that are too large, or could not be read back after a crash, are refused before they are journaled.
+    /// Encodes the entry's payload, and returns an error message if it is too large or could not be read back.
     pub(super) fn journaling_error(&self, shared: &Shared, entry: &mut Entry) -> Option<String> {
         if let Entry::BeganAgain { inputs, .. } | Entry::Detached { inputs, .. } = entry {
             let error = shared.encoding.encode("all inputs together", inputs).err()?;
             return Some(format!("the inputs of the run that is to start cannot be journaled: {error}"));
         }
-        if let Entry::StateShown { state: told, .. } | Entry::RequestAnswered { answer: told, .. } = entry {
-            return shared.encoding.encode("a state or an answer", told).err().map(|error| error.to_string());
+        if let Entry::StateShown { state: payload, .. } | Entry::RequestAnswered { answer: payload, .. } = entry {
+            return shared.encoding.encode("a state or an answer", payload).err().map(|error| error.to_string());
         }
         let Entry::StepIntended { step, inputs, needs, consumes, .. } = entry else { return None };
         if needs.iter().chain(&*consumes).any(|call| self.run.has_lost(*call)) {
@@ -35,14 +35,14 @@ impl RunDriver {
             let error = child.can_begin(self.id(), inputs).err()?;
             return Some(format!("the inputs of `{step}` do not survive being journaled: {error}"));
         }
-        let known = self.registered.steps.get(step)?;
+        let registered = self.registered.steps.get(step)?;
         let evidence = self.evidence(needs.iter().chain(&*consumes));
-        let material = AttemptInput { inputs: inputs.clone(), evidence, made: None };
-        let error = known.can_read(self.id(), &material).err()?;
+        let input = AttemptInput { inputs: inputs.clone(), evidence, made: None };
+        let error = registered.can_read(self.id(), &input).err()?;
         Some(format!("the inputs of `{step}` do not survive being journaled: {error}"))
     }
 
-    /// A person's text that is no output of the step is refused: the review stays open, and nothing follows from the decision.
+    /// Replaces a `MarkApplied` decision with a refusal if its value is not a valid output. The review then stays open.
     pub(super) fn validate_decision(&self, shared: &Shared, mut entries: Vec<Entry>) -> Vec<Entry> {
         let Some(Entry::ReviewSettled { review, request, decision: Decision::MarkApplied { output }, by, .. }) =
             entries.first_mut()
@@ -55,14 +55,14 @@ impl RunDriver {
             return vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }];
         }
         let step = self.run.open_review().and_then(|review| review.call).and_then(|call| self.run.step(call));
-        let known = step.and_then(|step| self.registered.steps.get(&step.step));
+        let registered = step.and_then(|step| self.registered.steps.get(&step.step));
         let child = step.and_then(|step| self.child(shared, &step.step));
-        let readable = |output: &Payload| match (child, known) {
+        let readable = |output: &Payload| match (child, registered) {
             (Some(child), _) => child.can_be_output(output),
-            (None, known) => known.map_or(Ok(()), |known| known.can_be_output(output)),
+            (None, registered) => registered.map_or(Ok(()), |registered| registered.can_be_output(output)),
         };
-        let fits = shared.encoding.encode("the output", output);
-        match fits.and_then(|()| readable(output)) {
+        let encoded = shared.encoding.encode("the output", output);
+        match encoded.and_then(|()| readable(output)) {
             Err(error) => {
                 let why = saga_model::exchange::cut(&error.to_string());
                 vec![Entry::DecisionRefused { review: *review, request: *request, by: by.clone(), why }]
@@ -71,7 +71,7 @@ impl RunDriver {
         }
     }
 
-    /// What the step that has just begun is worth, if it says so.
+    /// Returns the entry that records the amount of a call, if its step declares `worth`.
     pub(super) fn amount_entry(&self, call: CallNumber) -> Option<Entry> {
         let step = self.run.step(call)?;
         let worth = self.registered.steps.extras.get(step.step.as_str())?.worth?;
@@ -81,15 +81,15 @@ impl RunDriver {
             tracing::warn!(run = %self.id(), step = step.step, "an expression in `worth(..)` panicked: the call has no amount");
         }
         let Amount { units, currency, .. } = amount?;
-        let currency = currency[..currency.floor_char_boundary(LONGEST_CURRENCY)].trim();
+        let currency = currency[..currency.floor_char_boundary(MAX_CURRENCY_LEN)].trim();
         let currency = if currency.len() == 3 { currency.to_ascii_uppercase() } else { currency.to_owned() };
         Some(Entry::Valued { call, amount: Amount::new(units, currency) })
     }
 
-    /// The saga that a call of this name begins, if it begins one.
+    /// Returns the child saga that a call with this name starts, if any.
     fn child<'a>(&self, shared: &'a Shared, name: &str) -> Option<&'a Arc<RegisteredSaga>> {
-        let machine = self.registered.definition.child(name)?;
-        shared.registry.get(&crate::storage::new_run::row_of(machine))
+        let definition = self.registered.definition.child(name)?;
+        shared.registry.get(&crate::storage::new_run::row_of(definition))
     }
 
     pub(super) fn evidence<'a>(&self, calls: impl Iterator<Item = &'a CallNumber>) -> Vec<(CallNumber, Payload)> {

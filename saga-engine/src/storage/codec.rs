@@ -1,4 +1,4 @@
-//! Between entries and what a store keeps of them; and from a stored journal back to a run.
+//! Converts entries and inbox items to and from their stored form, and loads runs from their journals.
 
 use super::encoding::Encoding;
 use saga_model::decide::directive::Directive;
@@ -9,7 +9,7 @@ use saga_model::payload::{self, PayloadError, unwritable};
 use saga_model::run::RunId;
 use saga_store::{InboxItem, InboxKind, InboxPost, NewEntry, RunRow, Store, StoreError, StoredEntry, limits};
 
-/// Why a run could not be read from its store.
+/// An error from loading a run.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum LoadError {
     /// The store or the blob store is unavailable. A retry may succeed.
@@ -23,7 +23,7 @@ pub enum LoadError {
     Inbox(u64, String),
 }
 
-/// As a store takes it. `run`, if it is known, tells the step that a call is of.
+/// Encodes an entry for the store. `run`, if given, is used to look up the step of the entry's call.
 pub fn encode(entry: &mut Entry, run: Option<&Run>, encoding: &Encoding) -> Result<NewEntry, String> {
     let step = match entry {
         Entry::StepIntended { step, .. } => Some(step.clone()),
@@ -52,7 +52,7 @@ pub fn decode(stored: &StoredEntry, encoding: &Encoding) -> Result<Entry, Broken
     Ok(entry)
 }
 
-/// The run after the next entries of its journal, in the order in which the store has them.
+/// Applies the next page of a journal to `run`, which is `None` before the first entry.
 pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &Encoding) -> Result<Option<Run>, Broken> {
     for stored in page {
         let expected = run.as_ref().map_or(0, |run| run.length) + 1;
@@ -63,21 +63,21 @@ pub fn fold(mut run: Option<Run>, id: RunId, page: &[StoredEntry], encoding: &En
         match &mut run {
             Some(run) => run.apply(&entry, stored.at)?,
             None => {
-                let mut begun = Run::begin(id, &entry, stored.at)?;
-                begun.rules = RulesVersion::from_stored(&stored.body);
-                run = Some(begun);
+                let mut new_run = Run::begin(id, &entry, stored.at)?;
+                new_run.rules = RulesVersion::from_stored(&stored.body);
+                run = Some(new_run);
             }
         }
     }
     Ok(run)
 }
 
-/// Reads a whole journal, a page at a time, and folds it.
+/// Loads a run by folding its whole journal, one page at a time.
 pub(crate) async fn load(store: &dyn Store, encoding: &Encoding, id: RunId) -> Result<Run, LoadError> {
     load_remaining(None, store, encoding, id).await
 }
 
-/// The same where its first entries have been read, and are folded in `run`.
+/// Finishes loading a run whose first entries are already folded into `run`.
 pub async fn load_remaining(
     mut run: Option<Run>,
     store: &dyn Store,
@@ -95,11 +95,11 @@ pub async fn load_remaining(
     }
 }
 
-/// All entries of these runs as they are stored, in their order.
+/// Returns the stored journal of each run, in the order of `rows`.
 pub async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<StoredEntry>>, StoreError> {
-    /// So many entries of each are read together with those of the others.
-    const BEGINNING: u32 = 64;
-    let mut journals = store.journals(rows.iter().map(|row| row.run).collect(), BEGINNING).await?;
+    /// The number of entries per run in the first, batched read.
+    const FIRST_PAGE: u32 = 64;
+    let mut journals = store.journals(rows.iter().map(|row| row.run).collect(), FIRST_PAGE).await?;
     journals.resize(rows.len(), Vec::new());
     for (journal, row) in journals.iter_mut().zip(rows) {
         while let after = journal.last().map_or(0, |last| last.sequence)
@@ -115,10 +115,10 @@ pub async fn journals(store: &dyn Store, rows: &[RunRow]) -> Result<Vec<Vec<Stor
     Ok(journals)
 }
 
-/// So many runs are folded together by whoever reads many.
+/// The recommended batch size for [`load_many`].
 pub const LOAD_BATCH: usize = 100;
 
-/// These runs, for whoever only looks. None for one that cannot be read, or is gone.
+/// Loads runs for display, tolerating undecodable payloads. An unreadable or purged run is `None`.
 pub async fn load_many(
     store: &dyn Store,
     encoding: &Encoding,
@@ -132,7 +132,7 @@ pub async fn load_many(
         .collect())
 }
 
-/// The last entry of a journal of this length.
+/// Reads the last entry of a journal of this length.
 pub(crate) async fn last_entry(
     store: &dyn Store,
     encoding: &Encoding,
@@ -143,14 +143,14 @@ pub(crate) async fn last_entry(
     Ok(decode(stored.first().ok_or(Broken::NoBeginning)?, encoding)?)
 }
 
-/// The digest of the input with which a caller started a run's key, from the first two entries of its journal.
+/// Returns the digest of the input that a run's key was first started with, from the first two journal entries.
 pub(crate) fn first_input_digest(id: RunId, entries: &[StoredEntry], encoding: &Encoding) -> Result<String, LoadError> {
     Ok(fold(None, id, entries, encoding)?.ok_or(Broken::NoBeginning)?.first_input_digest())
 }
 
-/// As an inbox takes it.
+/// Encodes a command as the body of an inbox item.
 pub fn encode_command(command: &mut Command, encoding: &Encoding) -> Result<Vec<u8>, PayloadError> {
-    // Only the output of a child may be large: a signal can move on to another run.
+    // Only a child's output may go to the blob store, because a signal can move on to another run.
     let encoding = if matches!(command, Command::ChildReported { .. }) { encoding } else { &encoding.without_blobs() };
     if let Some(payload) = command.payload_mut() {
         encoding.encode("a message", payload)?;
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read_and_its_kind_must_fit() {
+    fn entries_round_trip_and_reject_a_wrong_kind() {
         for text in ENTRIES {
             let entry: Entry = serde_json::from_str(text).unwrap();
             let body = serde_json::to_vec(&entry).unwrap();
@@ -218,19 +218,19 @@ mod tests {
     }
 
     #[test]
-    fn a_run_says_under_which_rules_it_began() {
+    fn run_records_its_rules_version() {
         let mut entry: Entry = serde_json::from_str(ENTRIES[0]).unwrap();
         let written = encode(&mut entry, None, &Encoding::default()).unwrap().body;
         for (body, rules) in
             [(written, RulesVersion::CURRENT), (ENTRIES[0].as_bytes().to_vec(), RulesVersion::ORIGINAL)]
         {
-            let begun = fold(None, RunId::fresh(), &[stored("started", body)], &Encoding::default()).unwrap().unwrap();
-            assert_eq!(begun.rules, rules);
+            let new_run = fold(None, RunId::fresh(), &[stored("started", body)], &Encoding::default()).unwrap().unwrap();
+            assert_eq!(new_run.rules, rules);
         }
     }
 
     #[test]
-    fn an_attempt_that_was_put_off_is_read_as_one_and_by_earlier_releases_as_failed() {
+    fn deferred_attempt_reads_as_failed_in_earlier_releases() {
         let text = r#"{"attempt_deferred":{"call":0,"phase":"forward","report":{"class":"transient","message":"m"},"again_in":9}}"#;
         let mut entry: Entry = serde_json::from_str(text).unwrap();
         let written = encode(&mut entry, None, &Encoding::default()).unwrap();
@@ -243,7 +243,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_damaged_entry_is_an_error_or_an_entry_never_a_panic(
+        fn corrupt_entry_never_panics(
             which in 0..ENTRIES.len(), changes in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 0..8),
         ) {
             let mut body = ENTRIES[which].as_bytes().to_vec();

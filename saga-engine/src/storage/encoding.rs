@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub struct Encoding {
     codec: Option<Arc<dyn PayloadCodec>>,
     blobs: Option<Blobs>,
-    /// Whether a payload that cannot be opened stays closed and is no error: for whoever only looks.
+    /// Whether an undecodable payload stays encoded instead of causing an error. Used for display.
     lenient: bool,
 }
 
@@ -34,7 +34,7 @@ impl Encoding {
         Encoding { blobs: Some(blobs), ..self }
     }
 
-    /// The same for a payload that has to stand in the store itself.
+    /// Returns an encoding for payloads that must be stored inline.
     pub(crate) fn without_blobs(&self) -> Encoding {
         Encoding { blobs: None, ..self.clone() }
     }
@@ -44,7 +44,7 @@ impl Encoding {
         self.blobs.as_ref()
     }
 
-    /// What the steps of a run read and write blobs with.
+    /// Returns the handle through which a run's steps read and write blobs.
     pub(crate) fn blob_access(&self, run: RunId, in_transaction: bool) -> Option<Arc<BlobAccess>> {
         Some(Arc::new(BlobAccess::new(self.blobs.clone()?, self.codec.clone(), run).in_transaction(in_transaction)))
     }
@@ -54,12 +54,12 @@ impl Encoding {
         self.codec.is_some()
     }
 
-    /// The same for reading what can be read.
+    /// Returns an encoding that leaves undecodable payloads encoded instead of failing.
     pub fn lenient(self) -> Encoding {
         Encoding { lenient: true, ..self }
     }
 
-    /// Adds what is stored to a payload, and checks its size.
+    /// Adds the encoded form to a payload, and checks its size.
     pub fn encode(&self, what: &'static str, payload: &mut Payload) -> Result<(), PayloadError> {
         if let Some(codec) = &self.codec
             && payload.coded().is_none()
@@ -74,12 +74,12 @@ impl Encoding {
         }
     }
 
-    /// How large a sealed payload is in the store.
+    /// Returns the size in bytes that an encoded payload has in the store.
     pub fn stored_size(payload: &Payload) -> usize {
         payload.coded().map_or(payload.bytes().len(), <[u8]>::len)
     }
 
-    /// Adds its text to a payload that comes from the store.
+    /// Adds the plain form to a payload that was read from the store.
     pub fn decode(&self, payload: &mut Payload) -> Result<(), PayloadError> {
         if let (Some(codec), Some(coded)) = (&self.codec, payload.coded()) {
             match codec.decode(coded) {

@@ -22,11 +22,11 @@ pub(crate) fn related_write(
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
-            let machine = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
-            let known = RunNames { run: child, tenant: tenant.to_owned(), key };
-            let begun = prepare_run(machine, row_of(machine), known, &inputs, parent, encoding, Timestamp(0))?;
-            let labels = labels_of(&begun.new.definition);
-            RelatedWrite::Begin(Box::new(begun.with_metadata(labels, encoding)?.new))
+            let child_definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
+            let names = RunNames { run: child, tenant: tenant.to_owned(), key };
+            let prepared = prepare_run(child_definition, row_of(child_definition), names, &inputs, parent, encoding, Timestamp(0))?;
+            let labels = labels_of(&prepared.new.definition);
+            RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }
         ChildEffect::SendToChild(child, command) => message(child, InboxKind::Parent, command, encoding)?,
         ChildEffect::SendToParent(parent, command) => message(parent, InboxKind::Child, command, encoding)?,

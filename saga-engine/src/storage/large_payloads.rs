@@ -1,7 +1,7 @@
 //! Moves large payloads into the blob store before their commit, and back into the entries that are read.
 //!
-//! Decides the form: the JSON of the payload, as it would stand in the entry, becomes a blob, and `{"large":<blob>}` stands in its place. The rest of the
-//! entry stays readable for programs without the blob store. Each run gets its own copy, so that a purge of one run harms no other.
+//! The payload's JSON becomes a blob, and `{"large":<blob>}` replaces it in the entry. The rest of the entry stays
+//! readable without the blob store. Each run gets its own copy, so that purging one run cannot affect another.
 
 use super::codec::LoadError;
 use super::encoding::Encoding;
@@ -14,7 +14,7 @@ use saga_store::{Append, InboxItem, NewRun, RelatedWrite, Store, StoreError, Sto
 use std::sync::Arc;
 
 impl Encoding {
-    /// Moves the large payloads of a new run out.
+    /// Moves the large payloads of a new run to the blob store.
     pub(crate) async fn offload_run(&self, new: &mut NewRun) -> Result<(), StoreError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         for entry in &mut new.entries {
@@ -24,7 +24,7 @@ impl Encoding {
         Ok(())
     }
 
-    /// Moves the large payloads of an append out, and those that it writes to other runs.
+    /// Moves the large payloads of an append to the blob store, including those in its writes to other runs.
     pub(crate) async fn offload_append(&self, append: &mut Append) -> Result<(), StoreError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
         for entry in &mut append.entries {
@@ -55,8 +55,8 @@ impl Encoding {
     /// Puts the large payloads back into entries.
     pub(crate) async fn restore_entries(&self, run: RunId, page: &mut [StoredEntry]) -> Result<(), LoadError> {
         let Some(blobs) = self.blobs() else { return Ok(()) };
-        let mark = mark();
-        for entry in page.iter_mut().filter(|entry| place_of(mark.as_bytes(), &entry.body).is_some()) {
+        let marker = marker();
+        for entry in page.iter_mut().filter(|entry| find_value(marker.as_bytes(), &entry.body).is_some()) {
             let sequence = entry.sequence;
             let broken = |why| {
                 Broken::Undecodable {
@@ -71,7 +71,7 @@ impl Encoding {
         Ok(())
     }
 
-    /// The same for an item of an inbox.
+    /// Puts a large payload back into an inbox item.
     pub(crate) async fn restore_item(&self, run: RunId, item: &mut InboxItem) -> Result<(), LoadError> {
         let (Some(blobs), number) = (self.blobs(), item.number) else { return Ok(()) };
         Box::pin(restore(blobs, run, &mut item.body))
@@ -80,7 +80,7 @@ impl Encoding {
     }
 }
 
-/// A blob store that does not answer holds a run up. A piece that is missing or damaged breaks it.
+/// An unavailable blob store only delays the run. A missing or corrupt chunk breaks it.
 fn load_error(error: BlobError, broken: impl FnOnce(String) -> LoadError) -> LoadError {
     match error {
         BlobError::Unavailable(_) => StoreError::Unavailable(error.to_string()).into(),
@@ -96,13 +96,13 @@ fn payload_of_item(body: &[u8]) -> Option<Payload> {
     serde_json::from_slice::<Command>(body).ok()?.payload_mut().cloned()
 }
 
-/// Without the codec: it has encoded the payload already.
+/// Returns blob access without the codec, which has already encoded the payload.
 fn access(blobs: &Blobs, run: RunId) -> Arc<BlobAccess> {
     Arc::new(BlobAccess::new(blobs.clone(), None, run))
 }
 
-/// Where a JSON value stands in a body, behind its colon. A text within the body cannot look like it, because its quotes are escaped.
-fn place_of(value: &[u8], body: &[u8]) -> Option<usize> {
+/// Returns the offset of a JSON member value in `body`. String contents cannot match, because their quotes are escaped.
+fn find_value(value: &[u8], body: &[u8]) -> Option<usize> {
     (2..body.len()).find(|at| body[at - 2..*at] == *b"\":" && body[*at..].starts_with(value))
 }
 
@@ -117,7 +117,7 @@ async fn offload(
     }
     let large = payload(body).filter(|payload| Encoding::stored_size(payload) > blobs.above);
     let Some(json) = large.and_then(|payload| serde_json::to_vec(&payload).ok()) else { return Ok(()) };
-    let Some(at) = place_of(&json, body) else { return Ok(()) };
+    let Some(at) = find_value(&json, body) else { return Ok(()) };
     let mut writer = BlobWriter::new(access(blobs, run));
     let blob = async { writer.write(&json).await.and(writer.finish().await) };
     let blob = blob.await.map_err(|error| StoreError::Unavailable(error.to_string()))?;
@@ -125,25 +125,25 @@ async fn offload(
     Ok(())
 }
 
-/// How a payload begins that was moved out.
-fn mark() -> String {
+/// Returns the prefix of an offloaded payload.
+fn marker() -> String {
     format!("{{\"{LARGE}\":")
 }
 
 async fn restore(blobs: &Blobs, run: RunId, body: &mut Vec<u8>) -> Result<(), BlobError> {
-    let mark = mark();
-    let Some(at) = place_of(mark.as_bytes(), body) else { return Ok(()) };
-    let named = &body[at + mark.len()..];
-    let mut values = serde_json::Deserializer::from_slice(named).into_iter::<Blob>();
-    // The decoder of the entry says what is wrong with anything else.
-    let (Some(Ok(blob)), Some((b'}', rest))) = (values.next(), named[values.byte_offset()..].split_first()) else {
+    let marker = marker();
+    let Some(at) = find_value(marker.as_bytes(), body) else { return Ok(()) };
+    let reference = &body[at + marker.len()..];
+    let mut values = serde_json::Deserializer::from_slice(reference).into_iter::<Blob>();
+    // Leave anything malformed for the entry's decoder to report.
+    let (Some(Ok(blob)), Some((b'}', rest))) = (values.next(), reference[values.byte_offset()..].split_first()) else {
         return Ok(());
     };
-    let (mut reader, mut whole) = (BlobReader::open(Some(access(blobs, run)), &blob).await?, body[..at].to_vec());
-    while let Some(piece) = reader.next().await? {
-        whole.extend(piece);
+    let (mut reader, mut restored) = (BlobReader::open(Some(access(blobs, run)), &blob).await?, body[..at].to_vec());
+    while let Some(chunk) = reader.next().await? {
+        restored.extend(chunk);
     }
-    whole.extend_from_slice(rest);
-    *body = whole;
+    restored.extend_from_slice(rest);
+    *body = restored;
     Ok(())
 }

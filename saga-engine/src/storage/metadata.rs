@@ -1,8 +1,7 @@
-//! The entries that describe a run and change nothing about its course: its labels, its trace, and the blobs of other
-//! runs that it uses.
+//! Metadata entries, which do not affect a run's execution: its labels, its trace, and the other runs whose blobs it
+//! uses.
 //!
-//! A program that has the saga's code writes them with the start. For all other starts, the first worker that takes the
-//! run does.
+//! A program that has the saga's code writes them with the start. Otherwise the first worker that claims the run does.
 
 use crate::authoring::{InputReader, Labels};
 use saga_model::exchange::catch_panic;
@@ -11,21 +10,21 @@ use saga_model::payload::Payload;
 use saga_store::blobs::Blob;
 use std::collections::BTreeSet;
 
-/// Those that the run lacks. Its trace is that of the current span.
+/// Returns the metadata entries that the run lacks. The trace comes from the current span.
 pub(crate) fn missing(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
-    let mut notes = from_inputs(run, labels);
-    notes.extend(run.trace.is_none().then(crate::telemetry::trace::current).flatten());
-    notes
+    let mut entries = from_inputs(run, labels);
+    entries.extend(run.trace.is_none().then(crate::telemetry::trace::current).flatten());
+    entries
 }
 
-/// Those that the run lacks, and that follow from what it began with.
+/// Returns the missing metadata entries that derive from the run's inputs and shown state.
 pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
-    let mut notes = labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| labelled(run, labels));
-    notes.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.shown_state())));
-    notes
+    let mut entries = labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| label_entries(run, labels));
+    entries.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.shown_state())));
+    entries
 }
 
-/// The entry that has to precede `entry`, if that brings blobs of other runs into the run.
+/// Returns the entry that must precede `entry` if that refers to blobs of other runs.
 pub(crate) fn blobs_in(run: &Run, entry: &mut Entry) -> Option<Entry> {
     let arrives = matches!(
         entry,
@@ -40,7 +39,7 @@ fn foreign_blobs<'a>(run: &Run, values: impl IntoIterator<Item = &'a Payload>) -
     (!new.is_empty()).then(|| Entry::UsesBlobs { owners: new.into_iter().collect() })
 }
 
-fn labelled(run: &Run, labels: Labels) -> Vec<Entry> {
+fn label_entries(run: &Run, labels: Labels) -> Vec<Entry> {
     let Some(Ok(labels)) = catch_panic(|| labels(&InputReader::new(run.id, &run.inputs, &[])?)) else {
         tracing::warn!(run = %run.id, saga = run.saga, "an expression in `labels(..)` panicked, or cannot read the input: the run gets no labels");
         return Vec::new();

@@ -11,15 +11,15 @@ use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
 use saga_store::{DefinitionRow, Due, LeaseAction, NewRun};
 
-/// What stands in place of the digest of an input that is coded.
+/// The placeholder that is stored instead of an input digest when a codec is set.
 const CODED_INPUT: &str = "coded";
 
-/// What tells a start with the same key and another input.
+/// Returns the digest by which the store detects a start with the same key and a different input.
 pub fn input_digest(encoding: &Encoding, inputs: &Payload) -> String {
     if encoding.has_codec() { CODED_INPUT.to_owned() } else { inputs.digest() }
 }
 
-/// How a definition is known to a store.
+/// Returns the store's identifier of a definition.
 pub(crate) fn row_of(definition: &'static Definition) -> DefinitionRow {
     DefinitionRow {
         saga: definition.name.to_owned(),
@@ -28,29 +28,28 @@ pub(crate) fn row_of(definition: &'static Definition) -> DefinitionRow {
     }
 }
 
-/// What a new run is known by.
+/// The identifiers of a new run.
 pub(crate) struct RunNames {
     pub(crate) run: RunId,
     pub(crate) tenant: String,
     pub(crate) key: String,
 }
 
-/// A run that does not exist yet.
+/// A run that is ready to be stored.
 pub struct PreparedRun {
-    /// As a store takes it, short of its claim.
+    /// The write for the store, without a claim.
     pub new: NewRun,
-    /// Its first entry, and the run behind it.
     pub(crate) first: Entry,
     /// The state after the run's first entries.
     pub run: Run,
 }
 
 impl PreparedRun {
-    /// The same run, due when its body is to begin.
+    /// Makes the run due only when its delay has passed.
     pub(crate) fn delayed(mut self, delay: Option<Delay>, encoding: &Encoding) -> Result<PreparedRun, String> {
         let (delay, due) = match delay {
             None => return Ok(self),
-            Some(Delay::After(span)) => (Delay::After(span.min(LONGEST)), Due::After(span.min(LONGEST))),
+            Some(Delay::After(duration)) => (Delay::After(duration.min(LONGEST)), Due::After(duration.min(LONGEST))),
             Some(Delay::Until(until)) => (Delay::Until(until), Due::At(until.clamp(Timestamp(0), Timestamp::LATEST))),
         };
         self.add(Entry::StartDelayed { delay }, encoding)?;
@@ -58,19 +57,19 @@ impl PreparedRun {
         Ok(self)
     }
 
-    /// The same run, with the entries that describe it.
+    /// Adds the metadata entries.
     pub(crate) fn with_metadata(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
         super::metadata::missing(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)
     }
 
-    /// The same without a trace, for a run that a worker starts outside of any caller's span.
+    /// Adds the metadata entries except the trace, for a run that a worker starts outside any caller's span.
     pub(crate) fn with_labels(mut self, labels: Option<Labels>, encoding: &Encoding) -> Result<PreparedRun, String> {
         super::metadata::from_inputs(&self.run, labels).into_iter().try_for_each(|entry| self.add(entry, encoding))?;
         Ok(self)
     }
 
-    /// The same run as the turn after `previous`: its first commit has everything that others look for.
+    /// Carries over the state of the `previous` turn and adds the labels, so that both are in the first commit.
     pub(crate) fn after_turn(
         mut self,
         previous: &Run,
@@ -92,17 +91,17 @@ impl PreparedRun {
     }
 }
 
-/// A run that begins at `now`, as far as that is known: its store says when. `inputs` are sealed.
+/// Prepares a run from encoded `inputs`. `now` is provisional: the store assigns the real start time.
 pub(crate) fn prepare_run(
     definition: &'static Definition,
     row: DefinitionRow,
-    known: RunNames,
+    names: RunNames,
     inputs: &Payload,
     parent: Option<Parent>,
     encoding: &Encoding,
     now: Timestamp,
 ) -> Result<PreparedRun, String> {
-    let RunNames { run, tenant, key } = known;
+    let RunNames { run, tenant, key } = names;
     let mut first = Entry::Started {
         saga: row.saga.clone(),
         version: row.version,
@@ -112,8 +111,8 @@ pub(crate) fn prepare_run(
         deadline: definition.deadline,
         parent,
     };
-    let begun = Run::begin(run, &first, now).map_err(|broken| broken.to_string())?;
-    let encoded = codec::encode(&mut first, Some(&begun), encoding)?;
+    let state = Run::begin(run, &first, now).map_err(|broken| broken.to_string())?;
+    let encoded = codec::encode(&mut first, Some(&state), encoding)?;
     let new = NewRun {
         run,
         tenant,
@@ -123,9 +122,9 @@ pub(crate) fn prepare_run(
         input_digest: input_digest(encoding, inputs),
         input_size: Encoding::stored_size(inputs),
         entries: vec![encoded],
-        head: RunSummary::of(&begun),
+        head: RunSummary::of(&state),
         claim: None,
         then: LeaseAction::Release(Due::Now),
     };
-    Ok(PreparedRun { new, first, run: begun })
+    Ok(PreparedRun { new, first, run: state })
 }

@@ -1,4 +1,4 @@
-//! Builds the rows and changes that keep the store's list of reviews in step with the journals.
+//! Builds the rows and changes that keep the store's list of reviews in sync with the journals.
 
 use saga_model::exchange::FailureReport;
 use saga_model::journal::{Action, Decision, Entry, Reason, ReviewKind, Run, Settlement};
@@ -9,8 +9,8 @@ use saga_store::{ReviewChange, ReviewRow};
 pub fn discrepancy(run: &Run, call: CallNumber, review: u32, owner: &str, last: FailureReport) -> ReviewChange {
     let step = run.step(call).map(|step| step.step.clone());
     let actions = vec![Action::MarkUndone, Action::Escalate];
-    let asked = asked(run, call, owner, last);
-    ReviewChange::Open(Box::new(ReviewRow { review, step, reason: Reason::Discrepancy, actions, ..asked }))
+    let base = signal_review(run, call, owner, last);
+    ReviewChange::Open(Box::new(ReviewRow { review, step, reason: Reason::Discrepancy, actions, ..base }))
 }
 
 /// Opens the review that asks for the signal of a wait.
@@ -21,10 +21,10 @@ pub(crate) fn answer_wanted(
     owner: &str,
     last: FailureReport,
 ) -> ReviewChange {
-    ReviewChange::Open(Box::new(ReviewRow { step: Some(signal.to_owned()), ..asked(run, call, owner, last) }))
+    ReviewChange::Open(Box::new(ReviewRow { step: Some(signal.to_owned()), ..signal_review(run, call, owner, last) }))
 }
 
-fn asked(run: &Run, call: CallNumber, owner: &str, last: FailureReport) -> ReviewRow {
+fn signal_review(run: &Run, call: CallNumber, owner: &str, last: FailureReport) -> ReviewRow {
     ReviewRow {
         run: run.id,
         saga: run.saga.clone(),

@@ -1,4 +1,4 @@
-//! Decides how the writes of all runs reach the store: in groups, so that they share its wait for the disk. Knows no run.
+//! Group commit: batches the writes of all runs, so that they share the store's wait for the disk.
 
 use saga_store::group_commit::{CommitQueue, Grouping, Turn};
 use saga_store::{Refused, Store, StoreError, Write, Written};
@@ -7,26 +7,26 @@ use std::task::Poll;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// So many writes are worth a commit of their own, also beside one that is under way. Each commit has a cost, however little it writes.
-const MANY: usize = 64;
+/// The number of writes that justifies a second, concurrent commit. Each commit has a fixed cost.
+const SECOND_COMMIT_FROM: usize = 64;
 
-/// Beyond the largest group, latency grows and nothing is gained.
-const GROUPING: Grouping = Grouping { largest: 512, second_from: Some(MANY) };
+/// Larger groups would add latency without adding throughput.
+const GROUPING: Grouping = Grouping { largest: 512, second_from: Some(SECOND_COMMIT_FROM) };
 
-/// How often a commit lets other tasks go first, at most.
-const MOST_YIELDS: usize = 4;
+/// The most times that the writer yields to other tasks between two commits.
+const MAX_YIELDS: usize = 4;
 
-type Answer = Result<Result<Written, Refused>, StoreError>;
+type WriteResult = Result<Result<Written, Refused>, StoreError>;
 
-/// A write, and whom to tell what became of it.
-type Job = (Write, oneshot::Sender<Answer>);
+/// A write, and the channel for its result.
+type Job = (Write, oneshot::Sender<WriteResult>);
 
-/// The way to the store for all runs of a worker or a client.
+/// The write path that all runs of a worker or a client share.
 #[derive(Clone)]
 pub(crate) struct Writer {
     store: Arc<dyn Store>,
     queue: Arc<CommitQueue<Job>>,
-    /// Where it was made: whoever writes may be gone before the commit is over.
+    /// The runtime that commits run on. The task that submitted a write may be dropped before its commit ends.
     runtime: Handle,
 }
 
@@ -37,52 +37,53 @@ impl std::fmt::Debug for Writer {
 }
 
 impl Writer {
-    /// A writer whose commits run in the runtime that calls this.
+    /// Creates a writer whose commits run on the current runtime.
     pub(crate) fn start(store: Arc<dyn Store>) -> Writer {
         Writer { store, queue: CommitQueue::new(GROUPING), runtime: Handle::current() }
     }
 
-    /// Hands a write over at once. The future ends when the write is durable or refused.
-    pub(crate) fn write(&self, write: Write) -> impl Future<Output = Answer> + use<> {
-        let (reply, answer) = oneshot::channel();
+    /// Enqueues a write immediately. The future completes when the write is durable or refused.
+    pub(crate) fn write(&self, write: Write) -> impl Future<Output = WriteResult> + use<> {
+        let (reply, result) = oneshot::channel();
         if let Some(turn) = self.queue.push((write, reply), 1) {
             self.runtime.spawn(commit_all(Arc::clone(&self.store), turn));
         }
-        async { answer.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
+        async { result.await.map_err(|_| StoreError::Unavailable("the engine's writer has stopped".to_owned()))? }
     }
 }
 
-/// Commits what waits, and then whatever has arrived.
+/// Commits groups until the queue is empty.
 async fn commit_all(store: Arc<dyn Store>, first: Turn<Job>) {
     let mut next = Some(first);
     while let Some(turn) = next {
         let (writes, replies): (Vec<Write>, Vec<_>) = turn.group();
-        let is_alone = writes.len() == 1;
+        let is_single = writes.len() == 1;
         if !writes.is_empty() {
             commit(&*store, writes, replies).await;
         }
-        if !is_alone || turn.waiting() > 0 {
+        if !is_single || turn.waiting() > 0 {
             gather(&turn).await;
         }
         next = turn.again();
     }
 }
 
-/// Lets the runs that were just answered hand in their next writes, as far as they need not wait for anything. Otherwise they would miss the next
-/// commit by a moment, and two halves of all runs would take turns at twice as many commits.
+/// Yields so that the runs whose writes just completed can enqueue their next ones. Otherwise they would narrowly miss
+/// the next commit, and the runs would split into two alternating groups that need twice as many commits.
 async fn gather(turn: &Turn<Job>) {
     let mut before = None;
-    for _ in 0..MOST_YIELDS {
+    for _ in 0..MAX_YIELDS {
         let waiting = turn.waiting();
-        if waiting >= MANY || before.replace(waiting) == Some(waiting) {
+        if waiting >= SECOND_COMMIT_FROM || before.replace(waiting) == Some(waiting) {
             break;
         }
-        behind_ready_tasks().await;
+        yield_to_ready_tasks().await;
     }
 }
 
-/// Not tokio's `yield_now`: no other thread can take over a task that waits there, so a step that blocks this thread would hold up all commits.
-async fn behind_ready_tasks() {
+/// Yields once. No other thread can steal a task that waits in tokio's `yield_now`, so with that function a step that
+/// blocks this thread would stall all commits.
+async fn yield_to_ready_tasks() {
     let mut has_yielded = false;
     let yielding = std::future::poll_fn(|context| {
         if std::mem::replace(&mut has_yielded, true) {
@@ -94,18 +95,18 @@ async fn behind_ready_tasks() {
     yielding.await;
 }
 
-async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sender<Answer>>) {
+async fn commit(store: &dyn Store, writes: Vec<Write>, replies: Vec<oneshot::Sender<WriteResult>>) {
     metrics::counter!("saga_commits_total").increment(1);
     metrics::histogram!("saga_commit_writes").record(writes.len() as f64);
-    let mut answers = store.commit(writes).await.map(Vec::into_iter);
-    if let Err(error) = &answers {
+    let mut results = store.commit(writes).await.map(Vec::into_iter);
+    if let Err(error) = &results {
         tracing::warn!(%error, writes = replies.len(), "a commit failed");
     }
-    let cut_off = || StoreError::Unavailable("it failed before this write".to_owned());
+    let missing_result = || StoreError::Unavailable("it failed before this write".to_owned());
     for reply in replies {
-        // Whoever asked may be gone: then nobody needs the answer.
-        let _ = reply.send(match &mut answers {
-            Ok(answers) => answers.next().ok_or_else(cut_off),
+        // The caller may no longer be waiting.
+        let _ = reply.send(match &mut results {
+            Ok(results) => results.next().ok_or_else(missing_result),
             Err(error) => Err(error.clone()),
         });
     }
@@ -121,36 +122,36 @@ mod tests {
 
     /// A clock that panics once.
     #[derive(Debug, Clone, Default)]
-    struct Broken(Arc<AtomicBool>);
+    struct PanickingClock(Arc<AtomicBool>);
 
-    impl Clock for Broken {
+    impl Clock for PanickingClock {
         fn now(&self) -> Timestamp {
             assert!(self.0.swap(true, Ordering::SeqCst), "the clock is broken");
             Timestamp(1)
         }
     }
 
-    /// To a run that there is not: the answer is a refusal.
+    /// Returns a post to a run that does not exist, which the store refuses.
     fn post() -> Write {
         let (kind, by) = (InboxKind::Signal { name: "call".to_owned() }, "a test".to_owned());
         Write::Post(InboxPost { run: RunId::fresh(), kind, body: Vec::new(), by, note: String::new(), once: None })
     }
 
     async fn write(writer: &Writer) -> Result<Result<Written, Refused>, StoreError> {
-        let answer = tokio::time::timeout(Duration::from_secs(10), writer.write(post()));
-        answer.await.expect("nobody waits for ever")
+        let result = tokio::time::timeout(Duration::from_secs(10), writer.write(post()));
+        result.await.expect("the write timed out")
     }
 
     #[tokio::test]
-    async fn after_a_store_that_panicked_the_next_write_is_made() {
-        let writer = Writer::start(Arc::new(MemoryStore::with_clock(Broken::default())));
+    async fn writer_recovers_after_a_store_panic() {
+        let writer = Writer::start(Arc::new(MemoryStore::with_clock(PanickingClock::default())));
         assert!(matches!(write(&writer).await, Err(StoreError::Unavailable(_))));
-        let answer = write(&writer).await;
-        assert!(matches!(answer, Ok(Err(Refused::NoSuchRun(_)))), "{answer:?}");
+        let result = write(&writer).await;
+        assert!(matches!(result, Ok(Err(Refused::NoSuchRun(_)))), "{result:?}");
     }
 
     #[tokio::test]
-    async fn a_commit_takes_the_writes_of_ready_tasks_and_waits_for_no_others() {
+    async fn commit_gathers_only_the_writes_of_ready_tasks() {
         let queue = CommitQueue::new(GROUPING);
         let turn = queue.push((post(), oneshot::channel().0), 1).unwrap();
         for is_ready in [true, false, true] {
@@ -167,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_writes_after_the_writers_runtime_is_gone_is_told_so() {
+    fn write_fails_after_the_runtime_is_dropped() {
         let runtime = || tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_time().build().unwrap();
         let writer = runtime().block_on(async { Writer::start(Arc::new(MemoryStore::new())) });
         runtime().block_on(async {

@@ -1,4 +1,4 @@
-//! The runs that hold one exclusive key, and the rule that decides who may use it. Knows no store and no clock.
+//! The runs that hold one exclusive key, and the rule for which of them may use it.
 //!
 //! The key belongs to the family that is listed first, for as long as any of its members is listed. So other families
 //! also wait for a completed child that can still be undone. A member may use the key if every active holder is one of
@@ -25,7 +25,7 @@ impl Member {
         self.ancestors.first().copied().unwrap_or(self.run)
     }
 
-    /// The ancestors, and then the run itself.
+    /// Returns the ancestors, followed by the run itself.
     pub(super) fn lineage(&self) -> impl Iterator<Item = RunId> {
         self.ancestors.iter().copied().chain([self.run])
     }
@@ -35,12 +35,12 @@ impl Member {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Hold {
-    /// It may make calls.
+    /// The run may make calls.
     Active,
-    /// It is a completed child, and its parent may still have it undone.
+    /// The run is a completed child that its parent may still undo.
     Retained,
-    /// It has made calls and needs the key to go on: a retained child that is undone, an adopted run, or a run that
-    /// began before its saga had `alone`. It goes ahead of all runs that have not begun.
+    /// The run has made calls and needs the key to continue: a retained child that is being undone, an adopted run, or
+    /// a run that started before its saga had `alone`. It takes priority over runs that have made no calls.
     Pending,
 }
 
@@ -48,7 +48,7 @@ pub(super) enum Hold {
 pub(super) struct Holder {
     pub(super) member: Member,
     pub(super) hold: Hold,
-    /// The IDs that were drawn for its next turn. At most one of these runs is ever created, and it inherits the key.
+    /// The IDs generated for its next turn. At most one of these runs is ever created, and it inherits the key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) successors: Vec<RunId>,
     /// For a child, the fence of the last lease that wrote its hold. Only a child's hold goes back and forth.
@@ -67,7 +67,7 @@ impl Holder {
 pub(super) struct Holders(Vec<Holder>);
 
 impl Holders {
-    /// Reads a register: a run ID, which is all that earlier releases write, or a JSON list.
+    /// Parses a register: either a JSON list, or a single run ID, which is all that earlier releases write.
     pub(super) fn parse(text: &str) -> Result<Holders, serde_json::Error> {
         match text.parse() {
             Ok(run) => Ok(Holders(vec![Holder::active_root(run)])),
@@ -75,7 +75,7 @@ impl Holders {
         }
     }
 
-    /// The text of the register; `None` if the key is free.
+    /// Serializes the register. Returns `None` if the key is free.
     pub(super) fn to_text(&self) -> Result<Option<String>, serde_json::Error> {
         match self.0.as_slice() {
             [] => Ok(None),
@@ -92,20 +92,20 @@ impl Holders {
         self.0.iter().find(|holder| holder.member.run == run).map(|holder| holder.hold)
     }
 
-    /// The root of the family that the key belongs to.
+    /// Returns the root of the family that owns the key.
     pub(super) fn family(&self) -> Option<RunId> {
         self.0.first().map(|holder| holder.member.family())
     }
 
-    /// The holder that `member` has to wait for, if there is one.
+    /// Returns the holder that `member` has to wait for, if any.
     pub(super) fn blocker(&self, member: &Member) -> Option<&Member> {
         let is_rival =
             |holder: &&Holder| holder.hold == Hold::Active && !member.lineage().any(|run| run == holder.member.run);
-        let stranger = self.0.first().filter(|first| first.member.family() != member.family());
-        self.0.iter().rfind(is_rival).or(stranger).map(|holder| &holder.member)
+        let outsider = self.0.first().filter(|first| first.member.family() != member.family());
+        self.0.iter().rfind(is_rival).or(outsider).map(|holder| &holder.member)
     }
 
-    /// Lists a run, or changes how it holds the key.
+    /// Adds a holder, or changes its hold.
     pub(super) fn set(&mut self, member: &Member, hold: Hold) {
         if let Some(holder) = self.0.iter_mut().find(|holder| holder.member.run == member.run) {
             holder.hold = hold;
@@ -116,9 +116,9 @@ impl Holders {
         self.0.insert(index, Holder { member: member.clone(), hold, successors: Vec::new(), fence: None });
     }
 
-    /// As [`Holders::set`], for the run's own worker. Does nothing if a later lease has written the hold. The text changes with each lease,
-    /// so a swap that an earlier lease has under way fails.
-    pub(super) fn set_under(&mut self, fence: u64, member: &Member, hold: Hold) {
+    /// Like [`Holders::set`], but does nothing if a later lease has written the hold. The fence is part of the
+    /// register's value, so a compare-and-swap that an earlier lease has in flight fails.
+    pub(super) fn set_fenced(&mut self, fence: u64, member: &Member, hold: Hold) {
         if !self.is_superseded(member.run, fence) {
             self.set(member, hold);
             let own = self.0.iter_mut().filter(|holder| holder.member.run == member.run);
@@ -126,7 +126,7 @@ impl Holders {
         }
     }
 
-    /// Whether a later lease than the one with this fence has written the run's hold.
+    /// Returns whether a lease after `fence` has written the run's hold.
     pub(super) fn is_superseded(&self, run: RunId, fence: u64) -> bool {
         self.0.iter().any(|holder| holder.member.run == run && holder.fence > Some(fence))
     }
@@ -166,8 +166,8 @@ mod tests {
     }
 
     #[test]
-    fn a_descendant_borrows_the_key_and_a_cousin_waits_until_it_is_retained() {
-        let (root, grandchild, cousin, stranger) = (member(&[1]), member(&[1, 2, 3]), member(&[1, 4, 5]), member(&[9]));
+    fn descendant_borrows_the_key_and_blocks_cousins_until_retained() {
+        let (root, grandchild, cousin, outsider) = (member(&[1]), member(&[1, 2, 3]), member(&[1, 4, 5]), member(&[9]));
         let mut holders = Holders::default();
         holders.set(&root, Hold::Active);
         assert_eq!(holders.blocker(&grandchild), None);
@@ -175,17 +175,17 @@ mod tests {
         assert_eq!(holders.blocker(&cousin), Some(&grandchild));
         holders.set(&grandchild, Hold::Retained);
         holders.end(root.run, None);
-        assert_eq!((holders.blocker(&cousin), holders.blocker(&stranger)), (None, Some(&grandchild)));
+        assert_eq!((holders.blocker(&cousin), holders.blocker(&outsider)), (None, Some(&grandchild)));
     }
 
     #[test]
     fn an_earlier_lease_does_not_change_the_hold_of_a_child() {
         let (child, mut holders) = (member(&[1, 2]), Holders::default());
-        holders.set_under(1, &child, Hold::Active);
+        holders.set_fenced(1, &child, Hold::Active);
         let first = holders.to_text().unwrap();
-        holders.set_under(2, &child, Hold::Active);
+        holders.set_fenced(2, &child, Hold::Active);
         assert_ne!(holders.to_text().unwrap(), first);
-        holders.set_under(1, &child, Hold::Retained);
+        holders.set_fenced(1, &child, Hold::Retained);
         assert_eq!(holders.hold_of(child.run), Some(Hold::Active));
     }
 

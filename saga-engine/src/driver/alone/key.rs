@@ -6,8 +6,8 @@
 //! | `alone DIGEST SINCE RUN` | the ID of a run that waits. The names sort oldest first |
 //! | `alone DIGEST/FAMILY SINCE RUN` | the [`Member`] of a child that waits: the queue while its family has the key |
 //!
-//! Only the first register grants the key; the others decide the order. A run is listed until it ends, so no lease is
-//! needed, and anybody may remove the registers of a run that has ended.
+//! Only the first register grants the key; the others determine the order. A run is listed until it ends, so no lease
+//! is needed, and any worker may remove the registers of a run that has ended.
 
 use super::holders::{Hold, Holders, Member};
 use crate::runtime::run_waker::RunWaker;
@@ -17,10 +17,10 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{RegisterStore, StoreError, limits};
 use std::time::Duration;
 
-/// The names of all registers of exclusive keys begin with this.
+/// The common prefix of all registers of exclusive keys.
 pub(super) const PREFIX: &str = "alone ";
 
-/// How many waiting runs are read at a time.
+/// The size of the first page of a queue.
 const PAGE: u32 = 8;
 
 /// How far a worker's view of the store's clock may lag.
@@ -32,20 +32,20 @@ pub(super) struct Applicant {
     /// The name of the key's first register.
     pub(super) key: String,
     pub(super) member: Member,
-    /// When the run was created; for a delayed start, when its body begins.
+    /// The run's creation time, or the start time of its body if that is delayed.
     pub(super) since: Timestamp,
 }
 
 impl Applicant {
-    /// The names and values of its registers in the queues.
-    fn places(&self) -> Result<Vec<(String, String)>, StoreError> {
+    /// Returns the names and values of the run's queue registers.
+    fn queue_registers(&self) -> Result<Vec<(String, String)>, StoreError> {
         let (key, run, since) = (&self.key, self.member.run, self.since.0);
-        let mut places = vec![(format!("{key} {since:020} {run}"), run.to_string())];
+        let mut queue_registers = vec![(format!("{key} {since:020} {run}"), run.to_string())];
         if !self.member.ancestors.is_empty() {
             let value = serde_json::to_string(&self.member).map_err(unreadable)?;
-            places.push((format!("{key}/{} {since:020} {run}", self.member.family()), value));
+            queue_registers.push((format!("{key}/{} {since:020} {run}", self.member.family()), value));
         }
-        Ok(places)
+        Ok(queue_registers)
     }
 }
 
@@ -59,12 +59,12 @@ struct Waiter {
 /// The result of an attempt to take a key.
 pub(super) enum Acquired {
     Yes,
-    /// The run waits for another one. `is_next` tells whether no other run waits ahead of it.
+    /// The run must wait for `blocker`. `is_next` is set if no other run waits ahead of it.
     No {
         blocker: Member,
         is_next: bool,
     },
-    /// Another worker has the run by now.
+    /// Another worker has claimed the run.
     Superseded,
 }
 
@@ -78,19 +78,19 @@ fn unreadable(error: serde_json::Error) -> StoreError {
     StoreError::Unavailable(format!("a register of an `alone` key has an unexpected value: {error}"))
 }
 
-/// The run in a register of a queue.
+/// Parses the value of a queue register.
 pub(super) fn waiting_member(value: &str) -> Option<Member> {
     value.parse().map(Member::root).ok().or_else(|| serde_json::from_str(value).ok())
 }
 
 impl Key<'_> {
-    /// Takes the key, or a place in its queue, under the lease with this `fence`. `has_begun` tells whether the run has made calls.
-    pub(super) async fn acquire(&self, me: &Applicant, has_begun: bool, fence: u64) -> Result<Acquired, StoreError> {
+    /// Acquires the key or joins its queue, under the lease with this `fence`.
+    pub(super) async fn acquire(&self, me: &Applicant, has_made_calls: bool, fence: u64) -> Result<Acquired, StoreError> {
         let (member, mut is_queued) = (&me.member, false);
         loop {
             let holders = self.update(Some(member.run), |holders| match holders.hold_of(member.run) {
-                Some(Hold::Active) => holders.set_under(fence, member, Hold::Active),
-                _ if has_begun => holders.set_under(fence, member, Hold::Pending),
+                Some(Hold::Active) => holders.set_fenced(fence, member, Hold::Active),
+                _ if has_made_calls => holders.set_fenced(fence, member, Hold::Pending),
                 _ => {}
             });
             let holders = holders.await?;
@@ -101,10 +101,10 @@ impl Key<'_> {
                 return Ok(Acquired::Yes);
             }
             let blocker = holders.blocker(member);
-            if let Some(other) = blocker.filter(|_| has_begun) {
+            if let Some(other) = blocker.filter(|_| has_made_calls) {
                 return Ok(Acquired::No { blocker: other.clone(), is_next: true });
             }
-            // The place comes first: a holder that ends from now on finds this run, and wakes it.
+            // Join the queue before checking again, so that a holder that ends in between finds this run and wakes it.
             if !std::mem::replace(&mut is_queued, true) {
                 self.enqueue(me).await?;
                 if blocker.is_some() {
@@ -122,7 +122,7 @@ impl Key<'_> {
             }
             let take = |holders: &mut Holders| {
                 if holders.blocker(member).is_none() {
-                    holders.set_under(fence, member, Hold::Active);
+                    holders.set_fenced(fence, member, Hold::Active);
                 }
             };
             if self.update(Some(member.run), take).await?.hold_of(member.run) == Some(Hold::Active) {
@@ -134,14 +134,14 @@ impl Key<'_> {
 
     /// Adds a run to the queue, unless it is there already.
     pub(super) async fn enqueue(&self, applicant: &Applicant) -> Result<(), StoreError> {
-        for (name, value) in applicant.places()? {
+        for (name, value) in applicant.queue_registers()? {
             self.registers.swap_register(&name, None, Some(value)).await?;
         }
         Ok(())
     }
 
     async fn dequeue(&self, applicant: &Applicant) -> Result<(), StoreError> {
-        for (name, value) in applicant.places()? {
+        for (name, value) in applicant.queue_registers()? {
             self.registers.swap_register(&name, Some(value), None).await?;
         }
         Ok(())
@@ -158,7 +158,7 @@ impl Key<'_> {
         };
         let (_, has_woken) = self.update_and_wake(None, end).await?;
         self.dequeue(ended).await?;
-        // Earlier releases name a place after its run alone.
+        // Earlier releases name a queue register after the run only.
         self.registers.swap_register(&format!("{} {run}", self.name), Some(run.to_string()), None).await?;
         if has_woken {
             return Ok(());
@@ -174,13 +174,12 @@ impl Key<'_> {
         Ok((text, holders.unwrap_or_default()))
     }
 
-    /// Removes the holders that have ended, applies `change`, and wakes the runs that may go on as a result, except
-    /// `me`.
+    /// Removes the holders that have ended, applies `change`, and wakes the runs that this unblocks, except `me`.
     pub(super) async fn update(&self, me: Option<RunId>, change: impl Fn(&mut Holders)) -> Result<Holders, StoreError> {
         Ok(self.update_and_wake(me, change).await?.0)
     }
 
-    /// Also returns whether the next run in the queue was considered for waking.
+    /// Like [`Key::update`], and also returns whether it tried to wake the next run in the queue.
     async fn update_and_wake(
         &self,
         me: Option<RunId>,
@@ -229,7 +228,7 @@ impl Key<'_> {
             Some(family) => self.first_in_family(holders, family).await?,
             None => self.first_in_queue(holders).await?,
         };
-        // A delayed run wakes by itself when its time comes.
+        // A delayed run wakes by itself at its start time.
         let is_due = |since: Timestamp| since <= self.shared.clock.now().plus(CLOCK_LAG);
         match next.filter(|next| Some(next.member.run) != me && next.since.is_none_or(is_due)) {
             Some(next) => RunWaker::of(self.shared).wake(next.member.run, Directive::Wake).await,
@@ -237,18 +236,18 @@ impl Key<'_> {
         }
     }
 
-    /// The oldest run that waits.
+    /// Returns the oldest waiting run.
     async fn first_in_queue(&self, holders: &Holders) -> Result<Option<Waiter>, StoreError> {
         self.first(format!("{} ", self.name), holders, |_| true).await
     }
 
-    /// The oldest member of a family that waits and may use the key now. An older one may be waiting for an ancestor of
-    /// that member, so it must not hold the member up.
+    /// Returns the oldest waiting member of a family that may use the key now. An older one may be waiting for an
+    /// ancestor of that member, so it must not block the member.
     async fn first_in_family(&self, holders: &Holders, family: RunId) -> Result<Option<Waiter>, StoreError> {
         self.first(format!("{}/{family} ", self.name), holders, |member| holders.blocker(member).is_none()).await
     }
 
-    /// The first run in a queue that is `eligible`. Removes the places of runs that have ended or hold the key.
+    /// Returns the first `eligible` run in a queue. Removes the registers of runs that have ended or hold the key.
     async fn first(
         &self,
         queue: String,

@@ -1,7 +1,7 @@
 //! One run at a time for a key: `#[saga(alone(..))]`.
 //!
-//! `decide` says when a run needs its key. This module takes the key, and passes it on when the run completes as a
-//! child, begins its next turn, or ends.
+//! `decide` determines when a run needs its key. This module acquires the key, and passes it on when the run completes
+//! as a child, starts its next turn, or ends.
 
 mod holders;
 mod key;
@@ -22,16 +22,16 @@ use saga_model::run::{RunId, Timestamp};
 use saga_store::{Due, InboxPost, LeaseAction, RelatedWrite, RunRow, StoreError};
 use std::time::Duration;
 
-/// A run that frees the key wakes the next one. In case its worker is lost before that, the next run checks by itself
-/// after the first of these times, and all others after the second.
+/// The poll intervals of the next run in the queue, and of all others. A run that frees the key wakes the next one, so
+/// polling matters only if its worker dies first.
 const RECHECK: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(30));
 
-/// What a driver knows about the key of its run.
+/// The driver's view of its run's exclusive key.
 #[derive(Default)]
 pub(super) struct KeyState {
     /// Set when the run first needs its key.
     applicant: Option<Box<Applicant>>,
-    /// How the run is known to hold the key. Only the run itself gives up an active hold, so this stays true.
+    /// The run's hold. Only the run itself gives up an active hold, so this cannot go stale.
     hold: Option<Hold>,
     /// An input of the next decision: the endless saga that was just found to hold the key.
     pub(super) endless_holder: Option<RunId>,
@@ -42,7 +42,7 @@ impl RunDriver {
         self.registered.alone.is_some() && self.key.hold != Some(Hold::Active)
     }
 
-    /// The run as an applicant for its key; `None` if its inputs give no key.
+    /// Returns the run as an applicant for its key, or `None` if no key can be computed from its inputs.
     async fn applicant(&mut self, shared: &Shared) -> Result<Option<Applicant>, StoreError> {
         if self.key.applicant.is_none()
             && let Some(alone) = self.registered.alone
@@ -53,9 +53,9 @@ impl RunDriver {
         Ok(self.key.applicant.as_deref().cloned())
     }
 
-    /// Takes the key, or waits for it in the store, at most until `until`.
+    /// Acquires the key, or suspends the run until it is woken or `until` passes.
     pub(super) async fn wait_for_key(&mut self, shared: &Shared, until: Option<Timestamp>) -> Result<(), Stop> {
-        // Others treat a run that the store does not have as one that has ended.
+        // Store the run first: other runs treat a holder that is not in the store as ended.
         self.persist(shared, LeaseAction::Keep, true).await?;
         let (me, (name, _)) = match self.applicant(shared).await?.zip(self.registered.alone) {
             Some(found) => found,
@@ -65,19 +65,19 @@ impl RunDriver {
                 return Ok(());
             }
             None => {
-                let why = "the expression in `alone(..)` panicked, or cannot read the input";
-                return Err(Stop::Broken(Reason::JournalBroken, why.to_owned()));
+                let reason = "the expression in `alone(..)` panicked, or cannot read the input";
+                return Err(Stop::Broken(Reason::JournalBroken, reason.to_owned()));
             }
         };
         let Some(key) = key_of(shared, &me) else {
             self.key.hold = Some(Hold::Active);
             return Ok(());
         };
-        let has_begun = !self.run.calls.is_empty();
-        if !has_begun || key.read().await?.1.hold_of(self.id()).is_none() {
+        let has_made_calls = !self.run.calls.is_empty();
+        if !has_made_calls || key.read().await?.1.hold_of(self.id()).is_none() {
             scan::queue_older_runs(shared, key.registers, name, me.since).await?;
         }
-        let (blocker, is_next) = match key.acquire(&me, has_begun, self.lease.fence).await? {
+        let (blocker, is_next) = match key.acquire(&me, has_made_calls, self.lease.fence).await? {
             Acquired::No { blocker, is_next } => (blocker, is_next),
             Acquired::Superseded => return Err(Stop::Gone),
             Acquired::Yes => {
@@ -85,7 +85,7 @@ impl RunDriver {
                 return Ok(());
             }
         };
-        if has_begun {
+        if has_made_calls {
             if is_endless(shared, &blocker).await? {
                 self.key.endless_holder = Some(blocker.run);
                 return Ok(());
@@ -93,12 +93,12 @@ impl RunDriver {
             self.recall_rival(shared, &me.member, &blocker).await?;
         }
         self.journal.wait_reason = Some(format!("waits for run {}, which has the same `{name}`", blocker.run));
-        let (now, mut pause) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
+        let (now, mut interval) = (shared.clock.now(), if is_next { RECHECK.0 } else { RECHECK.1 });
         if shared.random.is_simulated() {
             // A simulated wait can last for years, and each check costs real time.
-            pause = pause.max(now.since(self.run.updated));
+            interval = interval.max(now.since(self.run.updated));
         }
-        let due = until.map_or(now.plus(pause), |until| until.min(now.plus(pause)));
+        let due = until.map_or(now.plus(interval), |until| until.min(now.plus(interval)));
         shared.paused_time.note_due(due);
         self.persist(shared, LeaseAction::Release(Due::At(due)), true).await?;
         Err(Stop::Parked)
@@ -133,7 +133,7 @@ impl RunDriver {
         Ok(())
     }
 
-    /// Whether the run is a completed child that may still block its family.
+    /// Returns whether the run is a completed child that may still block its family.
     pub(super) fn must_retain_key(&self) -> bool {
         self.registered.alone.is_some()
             && self.key.hold != Some(Hold::Retained)
@@ -142,7 +142,7 @@ impl RunDriver {
 
     /// Lets the family of a completed child use its key. Other families still wait, because it may be undone.
     pub(super) async fn retain_key(&mut self, shared: &Shared) -> Result<(), Stop> {
-        // Until its last outcome is durable, a step of the run could be sent again.
+        // Until its last outcome is durable, a step of the run could be retried.
         self.persist(shared, LeaseAction::Keep, true).await?;
         self.key.hold = Some(Hold::Retained);
         let Some(me) = self.applicant(shared).await? else { return Ok(()) };
@@ -150,7 +150,7 @@ impl RunDriver {
         // Another worker may be undoing the run by now.
         let retain = |holders: &mut holders::Holders| {
             if self.lease.may_act() {
-                holders.set_under(self.lease.fence, &me.member, Hold::Retained);
+                holders.set_fenced(self.lease.fence, &me.member, Hold::Retained);
             }
         };
         key.update(Some(me.member.run), retain).await?;
@@ -183,18 +183,18 @@ impl RunDriver {
     }
 }
 
-/// Whether the holder of a key is a turn of an endless saga that is not about to end. Of a saga that this worker does
-/// not have, only later turns are recognized.
+/// Returns whether the holder is a turn of an endless saga that is not about to end. If this worker does not have the
+/// saga, the first turn is not recognized.
 async fn is_endless(shared: &Shared, holder: &Member) -> Result<bool, StoreError> {
-    let goes_on = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
-    let Some(row) = shared.store.run(holder.run).await?.filter(goes_on) else { return Ok(false) };
+    let continues = |row: &RunRow| !row.cancel_requested && row.state != State::Unwinding && !row.state.is_terminal();
+    let Some(row) = shared.store.run(holder.run).await?.filter(continues) else { return Ok(false) };
     Ok(match shared.registry.get(&row.definition) {
         Some(saga) => saga.definition.is_endless(),
         None => shared.store.journal(row.run, 1, 1).await?.iter().any(|second| second.kind == "turn_began"),
     })
 }
 
-/// `None` only in a simulation whose store has no registers: any other engine refuses to start then.
+/// Returns `None` only in a simulation whose store has no registers. Any other engine refuses to start on such a store.
 fn key_of<'a>(shared: &'a Shared, applicant: &'a Applicant) -> Option<Key<'a>> {
     Some(Key { shared, registers: shared.store.registers()?, name: &applicant.key })
 }

@@ -20,16 +20,16 @@ use std::future::poll_fn;
 use std::task::Poll;
 use std::time::Duration;
 
-/// Each scan reaches back this far before the newest run of the last one: a run is stamped before it is committed.
+/// How far each scan overlaps the previous one, because a run gets its timestamp before it is committed.
 const OVERLAP: Duration = Duration::from_secs(2);
 
-/// A scan that reaches back no further lists runs by their creation, also ended ones. Any other lists the open runs.
+/// A scan that reaches back at most this far lists runs in all states by creation time. A longer one lists open runs.
 const RECENT: Duration = Duration::from_secs(60);
 
 /// How many runs are read, and queued, concurrently. Their writes can then share a commit.
 const CONCURRENCY: usize = 32;
 
-/// The name of the register of the key that these inputs give; `None` if the expression cannot be evaluated.
+/// Returns the register name of the key for these inputs, or `None` if the expression cannot be evaluated.
 pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &Payload) -> Option<String> {
     let value = catch_panic(|| value(&InputReader::new(run, inputs, &[])?))?.ok()?;
     Some(format!("{PREFIX}{}", Payload::written(&(tenant, name, value)).ok()?.digest()))
@@ -38,9 +38,9 @@ pub(super) fn key_name((name, value): Alone, tenant: &str, run: RunId, inputs: &
 /// Reads the ancestors of a run, and returns it as an applicant for the key.
 pub(super) async fn applicant(shared: &Shared, key: String, run: &Run) -> Result<Applicant, StoreError> {
     let (mut ancestors, mut parent, encoding) = (Vec::new(), run.parent, shared.encoding.clone().lenient());
-    while let Some(known) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
-        ancestors.insert(0, known.run);
-        parent = match shared.store.journal(known.run, 0, 1).await?.first().map(|entry| codec::decode(entry, &encoding))
+    while let Some(ancestor) = parent.filter(|parent| !ancestors.contains(&parent.run)) {
+        ancestors.insert(0, ancestor.run);
+        parent = match shared.store.journal(ancestor.run, 0, 1).await?.first().map(|entry| codec::decode(entry, &encoding))
         {
             Some(Ok(Entry::Started { parent, .. })) => parent,
             _ => None,
@@ -97,7 +97,7 @@ pub(super) async fn queue_older_runs(
 }
 
 async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunRow]) -> Result<(), StoreError> {
-    let found = try_join_all(rows.iter().map(|row| unlisted(shared, registers, row)).collect()).await?;
+    let found = try_join_all(rows.iter().map(|row| load_unlisted(shared, registers, row)).collect()).await?;
     let found: Vec<(Applicant, Option<Hold>)> = found.into_iter().flatten().collect();
     if found.is_empty() {
         return Ok(());
@@ -124,8 +124,8 @@ async fn queue_runs(shared: &Shared, registers: &dyn RegisterStore, rows: &[RunR
     Ok(())
 }
 
-/// Reads a run that is not among the holders of its key. If it has made calls, also returns how it has to be listed.
-async fn unlisted(
+/// Loads a run that is not among the holders of its key. If it has made calls, also returns the hold that it needs.
+async fn load_unlisted(
     shared: &Shared,
     registers: &dyn RegisterStore,
     row: &RunRow,
@@ -171,23 +171,23 @@ where
     tasks.into_iter().filter_map(|(_, output)| output).collect()
 }
 
-/// Removes the runs that have ended from one page of registers, and returns the name at which the next page begins.
+/// Removes ended runs from one page of registers, and returns the name at which the next page starts.
 ///
 /// A run removes its own registers, unless its worker is lost right after its end or it is abandoned in quarantine.
 pub(crate) async fn sweep_keys(shared: &Shared, from: Option<&str>) -> Result<Option<String>, StoreError> {
     let Some(registers) = shared.store.registers() else { return Ok(None) };
     let mut page = registers.registers_from(from.unwrap_or(PREFIX), limits::LONGEST_BATCH).await?;
     page.retain(|(name, _)| name.starts_with(PREFIX));
-    let is_place = |name: &str| name[PREFIX.len()..].contains(' ');
-    // One run of each register is enough: when a family has ended, so has its first holder.
-    let run_of = |(name, value): &(String, String)| match is_place(name) {
+    let is_queue_register = |name: &str| name[PREFIX.len()..].contains(' ');
+    // Checking one run per register is enough: when a family has ended, so has its first holder.
+    let run_of = |(name, value): &(String, String)| match is_queue_register(name) {
         true => waiting_member(value).map(|member| member.run),
         false => Holders::parse(value).ok()?.iter().next().map(|holder| holder.member.run),
     };
     let runs: Vec<RunId> = page.iter().filter_map(run_of).collect();
     let ended = if runs.is_empty() { runs } else { shared.store.ended(runs).await? };
     for (name, value) in page.iter().filter(|register| run_of(register).is_some_and(|run| ended.contains(&run))) {
-        if is_place(name) {
+        if is_queue_register(name) {
             registers.swap_register(name, Some(value.clone()), None).await?;
         } else {
             Key { shared, registers, name }.update(None, |_| ()).await?;
