@@ -1,4 +1,4 @@
-//! A body in memory: builds it, polls it, and says where it is. Nothing wakes a body but its driver.
+//! The type-erased future of a saga's body. It is polled only by its driver, with a no-op waker.
 
 use crate::authoring::{Begun, SagaType};
 use saga_model::decide::BodyState;
@@ -16,63 +16,62 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-type Returned = Result<Result<Payload, (Payload, String)>, NotTaken>;
+type Returned = Result<Result<Payload, (Payload, String)>, PayloadFailure>;
 
-/// Why a body was not begun, or what it returned not kept.
-enum NotTaken {
+/// A failure to deserialize the body's inputs or to serialize its output.
+enum PayloadFailure {
     Inputs(DecodeError),
     Value(PayloadError),
 }
 
-/// Stands for the error of a saga that cannot be journaled.
+/// The placeholder for a saga's error that cannot be journaled.
 pub(crate) const NO_ERROR: &[u8] = b"null";
 
-/// The error of a saga, and its words. Whatever is wrong with it, what the saga did is undone.
+/// Returns a saga's serialized error and its message. It never fails, so that the run is undone in any case.
 fn serialize_error<E: Journaled + Display>(error: &E) -> (Payload, String) {
-    let words = display_safely(error);
-    let why = match catch_panic(|| Payload::round_tripped(error)) {
-        Some(Ok(payload)) => return (payload, cut(&words)),
-        Some(Err(why)) => why.to_string(),
+    let message = display_safely(error);
+    let cause = match catch_panic(|| Payload::round_tripped(error)) {
+        Some(Ok(payload)) => return (payload, cut(&message)),
+        Some(Err(cause)) => cause.to_string(),
         None => "its `Serialize` panicked".to_owned(),
     };
-    (Payload::from_bytes(NO_ERROR), cut(&format!("{words} (the error itself cannot be journaled: {why})")))
+    (Payload::from_bytes(NO_ERROR), cut(&format!("{message} (the error itself cannot be journaled: {cause})")))
 }
 
 /// The future of a saga's body, with its unanswered requests.
 pub struct Body {
     future: Option<Pin<Box<dyn Future<Output = Returned> + Send>>>,
     exchange: Exchange,
-    /// What it asked for and was not answered.
     unanswered: Arc<[Request]>,
 }
 
 impl Body {
-    /// The body of saga `S` for a run. It is begun when it is first polled.
+    /// Creates the body of the saga `S` for a run. It starts when it is first polled.
     pub fn of<S: SagaType>(run: RunId, inputs: Payload) -> Body {
         let exchange = Exchange::new(run);
         let mut saga = Saga { exchange: exchange.clone() };
         let future: Pin<Box<dyn Future<Output = Returned> + Send>> = Box::pin(async move {
-            let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(NotTaken::Inputs)?;
+            let body = Begun::<S>::body(&mut saga, run, &inputs).map_err(PayloadFailure::Inputs)?;
             let returned = match body.await {
                 Ok(output) => Payload::round_tripped(&output).map(Ok),
                 Err(error) => Ok(Err(serialize_error(&error))),
             };
-            returned.map_err(NotTaken::Value)
+            returned.map_err(PayloadFailure::Value)
         });
         Body { future: Some(future), exchange, unanswered: Arc::default() }
     }
 
-    /// Tells it the past of its run, before it is polled.
+    /// Sets the run's version and withdrawn calls. Call it before the first poll.
     pub fn set_history(&self, run: &Run) {
         self.exchange.set_history(RunHistory { version: run.version, withdrawn: run.withdrawn().to_vec() });
     }
 
-    /// The number that its next call gets.
+    /// Returns the number that the next call will get.
     pub(crate) fn next_call(&self) -> CallNumber {
         self.exchange.next_call()
     }
 
-    /// The calls of the parts and branches that have failed so far, and whose error the body has handled.
+    /// Takes the calls of the failed parts and branches whose error the body has handled.
     #[cfg(feature = "simulate")]
     pub fn take_failed_calls(&self) -> Vec<CallNumber> {
         self.exchange.take_failed()
@@ -81,26 +80,26 @@ impl Body {
     /// Answers one request. The body sees the answer at its next poll.
     pub fn answer(&mut self, call: CallNumber, answer: Answer) {
         let answered = self.unanswered.iter().find(|request| request.call == call);
-        let lost = answered.map_or(&[][..], lost_by);
+        let lost = answered.map_or(&[][..], withdrawn_by);
         let is_open = |request: &&Request| request.call != call && lost.binary_search(&request.call).is_err();
         self.unanswered = self.unanswered.iter().filter(is_open).cloned().collect();
         self.exchange.answer(call, answer);
     }
 
-    /// Polls until it asks, returns or is stuck. A panic of the user's code ends here.
+    /// Polls until the body submits a request, returns or gets stuck. Catches panics in the user's code.
     pub fn poll(&mut self) -> BodyState {
         let Some(future) = &mut self.future else { return BodyState::Stuck(BodyFault::NotJournaled.to_string()) };
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut Context::from_waker(Waker::noop()))));
         let fault = match polled {
             Ok(Poll::Ready(Ok(returned))) => return BodyState::Returned(returned, self.exchange.next_call()),
-            Ok(Poll::Ready(Err(NotTaken::Inputs(error)))) => return BodyState::Incompatible(error.to_string()),
-            Ok(Poll::Ready(Err(NotTaken::Value(error)))) => {
+            Ok(Poll::Ready(Err(PayloadFailure::Inputs(error)))) => return BodyState::Incompatible(error.to_string()),
+            Ok(Poll::Ready(Err(PayloadFailure::Value(error)))) => {
                 return BodyState::Stuck(format!("what the body returned: {error}"));
             }
             Ok(Poll::Pending) => match self.exchange.take_requests() {
                 Ok(requests) => {
-                    if requests.iter().any(|request| !lost_by(request).is_empty()) {
-                        self.unanswered = without_losers(&self.unanswered, &requests);
+                    if requests.iter().any(|request| !withdrawn_by(request).is_empty()) {
+                        self.unanswered = merge_requests(&self.unanswered, &requests);
                     } else if self.unanswered.is_empty() {
                         self.unanswered = requests.into();
                     } else if !requests.is_empty() {
@@ -122,17 +121,17 @@ impl Body {
     }
 }
 
-/// The calls that a request withdraws, in order.
-fn lost_by(request: &Request) -> &[CallNumber] {
+/// Returns the sorted calls that a request withdraws.
+fn withdrawn_by(request: &Request) -> &[CallNumber] {
     match &request.kind {
         RequestKind::Withdraw { calls } => calls,
         _ => &[],
     }
 }
 
-/// The earlier and the new requests, with a stand-in for each that a new one withdraws.
-fn without_losers(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
-    let has_lost = |call: CallNumber| new.iter().any(|request| lost_by(request).binary_search(&call).is_ok());
+/// Concatenates the requests, and replaces each one that a new request withdraws with a placeholder.
+fn merge_requests(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
+    let has_lost = |call: CallNumber| new.iter().any(|request| withdrawn_by(request).binary_search(&call).is_ok());
     let kept = |request: &Request| match has_lost(request.call) {
         true => Request { call: request.call, kind: RequestKind::Withdrawn },
         false => request.clone(),
@@ -141,7 +140,7 @@ fn without_losers(earlier: &[Request], new: &[Request]) -> Arc<[Request]> {
 }
 
 impl Drop for Body {
-    /// A value of the body that panics when it is dropped ends here too: the run goes on without its body.
+    /// Catches a panic in the `Drop` of one of the body's values, so that the run can continue.
     fn drop(&mut self) {
         let future = self.future.take();
         let dropped = catch_unwind(AssertUnwindSafe(|| drop(future)));
@@ -158,7 +157,7 @@ impl std::fmt::Debug for Body {
     }
 }
 
-/// Polls a future of the user's; a panic in it is its end, in words.
+/// Wraps a future so that a panic becomes an `Err` with the panic's message.
 pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output = Result<F::Output, String>> {
     std::future::poll_fn(move |context| match catch_unwind(AssertUnwindSafe(|| Pin::new(&mut future).poll(context))) {
         Ok(poll) => poll.map(Ok),
@@ -166,7 +165,6 @@ pub fn catch_async_panic<F: Future + Unpin>(mut future: F) -> impl Future<Output
     })
 }
 
-/// The words of a panic.
 pub(crate) fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
     cut(text.unwrap_or("a panic without words"))

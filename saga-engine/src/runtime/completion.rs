@@ -1,9 +1,9 @@
-//! Who waits for which run to end, within this process: each end is told to those who wait for it and to nobody else.
+//! Wakes the tasks in this process that wait for a run to end.
 //!
-//! Decides when those who wait look into the store, for runs on which nobody works here: one of them asks for all, and the next takes over when it has
-//! its answer.
+//! A local driver announces the end of its run. For all other runs, one waiter polls the store on behalf of all, and
+//! another takes over when the first has its result.
 
-use super::polling::{FIRST_INTERVAL, LONGEST_WITHOUT_UPDATES, StorePoller};
+use super::polling::{FIRST_INTERVAL, MAX_INTERVAL_WITHOUT_UPDATES, StorePoller};
 use saga_model::journal::End;
 use saga_model::run::RunId;
 use saga_store::{Heard, Store, StoreError};
@@ -13,133 +13,134 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-/// The longest time between two looks where the runtime skips every wait, as in tests: each look takes longer than the time that it waits for.
-const SELDOM: Duration = Duration::from_secs(600);
+/// The maximum poll interval when tokio's time is paused, as in tests. Sleeps are then free, but polls are not.
+const MAX_INTERVAL_WHEN_PAUSED: Duration = Duration::from_secs(600);
 
-/// How a run ended.
+/// The serialized result of a run.
 #[derive(Debug, Clone)]
 pub struct Completion {
     pub(crate) end: End,
-    /// Why, in the words of its head.
+    /// The error message from the run summary.
     pub(crate) error: Option<String>,
 }
 
-/// The ends that somebody waits for.
+/// The runs whose end a task is waiting for.
 #[derive(Debug, Default)]
 pub(crate) struct CompletionWaiters {
     awaited: Mutex<Awaited>,
-    /// Who has this asks for all. It keeps the hints that come while nobody does.
-    turn: tokio::sync::Mutex<Option<StorePoller>>,
-    /// Somebody more waits.
-    came: Notify,
+    /// The holder of this lock polls for all waiters. The poller buffers updates while the lock is free.
+    poller: tokio::sync::Mutex<Option<StorePoller>>,
+    /// Notified when a waiter subscribes.
+    subscribed: Notify,
 }
 
 #[derive(Debug, Default)]
 struct Awaited {
-    runs: HashMap<RunId, Waited>,
-    /// How many there were after those whose waiters have gone were dropped.
-    kept: usize,
-    /// Whether time is skipped here.
-    skips: bool,
+    runs: HashMap<RunId, Subscription>,
+    /// The number of runs after the last pruning.
+    pruned_len: usize,
+    /// Whether tokio's time was found to be paused.
+    is_time_paused: bool,
 }
 
 #[derive(Debug)]
-struct Waited {
-    told: watch::Sender<Option<Completion>>,
-    pause: Duration,
+struct Subscription {
+    result: watch::Sender<Option<Completion>>,
+    interval: Duration,
     next: Instant,
 }
 
-impl Waited {
-    fn new() -> Waited {
-        Waited { told: watch::Sender::default(), pause: FIRST_INTERVAL, next: Instant::now() + FIRST_INTERVAL }
+impl Subscription {
+    fn new() -> Subscription {
+        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next: Instant::now() + FIRST_INTERVAL }
     }
 }
 
 impl Awaited {
-    fn drop_those_who_left(&mut self) {
-        self.runs.retain(|_, waited| waited.told.receiver_count() > 0);
-        self.kept = self.runs.len();
+    fn prune(&mut self) {
+        self.runs.retain(|_, subscription| subscription.result.receiver_count() > 0);
+        self.pruned_len = self.runs.len();
     }
 
-    /// Makes the runs due that a hint is about.
-    fn hear(&mut self, heard: &Heard, now: Instant) {
-        match heard.runs() {
-            None => self.runs.values_mut().for_each(|waited| waited.next = now),
+    /// Makes the runs that an update concerns due for a poll.
+    fn apply_updates(&mut self, updates: &Heard, now: Instant) {
+        match updates.runs() {
+            None => self.runs.values_mut().for_each(|subscription| subscription.next = now),
             Some(runs) => {
-                runs.iter().for_each(|run| self.runs.get_mut(run).into_iter().for_each(|waited| waited.next = now))
+                runs.iter().for_each(|run| self.runs.get_mut(run).into_iter().for_each(|subscription| subscription.next = now))
             }
         }
     }
 
-    /// The runs to be looked for now, or when that is. Those that are soon to be looked for are taken along.
-    fn due(&mut self, now: Instant, longest: Duration) -> Result<Vec<RunId>, Option<Instant>> {
-        let next = self.runs.values().map(|waited| waited.next).min();
+    /// Returns the runs to poll now, or else the time of the next poll. Runs that are due soon join the batch.
+    fn due(&mut self, now: Instant, max_interval: Duration) -> Result<Vec<RunId>, Option<Instant>> {
+        let next = self.runs.values().map(|subscription| subscription.next).min();
         if next.is_none_or(|next| next > now) {
             return Err(next);
         }
-        self.drop_those_who_left();
-        let longest = if self.skips { SELDOM } else { longest };
-        let due = self.runs.iter_mut().filter(|(_, waited)| waited.next <= now + waited.pause / 2);
-        let look = |(run, waited): (&RunId, &mut Waited)| {
-            waited.pause = (waited.pause * 2).min(longest);
-            waited.next = now + waited.pause;
+        self.prune();
+        let max_interval = if self.is_time_paused { MAX_INTERVAL_WHEN_PAUSED } else { max_interval };
+        let due = self.runs.iter_mut().filter(|(_, subscription)| subscription.next <= now + subscription.interval / 2);
+        let reschedule = |(run, subscription): (&RunId, &mut Subscription)| {
+            subscription.interval = (subscription.interval * 2).min(max_interval);
+            subscription.next = now + subscription.interval;
             *run
         };
-        Ok(due.map(look).collect())
+        Ok(due.map(reschedule).collect())
     }
 }
 
 impl CompletionWaiters {
-    fn with<T>(&self, act: impl FnOnce(&mut Awaited) -> T) -> T {
-        act(&mut self.awaited.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, f: impl FnOnce(&mut Awaited) -> T) -> T {
+        f(&mut self.awaited.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Waits for the end of a run, from now on: whoever asks must look once more whether it is over. `None` says that it is, and no more.
+    /// Waits for a run to end after this call. The caller must then check whether it has ended already.
+    ///
+    /// The future yields `None` if the run has ended but its result has to be read from the store.
     pub(crate) fn subscribe(&self, run: RunId) -> impl Future<Output = Option<Completion>> + Send + use<> {
-        let mut told = self.with(|awaited| {
-            // Those whose waiters have gone are dropped when there may be many of them, and not for each that comes.
-            if awaited.runs.len() >= 1_024.max(2 * awaited.kept) {
-                awaited.drop_those_who_left();
+        let mut result = self.with(|awaited| {
+            // Prune only when the map has doubled, to amortize the cost.
+            if awaited.runs.len() >= 1_024.max(2 * awaited.pruned_len) {
+                awaited.prune();
             }
-            awaited.runs.entry(run).or_insert_with(Waited::new).told.subscribe()
+            awaited.runs.entry(run).or_insert_with(Subscription::new).result.subscribe()
         });
-        self.came.notify_one();
-        async move { told.wait_for(Option::is_some).await.ok()?.clone() }
+        self.subscribed.notify_one();
+        async move { result.wait_for(Option::is_some).await.ok()?.clone() }
     }
 
-    /// The run has ended; how, if that is known here.
-    pub(crate) fn ended(&self, run: RunId, over: Option<Completion>) {
-        if let Some(waited) = self.with(|awaited| awaited.runs.remove(&run)) {
-            waited.told.send_replace(over);
+    /// Wakes the waiters of a run, with its result if that is known.
+    pub(crate) fn ended(&self, run: RunId, completion: Option<Completion>) {
+        if let Some(subscription) = self.with(|awaited| awaited.runs.remove(&run)) {
+            subscription.result.send_replace(completion);
         }
     }
 
-    /// Looks for the ends of all runs that somebody waits for, unless somebody else does, until whoever calls this has what it waits for.
-    /// `is_here`: somebody works on the run in this process, and will tell.
+    /// Polls the store for all awaited runs, or waits while another task does. Skips the runs for which `is_local`
+    /// holds, because their local drivers announce their end.
     ///
-    /// # Errors
-    /// When the store fails. It never ends otherwise.
-    pub(crate) async fn poll_store(&self, store: &dyn Store, is_here: impl Fn(RunId) -> bool) -> StoreError {
-        let mut turn = self.turn.lock().await;
-        let looks = turn.get_or_insert_with(|| StorePoller::new(store));
+    /// Returns only if the store fails.
+    pub(crate) async fn poll_store(&self, store: &dyn Store, is_local: impl Fn(RunId) -> bool) -> StoreError {
+        let mut guard = self.poller.lock().await;
+        let poller = guard.get_or_insert_with(|| StorePoller::new(store));
         loop {
-            let mut runs = match self.with(|awaited| awaited.due(Instant::now(), looks.longest_pause())) {
+            let mut runs = match self.with(|awaited| awaited.due(Instant::now(), poller.max_interval())) {
                 Ok(runs) => runs,
                 Err(next) => {
-                    let (began, really) = (Instant::now(), std::time::Instant::now());
+                    let (start, real_start) = (Instant::now(), std::time::Instant::now());
                     tokio::select! {
-                        () = self.came.notified() => {}
-                        heard = looks.next_update() => self.with(|awaited| awaited.hear(&heard, Instant::now())),
+                        () = self.subscribed.notified() => {}
+                        updates = poller.next_update() => self.with(|awaited| awaited.apply_updates(&updates, Instant::now())),
                         () = sleep_until(next) => {}
                     }
-                    if began.elapsed() > really.elapsed() + LONGEST_WITHOUT_UPDATES / 4 {
-                        self.with(|awaited| awaited.skips = true);
+                    if start.elapsed() > real_start.elapsed() + MAX_INTERVAL_WITHOUT_UPDATES / 4 {
+                        self.with(|awaited| awaited.is_time_paused = true);
                     }
                     continue;
                 }
             };
-            runs.retain(|run| !is_here(*run));
+            runs.retain(|run| !is_local(*run));
             if runs.is_empty() {
                 continue;
             }
@@ -163,25 +164,25 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn those_who_wait_long_are_looked_for_together() {
-        let (ends, mut looks) = (CompletionWaiters::default(), 0);
+    async fn long_waits_are_polled_in_batches() {
+        let (waiters, mut polls) = (CompletionWaiters::default(), 0);
         let mut waiting = Vec::new();
         for _ in 0..300 {
-            waiting.push(ends.subscribe(RunId::fresh()));
+            waiting.push(waiters.subscribe(RunId::fresh()));
             tokio::time::advance(Duration::from_millis(7)).await;
         }
         let end = Instant::now() + Duration::from_secs(10);
         while Instant::now() < end {
-            match ends.with(|awaited| awaited.due(Instant::now(), LONGEST_WITHOUT_UPDATES)) {
-                Ok(runs) => looks += usize::from(!runs.is_empty()),
+            match waiters.with(|awaited| awaited.due(Instant::now(), MAX_INTERVAL_WITHOUT_UPDATES)) {
+                Ok(runs) => polls += usize::from(!runs.is_empty()),
                 Err(next) => tokio::time::sleep_until(next.unwrap()).await,
             }
         }
-        assert!((35..150).contains(&looks), "{looks} looks in 10 seconds");
+        assert!((35..150).contains(&polls), "{polls} polls in 10 seconds");
         drop(waiting);
         tokio::time::advance(Duration::from_secs(1)).await;
         assert!(
-            ends.with(|awaited| awaited.due(Instant::now(), LONGEST_WITHOUT_UPDATES)).unwrap().is_empty(),
+            waiters.with(|awaited| awaited.due(Instant::now(), MAX_INTERVAL_WITHOUT_UPDATES)).unwrap().is_empty(),
             "nobody waits any more"
         );
     }

@@ -4,7 +4,7 @@ use saga_model::run::{RunId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;
 
-/// By the name in `alone(..)`. The lock is held during a scan, so that runs which ask meanwhile share the next one.
+/// Keyed by the name in `alone(..)`. The lock is held during a scan, so that runs that wait for it share the next one.
 pub(crate) type KeyScans = Mutex<BTreeMap<&'static str, KeyScan>>;
 
 #[derive(Debug, Default)]
@@ -13,6 +13,6 @@ pub(crate) struct KeyScan {
     pub(crate) began: Option<Timestamp>,
     /// The next scan lists the runs that were created at this time or later.
     pub(crate) from: Option<Timestamp>,
-    /// Those of them that have been queued, with the times of their creation.
+    /// The runs created since `from` that are already queued, with their creation times.
     pub(crate) seen: BTreeSet<(Timestamp, RunId)>,
 }

@@ -1,7 +1,7 @@
-//! What this worker holds: its leases, their ends, and the store's clock as last seen.
+//! The leases that this worker holds, and its estimate of the store's clock.
 //!
-//! Decides whether this worker may still act for a run. A lease is counted from before the request that won it, by the
-//! process's monotonic clock, so that it ends here before it ends in the store.
+//! A lease is timed on the process's monotonic clock from before the request that acquired it, so it expires here
+//! before it expires in the store.
 
 use crate::telemetry::blocked_threads::StepPolls;
 use saga_model::run::{RunId, Timestamp};
@@ -13,11 +13,11 @@ use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, SetOnce};
 use tokio::time::Instant;
 
-/// The store's clock between two answers: the last reading plus what has passed since.
+/// An estimate of the store's clock: the last reading plus the time since.
 #[derive(Debug)]
 pub(crate) struct StoreClock {
     origin: Instant,
-    /// What the store's clock showed at the origin, judged by its last reading. No lock: every decision of every run asks for the time.
+    /// The store's time at `origin`, according to the last reading. Atomic, because every decision reads the clock.
     at_origin: AtomicI64,
 }
 
@@ -35,22 +35,22 @@ impl StoreClock {
     }
 }
 
-/// One run that this worker holds.
+/// This worker's lease on one run.
 #[derive(Debug)]
 pub(crate) struct HeldLease {
     pub(crate) fence: u64,
     until: Mutex<Instant>,
-    /// Since when the store knows of it; a renewal that was asked for before says nothing about it.
-    known: Mutex<Option<Instant>>,
+    /// When the store confirmed the lease. A renewal that was requested earlier says nothing about it.
+    confirmed_at: Mutex<Option<Instant>>,
     lost: AtomicBool,
     inbox_last: AtomicU64,
-    /// Its slot among the runs that this worker may have at a time.
+    /// The run's concurrency slot.
     slot: Mutex<Option<OwnedSemaphorePermit>>,
-    /// Something changed: the inbox, the lease, or whether the worker goes on. Only what drives the run listens.
+    /// Notified when the inbox or the lease changes, or the worker stops. Only the run's driver listens.
     pub(crate) changed: Notify,
-    /// This worker wrote something for the run.
+    /// Notified when this worker commits a write for the run.
     pub(crate) wrote: Notify,
-    /// Set when nothing works on the run under this lease any more.
+    /// Set when the driver has finished with this lease.
     left: SetOnce<()>,
 }
 
@@ -59,7 +59,7 @@ impl HeldLease {
         self.inbox_last.load(Ordering::Acquire)
     }
 
-    /// Whether this worker may start something that takes effect.
+    /// Returns whether this worker may still start an effect.
     pub(crate) fn may_act(&self) -> bool {
         !self.lost.load(Ordering::Acquire) && Instant::now() < self.until()
     }
@@ -68,51 +68,51 @@ impl HeldLease {
         *self.until.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The claim is durable.
+    /// Records that the claim is durable.
     pub(crate) fn confirm(&self) {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Instant::now);
+        self.confirmed_at.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Instant::now);
     }
 
-    /// The run has a slot until this worker works on it no more.
+    /// Holds `slot` until it is released or the lease is removed.
     pub(crate) fn hold_slot(&self, slot: OwnedSemaphorePermit) {
         *self.slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(slot);
     }
 
-    fn known_before(&self, asked: Instant) -> bool {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|known| known < asked)
+    fn confirmed_before(&self, requested_at: Instant) -> bool {
+        self.confirmed_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|confirmed_at| confirmed_at < requested_at)
     }
 }
 
-/// All runs that this worker holds.
+/// All leases that this worker holds.
 #[derive(Debug, Default)]
 pub(crate) struct HeldLeases {
     runs: Mutex<HashMap<RunId, Arc<HeldLease>>>,
-    /// A slot became free.
+    /// Notified when a slot becomes free.
     pub(crate) freed: Notify,
-    /// A run was taken up.
+    /// Notified when a lease is added.
     pub(crate) taken: Notify,
-    /// The steps whose code runs at this moment.
     pub(crate) polls: Arc<StepPolls>,
 }
 
 impl HeldLeases {
-    fn with<T>(&self, act: impl FnOnce(&mut HashMap<RunId, Arc<HeldLease>>) -> T) -> T {
-        act(&mut self.runs.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, f: impl FnOnce(&mut HashMap<RunId, Arc<HeldLease>>) -> T) -> T {
+        f(&mut self.runs.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A run is being claimed by a request that began at `asked`; [`HeldLease::confirm`] tells when it has been.
+    /// Adds the lease of a claim that was requested at `requested_at`. Call [`HeldLease::confirm`] once the claim is
+    /// durable.
     pub(crate) fn add(
         &self,
         run: RunId,
         fence: u64,
         inbox_last: u64,
-        asked: Instant,
+        requested_at: Instant,
         length: Duration,
     ) -> Arc<HeldLease> {
         let lease = Arc::new(HeldLease {
             fence,
-            until: Mutex::new(asked + length),
-            known: Mutex::default(),
+            until: Mutex::new(requested_at + length),
+            confirmed_at: Mutex::default(),
             lost: AtomicBool::new(false),
             inbox_last: AtomicU64::new(inbox_last),
             slot: Mutex::default(),
@@ -125,30 +125,28 @@ impl HeldLeases {
         lease
     }
 
-    /// Whether this worker works on the run.
     pub(crate) fn has(&self, run: RunId) -> bool {
         self.with(|runs| runs.contains_key(&run))
     }
 
-    /// If this worker works on the run: a future that ends when it no longer does.
+    /// If this worker holds the run, returns a future that completes when it lets go.
     pub(crate) fn released(&self, run: RunId) -> Option<impl Future<Output = ()> + use<>> {
         let lease = self.with(|runs| runs.get(&run).cloned())?;
         Some(async move { *lease.left.wait().await })
     }
 
-    /// This worker works on the run no more, as far as this lease goes: it may have been claimed again meanwhile.
+    /// Removes this lease and frees its slot. A newer lease on the same run is kept.
     pub(crate) fn remove(&self, run: RunId, lease: &HeldLease) {
         self.with(|runs| {
-            // Not by the fence: a run that is created without a claim has the same one here as its first claim.
-            if runs.get(&run).is_some_and(|known| std::ptr::eq(&**known, lease)) {
+            // Compare by address: a run that is created without a claim has the same fence here as its first claim.
+            if runs.get(&run).is_some_and(|current| std::ptr::eq(&**current, lease)) {
                 runs.remove(&run);
             }
         });
-        // Now: whoever hears that it has ended may start the next one at once.
+        // Free the slot now, because a caller that sees this run end may start the next one immediately.
         self.release_slot(lease);
     }
 
-    /// Another run may have the slot of this one.
     pub(crate) fn release_slot(&self, lease: &HeldLease) {
         if let Some(slot) = lease.slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
             drop(slot);
@@ -156,7 +154,7 @@ impl HeldLeases {
         }
     }
 
-    /// Removes the lease when it is dropped, also when a panic of the user's code passes through.
+    /// Returns a guard that removes the lease on drop, including during a panic.
     pub(crate) fn guard(self: &Arc<Self>, run: RunId, lease: &Arc<HeldLease>) -> LeaseGuard {
         LeaseGuard { leases: self.clone(), run, lease: lease.clone() }
     }
@@ -165,19 +163,19 @@ impl HeldLeases {
         self.with(|runs| runs.len())
     }
 
-    /// Has every run look again: the worker was asked to stop.
+    /// Wakes all drivers, so that they notice a stop or a lost lease.
     pub(crate) fn wake_all(&self) {
         self.with(|runs| runs.values().for_each(|lease| lease.changed.notify_one()));
     }
 
-    /// Ends all leases now, as if their time had run out.
+    /// Makes all leases expire immediately.
     #[cfg(feature = "simulate")]
     pub(crate) fn lose_all(&self) {
         self.with(|runs| runs.values().for_each(|lease| lease.lost.store(true, Ordering::Release)));
         self.wake_all();
     }
 
-    /// An item arrived for a run, as somebody in this process knows.
+    /// Wakes the run's driver, if it is local, because the inbox item `number` has arrived.
     pub(crate) fn notify_inbox(&self, run: RunId, number: u64) {
         if let Some(lease) = self.with(|runs| runs.get(&run).cloned()) {
             lease.inbox_last.fetch_max(number, Ordering::AcqRel);
@@ -185,7 +183,7 @@ impl HeldLeases {
         }
     }
 
-    /// The leases that this worker has in the store, and for which nothing works in this process.
+    /// Returns the leases that the store lists for this worker, but that no driver holds.
     pub(crate) fn unheld(&self, leases: &[Lease]) -> BTreeSet<(RunId, u64)> {
         let leases = leases.iter().map(|lease| (lease.run, lease.fence));
         self.with(|runs| {
@@ -193,18 +191,18 @@ impl HeldLeases {
         })
     }
 
-    /// The answer of a renewal that was asked for at `asked`.
-    pub(crate) fn renewed(&self, leases: &[Lease], asked: Instant, length: Duration) {
+    /// Applies the result of a renewal that was requested at `requested_at`.
+    pub(crate) fn renewed(&self, leases: &[Lease], requested_at: Instant, length: Duration) {
         let held: HashMap<RunId, &Lease> = leases.iter().map(|lease| (lease.run, lease)).collect();
         for (run, lease) in self.with(|runs| runs.clone()) {
             match held.get(&run).filter(|renewed| renewed.fence == lease.fence) {
-                Some(still) => {
-                    *lease.until.lock().unwrap_or_else(PoisonError::into_inner) = asked + length;
-                    if lease.inbox_last.fetch_max(still.inbox_last, Ordering::AcqRel) < still.inbox_last {
+                Some(renewed) => {
+                    *lease.until.lock().unwrap_or_else(PoisonError::into_inner) = requested_at + length;
+                    if lease.inbox_last.fetch_max(renewed.inbox_last, Ordering::AcqRel) < renewed.inbox_last {
                         lease.changed.notify_one();
                     }
                 }
-                None if lease.known_before(asked) => {
+                None if lease.confirmed_before(requested_at) => {
                     lease.lost.store(true, Ordering::Release);
                     lease.changed.notify_one();
                 }
@@ -225,7 +223,7 @@ pub(crate) struct LeaseGuard {
 impl Drop for LeaseGuard {
     fn drop(&mut self) {
         self.leases.remove(self.run, &self.lease);
-        // A lease has one guard.
+        // Cannot fail, because a lease has only one guard.
         let _ = self.lease.left.set(());
     }
 }
@@ -236,26 +234,26 @@ mod tests {
     use tokio::sync::Semaphore;
 
     #[test]
-    fn a_stay_gives_its_slot_back_also_where_the_run_has_been_claimed_again() {
-        let (leases, room, run) = (Arc::new(HeldLeases::default()), Arc::new(Semaphore::new(2)), RunId::fresh());
+    fn guard_frees_its_slot_after_the_run_is_reclaimed() {
+        let (leases, slots, run) = (Arc::new(HeldLeases::default()), Arc::new(Semaphore::new(2)), RunId::fresh());
         let claimed = |fence| {
             let lease = leases.add(run, fence, 0, Instant::now(), Duration::from_secs(9));
-            lease.hold_slot(room.clone().try_acquire_owned().unwrap());
+            lease.hold_slot(slots.clone().try_acquire_owned().unwrap());
             (leases.guard(run, &lease), lease)
         };
-        // The memory of a resting run is kept with its lease.
+        // A parked driver keeps its lease object alive.
         let ((first, _kept), (second, _also_kept)) = (claimed(1), claimed(2));
         drop(first);
         assert!(
-            room.available_permits() == 1 && leases.has(run),
-            "the first one's slot, and not the second one's lease"
+            slots.available_permits() == 1 && leases.has(run),
+            "only the first slot is freed, and the second lease is kept"
         );
         drop(second);
-        assert!(room.available_permits() == 2 && !leases.has(run));
+        assert!(slots.available_permits() == 2 && !leases.has(run));
     }
 
     #[test]
-    fn the_creator_of_a_run_does_not_remove_the_lease_of_its_first_claim() {
+    fn creator_does_not_remove_the_lease_of_the_first_claim() {
         let (leases, run) = (Arc::new(HeldLeases::default()), RunId::fresh());
         let held = || leases.guard(run, &leases.add(run, 1, 0, Instant::now(), Duration::from_secs(9)));
         let (creator, _claim) = (held(), held());

@@ -1,6 +1,6 @@
-//! The queue of one worker at one limit: the attempts that wait, undos first, and those that were admitted.
+//! One worker's queue at one limit: the waiting attempts, undos first, and the admitted ones.
 //!
-//! Knows no store. `worker/limits` decides how many attempts the worker may admit.
+//! `worker/limits` decides how many attempts the worker may admit.
 
 use super::leases::HeldLease;
 use saga_model::contract::Limit;
@@ -14,16 +14,16 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The maximum length of [`Usage::expiries`]. Neighbouring attempts share an element if there are more.
-const MOST_EXPIRIES: usize = 32;
+const MAX_EXPIRIES: usize = 32;
 
-/// The part of a limit that a worker uses, and the part that it asks for.
+/// The part of a limit that a worker uses, and the part that it requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage {
     /// Attempts that were granted and have not ended.
     pub(crate) under_way: u32,
     /// Attempts that were granted and count against the rate.
     pub(crate) recent: u32,
-    /// Attempts that wait: undos, and the others.
+    /// The numbers of waiting undos and of other waiting attempts.
     pub(crate) waiting: [u32; 2],
     /// The times at which attempts in `recent` stop counting, ascending, each with a number of attempts. Attempts that
     /// are not sent yet have no time, and neither have those of a worker that runs an earlier release.
@@ -36,7 +36,7 @@ impl Usage {
         self.waiting != [0, 0]
     }
 
-    /// Whether an attempt counts against the rate, and the time at which it was sent is unknown.
+    /// Returns whether an attempt without a known send time counts against the rate.
     pub(crate) fn has_unsent(&self) -> bool {
         self.expiries.iter().map(|(_, count)| *count).fold(0, u32::saturating_add) < self.recent
     }
@@ -54,23 +54,23 @@ type Position = (Timestamp, u64);
 
 #[derive(Default)]
 struct State {
-    /// Undos, and the others; each with the lease through which its run is woken.
+    /// The waiting undos and the other waiting attempts, each with the lease through which its run is woken.
     waiting: [BTreeMap<Position, Arc<HeldLease>>; 2],
     /// The number of the next ticket.
     next: u64,
     /// Tickets with a lower number have been compared with the free capacity at least once.
     answered: u64,
     under_way: u32,
-    /// Of those, how many are not sent yet.
+    /// The number of admitted attempts that are not sent yet.
     unsent: u32,
-    /// Until when each attempt that was sent counts against the rate, by this process's clock and by the store's.
+    /// The time at which each sent attempt stops counting against the rate, on the local clock and on the store's.
     sent: VecDeque<(Instant, Timestamp)>,
 }
 
-/// The place of one attempt: first in the queue, then among those under way. It is free again when this is dropped.
+/// One attempt's place in the queue, and later its permit. Dropping the ticket frees it.
 pub(crate) struct Ticket {
     queue: Arc<Queue>,
-    line: usize,
+    lane: usize,
     position: Position,
     is_sent: AtomicBool,
 }
@@ -80,7 +80,7 @@ pub(crate) struct Snapshot {
     pub(crate) usage: Usage,
     /// When the usage next changes by itself.
     pub(crate) expires: Option<Instant>,
-    /// The number of tickets that were issued until then.
+    /// The number of tickets issued so far.
     issued: u64,
 }
 
@@ -93,26 +93,26 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The most attempts that the limit can admit together.
+    /// Returns the most attempts that the limit can admit at once.
     pub(crate) fn burst(&self) -> usize {
-        self.limit.at_once.into_iter().chain(self.limit.rate.map(|(most, _)| most)).min().unwrap_or(1) as usize
+        self.limit.at_once.into_iter().chain(self.limit.rate.map(|(max, _)| max)).min().unwrap_or(1) as usize
     }
 
     /// Queues an attempt that has been waiting `since` then.
     pub(crate) fn join(self: &Arc<Queue>, is_undo: bool, since: Timestamp, run: Arc<HeldLease>) -> Ticket {
-        let (mut state, line) = (self.state(), usize::from(!is_undo));
+        let (mut state, lane) = (self.state(), usize::from(!is_undo));
         let position = (since, state.next);
         state.next += 1;
-        state.waiting[line].insert(position, run);
+        state.waiting[lane].insert(position, run);
         self.changed.notify_one();
-        Ticket { queue: self.clone(), line, position, is_sent: AtomicBool::new(false) }
+        Ticket { queue: self.clone(), lane, position, is_sent: AtomicBool::new(false) }
     }
 
     pub(crate) fn snapshot(&self) -> Snapshot {
         let (mut state, now) = (self.state(), Instant::now());
         while state.sent.pop_front_if(|(until, _)| *until <= now).is_some() {}
         let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MOST_EXPIRIES).max(1));
+        let (sent, group) = (state.sent.len(), state.sent.len().div_ceil(MAX_EXPIRIES).max(1));
         let expiry = |first: usize| {
             let size = group.min(sent - first);
             (state.sent[first + size - 1].1, count(size))
@@ -120,14 +120,13 @@ impl Queue {
         let usage = Usage {
             under_way: state.under_way,
             recent: self.limit.rate.map_or(0, |_| state.unsent + count(sent)),
-            waiting: state.waiting.each_ref().map(|line| count(line.len())),
+            waiting: state.waiting.each_ref().map(|lane| count(lane.len())),
             expiries: (0..sent).step_by(group).map(expiry).collect(),
         };
         Snapshot { usage, expires: state.sent.front().map(|(until, _)| *until), issued: state.next }
     }
 
-    /// Admits so many attempts, as far as they still wait. The other attempts of the snapshot learn that they must
-    /// wait.
+    /// Admits up to `attempts` waiting attempts, and notifies the snapshot's other attempts that they must wait.
     pub(crate) fn admit(&self, attempts: u32, snapshot: &Snapshot) {
         let state = &mut *self.state();
         for _ in 0..attempts {
@@ -151,23 +150,23 @@ impl Ticket {
     }
 
     pub(crate) fn is_granted(&self) -> bool {
-        !self.queue.state().waiting[self.line].contains_key(&self.position)
+        !self.queue.state().waiting[self.lane].contains_key(&self.position)
     }
 
-    /// Whether the limit has been asked for this attempt at least once.
+    /// Returns whether this attempt has been compared with the free capacity at least once.
     pub(crate) fn is_answered(&self) -> bool {
         self.position.1 < self.queue.state().answered
     }
 
-    /// Whether it is no undo, and at least so many wait before it.
+    /// Returns whether this is not an undo and at least `others` attempts wait ahead of it.
     pub(crate) fn is_preceded_by(&self, others: usize) -> bool {
-        let line = &self.queue.state().waiting[1];
-        self.line == 1 && line.len() > others && line.range(..self.position).take(others).count() == others
+        let lane = &self.queue.state().waiting[1];
+        self.lane == 1 && lane.len() > others && lane.range(..self.position).take(others).count() == others
     }
 
-    /// From now on, a grant wakes the run through this lease.
-    fn wakes(&self, run: &Arc<HeldLease>) {
-        if let Some(before) = self.queue.state().waiting[self.line].get_mut(&self.position) {
+    /// Sets the lease through which a grant wakes the run.
+    fn set_lease(&self, run: &Arc<HeldLease>) {
+        if let Some(before) = self.queue.state().waiting[self.lane].get_mut(&self.position) {
             *before = run.clone();
         }
     }
@@ -186,7 +185,7 @@ impl Ticket {
 impl Drop for Ticket {
     fn drop(&mut self) {
         let mut state = self.queue.state();
-        if state.waiting[self.line].remove(&self.position).is_none() {
+        if state.waiting[self.lane].remove(&self.position).is_none() {
             state.under_way -= 1;
             state.unsent -= u32::from(!*self.is_sent.get_mut());
         }
@@ -194,7 +193,7 @@ impl Drop for Ticket {
     }
 }
 
-/// The tickets of one run whose attempts have not begun.
+/// The tickets of one run's attempts that have not started.
 pub(crate) type RunTickets = BTreeMap<LimitedCall, Ticket>;
 
 /// The tickets of runs that have released their leases to wait, each with the fence of that lease.
@@ -213,11 +212,11 @@ impl ParkedTickets {
     /// Returns the tickets of a run that this worker has claimed again.
     pub(crate) fn resume(&self, run: RunId, lease: &Arc<HeldLease>) -> Option<RunTickets> {
         let (_, tickets) = self.runs().remove(&run)?;
-        tickets.values().for_each(|ticket| ticket.wakes(lease));
+        tickets.values().for_each(|ticket| ticket.set_lease(lease));
         Some(tickets)
     }
 
-    /// Whether one of the tickets that were parked under this fence is granted; `None` if they are gone.
+    /// Returns whether any ticket that was parked under this fence is granted, or `None` if they are gone.
     pub(crate) fn is_granted(&self, run: RunId, fence: u64) -> Option<bool> {
         let runs = self.runs();
         let (_, tickets) = runs.get(&run).filter(|(parked, _)| *parked == fence)?;

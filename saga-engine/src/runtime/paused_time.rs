@@ -1,7 +1,7 @@
-//! A runtime whose time is paused, as in tests: it skips each wait.
+//! Support for a tokio runtime with paused time, as in tests, where every sleep returns immediately.
 //!
-//! Decides how often a worker looks for what is due then. Where the store's clock follows, seldom, and exactly when a run of its own is due. Where it does
-//! not, real time has to pass, or the worker would look without a pause.
+//! If the store's clock follows the runtime's, the worker polls rarely, and exactly when one of its runs is due. If it
+//! does not, the worker lets real time pass between polls, to avoid a busy loop.
 
 use saga_model::run::Timestamp;
 use saga_store::Store;
@@ -10,47 +10,47 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How often a worker looks, and renews when it holds nothing, in time that is skipped. Its settings may make it rarer.
-const SELDOM: Duration = Duration::from_secs(10);
+/// The interval of polls and idle renewals in paused time, unless the settings make it longer.
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Whether time is skipped here, and when runs that rest are due.
+/// Whether time is paused, and the times at which this worker's suspended runs are due.
 #[derive(Debug, Default)]
 pub(crate) struct PausedTime {
-    is_on: AtomicBool,
+    is_paused: AtomicBool,
     due: Mutex<BTreeSet<Timestamp>>,
 }
 
 impl PausedTime {
-    /// A run of this worker rests until then.
+    /// Records that a suspended run is due at `until`.
     pub(crate) fn note_due(&self, until: Timestamp) {
-        if self.is_on.load(Ordering::Relaxed) {
+        if self.is_paused.load(Ordering::Relaxed) {
             self.due.lock().unwrap_or_else(PoisonError::into_inner).insert(until);
         }
     }
 
-    /// How long to wait in place of `pause`: until the next run is due, and otherwise no less than `pause`.
-    pub(crate) fn adjust(&self, pause: Duration, now: Timestamp) -> Duration {
-        if !self.is_on.load(Ordering::Relaxed) {
-            return pause;
+    /// Adapts a poll interval to paused time: a long interval, cut short when the next run is due.
+    pub(crate) fn adjust(&self, interval: Duration, now: Timestamp) -> Duration {
+        if !self.is_paused.load(Ordering::Relaxed) {
+            return interval;
         }
         let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
         *due = due.split_off(&now.plus(Duration::from_micros(1)));
-        let longest = SELDOM.max(pause);
+        let longest = IDLE_INTERVAL.max(interval);
         due.first().map_or(longest, |next| next.since(now).min(longest))
     }
 }
 
-/// What the clocks showed a while ago.
+/// Compares the real clock, the runtime's clock and the store's clock to detect paused time.
 pub(crate) struct ClockMonitor {
     real: Instant,
     runtime: tokio::time::Instant,
     store: Option<Timestamp>,
-    told: bool,
+    has_warned: bool,
 }
 
 impl ClockMonitor {
     pub(crate) fn new() -> ClockMonitor {
-        ClockMonitor { real: Instant::now(), runtime: tokio::time::Instant::now(), store: None, told: false }
+        ClockMonitor { real: Instant::now(), runtime: tokio::time::Instant::now(), store: None, has_warned: false }
     }
 
     /// Lets real time pass, if the runtime skipped time that did not pass for the store.
@@ -63,16 +63,16 @@ impl ClockMonitor {
         (self.real, self.runtime) = (Instant::now(), tokio::time::Instant::now());
         let Some(before) = self.store.replace(now) else { return };
         let follows = now.since(before) >= skipped / 2;
-        paused_time.is_on.store(follows, Ordering::Relaxed);
+        paused_time.is_paused.store(follows, Ordering::Relaxed);
         if follows {
             return;
         }
-        if !std::mem::replace(&mut self.told, true) {
+        if !std::mem::replace(&mut self.has_warned, true) {
             tracing::warn!(
                 "the time of this tokio runtime is paused, and the store's clock is not, so that waits end no sooner: give a memory store a `VirtualClock`"
             );
         }
-        // While a blocking task is under way, the runtime skips no time.
+        // The runtime does not skip time while a blocking task runs.
         let _ = tokio::task::spawn_blocking(move || std::thread::sleep(poll)).await;
         (self.real, self.runtime) = (Instant::now(), tokio::time::Instant::now());
     }

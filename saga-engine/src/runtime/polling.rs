@@ -1,32 +1,31 @@
-//! When somebody who waits for a run looks into the store again: at once after a hint, and otherwise after a pause that grows.
+//! Paces the polls of a task that waits for a run: immediately after an update, and otherwise with exponential backoff.
 
 use saga_store::{Heard, Listener, Store};
 use std::time::Duration;
 
-/// The first pause. Each further one is twice as long.
+/// The first interval. Each further one is twice as long.
 pub(crate) const FIRST_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The longest pause with a store that gives no hints.
-pub(crate) const LONGEST_WITHOUT_UPDATES: Duration = Duration::from_millis(250);
+/// The maximum interval for a store that publishes no updates.
+pub(crate) const MAX_INTERVAL_WITHOUT_UPDATES: Duration = Duration::from_millis(250);
 
-/// The longest pause with a store that does: a hint can be lost.
-const LONGEST_WITH_UPDATES: Duration = Duration::from_secs(4);
+/// The maximum interval for a store that publishes updates, which can be lost.
+const MAX_INTERVAL_WITH_UPDATES: Duration = Duration::from_secs(4);
 
-/// The hints of a store, if it gives any.
 #[derive(Debug)]
 pub(crate) struct StorePoller {
     listener: Option<Listener>,
-    pause: Duration,
+    interval: Duration,
 }
 
 impl StorePoller {
-    /// Call it before the first look, so that nothing happens unheard in between.
+    /// Subscribes to the store's updates. Call it before the first poll, so that none is missed.
     pub(crate) fn new(store: &dyn Store) -> StorePoller {
-        StorePoller { listener: store.news().map(|news| news.listen()), pause: FIRST_INTERVAL }
+        StorePoller { listener: store.news().map(|news| news.listen()), interval: FIRST_INTERVAL }
     }
 
-    pub(crate) fn longest_pause(&self) -> Duration {
-        if self.listener.is_some() { LONGEST_WITH_UPDATES } else { LONGEST_WITHOUT_UPDATES }
+    pub(crate) fn max_interval(&self) -> Duration {
+        if self.listener.is_some() { MAX_INTERVAL_WITH_UPDATES } else { MAX_INTERVAL_WITHOUT_UPDATES }
     }
 
     pub(crate) async fn next_update(&mut self) -> Heard {
@@ -36,11 +35,11 @@ impl StorePoller {
         }
     }
 
-    /// Waits until it is time for the next look.
-    pub(crate) async fn wait(&mut self, matters: impl Fn(&Heard) -> bool) {
-        let pause = self.pause;
-        self.pause = (pause * 2).min(self.longest_pause());
-        // The end of the pause is as good as a hint.
-        let _ = tokio::time::timeout(pause, async { while !matters(&self.next_update().await) {} }).await;
+    /// Waits until the next poll is due, or a relevant update arrives.
+    pub(crate) async fn wait(&mut self, is_relevant: impl Fn(&Heard) -> bool) {
+        let interval = self.interval;
+        self.interval = (interval * 2).min(self.max_interval());
+        // A timeout and an update both mean that it is time to poll.
+        let _ = tokio::time::timeout(interval, async { while !is_relevant(&self.next_update().await) {} }).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The sagas an engine knows: several versions of one side by side.
+//! The sagas that an engine has registered, possibly in several versions.
 
 use super::body::Body;
 use crate::authoring::step_table::{AnyStep, BoundSteps, StepTable};
@@ -16,7 +16,7 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-/// One registered saga.
+/// A registered saga, with its types erased.
 #[derive(Clone)]
 pub(crate) struct RegisteredSaga {
     pub(crate) definition: &'static Definition,
@@ -26,21 +26,21 @@ pub(crate) struct RegisteredSaga {
     pub(crate) labels: Option<Labels>,
     label_names: &'static [&'static str],
     pub(crate) alone: Option<Alone>,
-    /// Whether `alone` is that of a later version of the saga.
+    /// Whether `alone` comes from a later version of the saga.
     pub(crate) inherits_alone: bool,
     /// The names of its steps that have a limit.
     pub(crate) limited: Vec<&'static str>,
-    /// The signals for which it asks people.
+    /// The signals that declare `ask`.
     pub(crate) asked: Vec<SignalShape>,
     build: fn(RunId, Payload) -> Body,
-    begins: fn(RunId, &Payload) -> Result<(), DecodeError>,
+    check_inputs: fn(RunId, &Payload) -> Result<(), DecodeError>,
     output: fn(&Payload) -> Result<(), PayloadError>,
     /// The shapes of its inputs, by name.
     input_shapes: fn() -> Vec<(&'static str, JsonShape)>,
     output_shape: fn() -> JsonShape,
-    /// The signals for which it waits.
+    /// The signals that it waits for.
     pub(crate) signals: Vec<SignalShape>,
-    /// Two sagas may have one name, one version and one shape, and still be two.
+    /// Distinguishes two sagas with the same name, version and graph.
     saga: TypeId,
 }
 
@@ -58,7 +58,7 @@ impl RegisteredSaga {
             after_undo: S::AFTER_UNDO,
             labels: S::LABELS,
             build: Body::of::<S>,
-            begins: can_begin::<S>,
+            check_inputs: can_begin::<S>,
             output: |output| output.read::<S::Output>().map(drop),
             input_shapes: authoring::shapes::<S>,
             output_shape: S::Output::shape,
@@ -71,14 +71,14 @@ impl RegisteredSaga {
         }
     }
 
-    /// Whether the saga can end with this.
+    /// Checks that the payload deserializes as the saga's output.
     pub(crate) fn can_be_output(&self, output: &Payload) -> Result<(), PayloadError> {
         (self.output)(output)
     }
 
-    /// Whether the saga can begin with these inputs.
+    /// Checks that the saga can deserialize these inputs.
     pub(crate) fn can_begin(&self, run: RunId, inputs: &Payload) -> Result<(), DecodeError> {
-        (self.begins)(run, inputs)
+        (self.check_inputs)(run, inputs)
     }
 
     pub(crate) fn body(&self, run: &Run) -> Body {
@@ -89,13 +89,13 @@ impl RegisteredSaga {
         body
     }
 
-    /// Whether it stands for an earlier version that its saga continues.
+    /// Returns whether this entry serves an earlier version that the saga continues.
     fn is_continued(&self) -> bool {
         self.row.version != self.definition.version
     }
 }
 
-/// Stores the texts of `Registry::described`.
+/// Stores the descriptions from `Registry::described`, merged with those already in the store.
 pub async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, String)>) -> Result<(), StoreError> {
     for (row, text) in &mut texts {
         if let Some(merged) = store.described(row).await?.and_then(|stored| Values::merge(text, &stored)) {
@@ -105,12 +105,12 @@ pub async fn describe(store: &dyn Store, mut texts: Vec<(DefinitionRow, String)>
     store.describe(texts).await
 }
 
-/// The signals for which a saga or one of its parts waits.
+/// Returns the signals that a saga or one of its parts waits for.
 pub fn signals_of<S: SagaType>() -> Vec<SignalShape> {
     [S::SIGNALS, &S::signals_of_parts()].concat()
 }
 
-/// The signals for which a review asks a person.
+/// Returns the signals that declare `ask`.
 pub fn asked(signals: &[SignalShape]) -> Vec<SignalShape> {
     signals.iter().copied().filter(|signal| signal.form.ask.is_some()).collect()
 }
@@ -128,7 +128,6 @@ pub(crate) fn row_of<S: SagaType>() -> DefinitionRow {
     }
 }
 
-/// All registered sagas.
 pub(crate) struct Registry {
     sagas: HashMap<DefinitionRow, Arc<RegisteredSaga>>,
 }
@@ -138,7 +137,7 @@ impl Registry {
         Registry { sagas: HashMap::new() }
     }
 
-    /// Adds a saga; `false` if its name and version are taken by another saga.
+    /// Adds a saga. Returns `false` if another saga has the same name and version.
     pub(crate) fn add<S: RunsOn<P>, P>(&mut self, environment: &Arc<P>) -> bool {
         self.insert(&S::continued(), &|| RegisteredSaga::of::<S, P>(environment))
     }
@@ -148,33 +147,32 @@ impl Registry {
         let definition = registered.definition;
         for old in continued {
             let row = crate::storage::new_run::row_of(old);
-            // An earlier version that is registered itself keeps its runs; otherwise the newest one has them.
+            // An earlier version that is registered itself keeps its runs. Otherwise the newest version takes them.
             if self
                 .sagas
                 .get(&row)
-                .is_none_or(|known| known.is_continued() && known.definition.version < definition.version)
+                .is_none_or(|existing| existing.is_continued() && existing.definition.version < definition.version)
             {
                 self.sagas.insert(row.clone(), Arc::new(RegisteredSaga { row, ..saga() }));
             }
         }
-        let clashes = self.sagas.keys().any(|known| {
-            (&known.saga, known.version) == (&registered.row.saga, registered.row.version) && *known != registered.row
+        let clashes = self.sagas.keys().any(|existing| {
+            (&existing.saga, existing.version) == (&registered.row.saga, registered.row.version) && *existing != registered.row
         }) || self
             .sagas
             .get(&registered.row)
-            .is_some_and(|known| known.saga != registered.saga && !known.is_continued());
+            .is_some_and(|existing| existing.saga != registered.saga && !existing.is_continued());
         self.sagas.insert(registered.row.clone(), Arc::new(registered));
         self.inherit_alone(definition.name);
         !clashes
     }
 
-    /// Gives the versions of a saga from before it had `alone` the key of a later version, so that their open runs
-    /// count.
+    /// Gives the versions of a saga that predate its `alone` the key of a later version, so that their open runs count.
     fn inherit_alone(&mut self, name: &str) {
         let rows: Vec<DefinitionRow> = self.sagas.keys().filter(|row| row.saga == name).cloned().collect();
         for row in rows {
             let later = self.later_alone(&row);
-            // No engine shares the sagas while they are being added.
+            // The `Arc`s are not shared yet during registration.
             if let Some(saga) = self.sagas.get_mut(&row).and_then(Arc::get_mut)
                 && (saga.alone.is_none() || saga.inherits_alone)
             {
@@ -183,31 +181,31 @@ impl Registry {
         }
     }
 
-    /// The `alone` of the first version of this saga, from this one on, that declares it.
+    /// Returns the `alone` of the first version that declares one, starting from this version.
     fn later_alone(&self, row: &DefinitionRow) -> Option<Alone> {
         let later = self.sagas.values().filter(|saga| saga.row.saga == row.saga && saga.row.version >= row.version);
         let declaring = later.filter(|saga| saga.alone.is_some() && !saga.inherits_alone);
         declaring.min_by_key(|saga| (saga.row.version, saga.row.fingerprint.0))?.alone
     }
 
-    /// The `alone` that holds for the runs of a definition, also if this worker does not have that version.
+    /// Returns the `alone` that applies to the runs of a definition, even if this worker does not have that version.
     pub(crate) fn alone_of(&self, row: &DefinitionRow) -> Option<Alone> {
         self.get(row).map_or_else(|| self.later_alone(row), |saga| saga.alone)
     }
 
-    /// The names of the sagas whose `alone` has this name.
+    /// Returns the names of the sagas whose `alone` has this name.
     pub(crate) fn with_key(&self, name: &str) -> BTreeSet<&'static str> {
         let sagas = self.sagas.values().filter(|saga| saga.alone.is_some_and(|(key, _)| key == name));
         sagas.map(|saga| saga.definition.name).collect()
     }
 
-    /// The same sagas for an engine that sends nothing, so that no step has to wait at a limit.
+    /// Removes all limits, for an engine that sends no requests.
     pub(crate) fn without_limits(mut self) -> Self {
         self.sagas.values_mut().filter_map(Arc::get_mut).for_each(|saga| saga.limited.clear());
         self
     }
 
-    /// The same sagas with another hand on each step.
+    /// Returns a copy with `wrap` applied to each step.
     pub(crate) fn wrapped(&self, wrap: &dyn Fn(Arc<dyn AnyStep>) -> Arc<dyn AnyStep>) -> Registry {
         let wrapped =
             |saga: &RegisteredSaga| Arc::new(RegisteredSaga { steps: saga.steps.wrapped(wrap), ..saga.clone() });
@@ -218,25 +216,25 @@ impl Registry {
         self.sagas.get(row)
     }
 
-    /// The highest version of a saga, from `least` on, that can read these inputs.
-    pub(crate) fn newest(&self, name: &str, least: u32, inputs: &Payload) -> Result<&RegisteredSaga, String> {
+    /// Returns the highest version of a saga, `min_version` or later, that can deserialize these inputs.
+    pub(crate) fn newest(&self, name: &str, min_version: u32, inputs: &Payload) -> Result<&RegisteredSaga, String> {
         let mut versions: Vec<_> = self
             .sagas
             .values()
-            .filter(|saga| saga.row.saga == name && saga.row.version >= least && !saga.is_continued())
+            .filter(|saga| saga.row.saga == name && saga.row.version >= min_version && !saga.is_continued())
             .collect();
         versions.sort_by_key(|saga| std::cmp::Reverse(saga.row.version));
-        let mut why = format!("a worker has only versions of `{name}` before v{least}");
+        let mut reason = format!("a worker has only versions of `{name}` before v{min_version}");
         for saga in versions {
             match saga.can_begin(RunId(uuid::Uuid::nil()), inputs) {
                 Ok(()) => return Ok(saga),
-                Err(error) => why = format!("`{name}` v{} cannot read the input: {error}", saga.row.version),
+                Err(error) => reason = format!("`{name}` v{} cannot read the input: {error}", saga.row.version),
             }
         }
-        Err(why)
+        Err(reason)
     }
 
-    /// A child that its parent, here first, will begin and that is not registered.
+    /// Returns a parent and one of its children that is not registered, if there is such a pair.
     pub(crate) fn missing_child(&self) -> Option<(&'static Definition, &'static Definition)> {
         let mut parents: Vec<&'static Definition> = self.sagas.values().map(|saga| saga.definition).collect();
         parents.sort_by_key(|parent| (parent.name, parent.version));
@@ -247,17 +245,17 @@ impl Registry {
         })
     }
 
-    /// A parent whose child is run by a later version that the parent cannot rely on: both, and the reason.
+    /// Returns a parent, the incompatible later version that would run its child, and the reason.
     pub(crate) fn unfit_child(&self) -> Option<(&'static Definition, &'static Definition, &'static str)> {
         let serving =
             |child| self.sagas.get(&crate::storage::new_run::row_of(child)).filter(|saga| saga.is_continued());
         self.rows().iter().filter_map(|row| self.sagas.get(row)).find_map(|parent| {
-            let (child, why) = parent.definition.broken_by_a_child(|child| Some(serving(child)?.definition))?;
-            Some((parent.definition, child, why))
+            let (child, reason) = parent.definition.broken_by_a_child(|child| Some(serving(child)?.definition))?;
+            Some((parent.definition, child, reason))
         })
     }
 
-    /// The earlier versions whose waiting runs need to be loaded after a deploy, each with the version that continues it.
+    /// Returns the earlier versions whose waiting runs must be loaded after a deploy, each with its continuing version.
     pub(crate) fn to_wake(&self) -> Vec<(DefinitionRow, u32)> {
         let is_affected = |saga: &&Arc<RegisteredSaga>| {
             saga.is_continued() && (saga.definition.deadline.is_some() || !saga.asked.is_empty())
@@ -267,22 +265,22 @@ impl Registry {
         affected.map(|saga| (saga.row.clone(), saga.definition.version)).collect()
     }
 
-    /// The machines, for people and programs that do not have this code.
+    /// Returns the description of each definition, for tools that do not have the saga's code.
     pub(crate) fn described(&self, is_coded: bool) -> Vec<(DefinitionRow, String)> {
         let text = |saga: &RegisteredSaga| {
-            let blueprint = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
-            Values { is_coded, ..self.values(saga) }.beside(&blueprint)
+            let definition = StoredDefinition { version: saga.row.version, ..StoredDefinition::of(saga.definition) };
+            Values { is_coded, ..self.values(saga) }.beside(&definition)
         };
         self.sagas.iter().filter_map(|(row, saga)| Some((row.clone(), text(saga)?))).collect()
     }
 
-    /// The shapes of what a saga reads from outside.
+    /// Returns the shapes and declarations that a description adds to the graph.
     fn values(&self, saga: &RegisteredSaga) -> Values {
         let input: Vec<(String, JsonShape)> =
             (saga.input_shapes)().into_iter().map(|(name, shape)| (name.to_owned(), shape)).collect();
         let child = |child: &'static Definition| {
-            let known = self.sagas.get(&crate::storage::new_run::row_of(child))?;
-            Some((child.name.to_owned(), (known.output_shape)()))
+            let existing = self.sagas.get(&crate::storage::new_run::row_of(child))?;
+            Some((child.name.to_owned(), (existing.output_shape)()))
         };
         let children = saga.definition.children().filter_map(child);
         let signals = saga.signals.iter().map(|signal| (signal.name.to_owned(), (signal.shape)()));
@@ -319,7 +317,7 @@ impl Registry {
         }
     }
 
-    /// The limits of all steps, by name; `None` if two differ and have one name.
+    /// Returns the limits of all steps by name, or `None` if two different limits share a name.
     pub(crate) fn limits(&self) -> Option<BTreeMap<&'static str, Limit>> {
         let mut limits = BTreeMap::new();
         let mut all = self.sagas.values().flat_map(|saga| saga.steps.extras.values()).filter_map(|extras| extras.limit);
@@ -330,7 +328,7 @@ impl Registry {
         self.sagas.values().any(|saga| saga.alone.is_some())
     }
 
-    /// The names of the sagas with a step that says what it is worth.
+    /// Returns the names of the sagas that have a step with `worth`.
     pub(crate) fn with_amounts(&self) -> BTreeSet<&'static str> {
         let has_amounts = |saga: &&Arc<RegisteredSaga>| saga.steps.extras.values().any(|extras| extras.worth.is_some());
         self.sagas.values().filter(has_amounts).map(|saga| saga.definition.name).collect()

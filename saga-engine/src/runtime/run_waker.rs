@@ -1,4 +1,4 @@
-//! Makes a run due that waits in the store for a permit or a key, by posting a directive to its inbox.
+//! Wakes a run that is suspended for a permit or a key, by posting a directive to its inbox.
 
 use super::shared::Shared;
 use crate::storage::codec;
@@ -10,7 +10,7 @@ use saga_store::{InboxPost, StoreError, Write};
 use std::sync::Arc;
 use tokio::sync::Notify;
 
-/// The services that waking a run needs. A task can own them.
+/// The services needed to wake a run, in a form that a spawned task can own.
 pub(crate) struct RunWaker {
     writer: Writer,
     encoding: Encoding,
@@ -30,7 +30,7 @@ impl RunWaker {
     }
 
     pub(crate) async fn post(&self, post: InboxPost) -> Result<(), StoreError> {
-        // The store refuses it only if the run has ended, and then the run waits for nothing.
+        // The store refuses the post only if the run has ended, in which case it needs no waking.
         drop(self.writer.write(Write::Post(post)).await?);
         self.due.notify_one();
         Ok(())

@@ -1,4 +1,4 @@
-//! Decides the default settings of a worker.
+//! Worker settings and their defaults.
 
 use saga_store::TenantLimits;
 use std::time::Duration;
@@ -7,27 +7,31 @@ use std::time::Duration;
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Settings {
-    /// The name of the worker, for people. Each start adds a unique ID to it.
+    /// A human-readable name for the worker. A unique ID is appended at each start. Defaults to `worker`.
     pub name: String,
-    /// How long the worker keeps a run without renewing its lease. After a crash, another worker takes over its runs after at most this
-    /// time and one `poll`.
+    /// How long the worker keeps a run without renewing its lease. After a crash, another worker takes over its runs
+    /// within this time plus one `poll`. Defaults to 15 seconds.
     pub lease: Duration,
-    /// How often the worker renews its leases: at most half of `lease`.
+    /// How often the worker renews its leases. Must be at most half of `lease`. Defaults to 2 seconds.
     pub renew: Duration,
-    /// How often the worker looks for due runs in the store. It learns at once of those that become due in its own process.
+    /// How often the worker polls the store for due runs. It notices runs that become due in its own process
+    /// immediately. Defaults to 200 milliseconds.
     pub poll: Duration,
-    /// How many runs the worker works on at once. If you start runs on this engine and the number is 8 or more, it keeps one slot in eight for
-    /// them, so that a new run does not wait behind all due ones.
+    /// The most runs that the worker executes at once. Defaults to 128.
+    ///
+    /// If you start runs on this engine and the number is at least 8, one slot in eight is reserved for them, so that a
+    /// new run does not queue behind all due ones.
     pub concurrency: usize,
-    /// How many runs of one tenant all workers of the store together work on at once. By default there is no limit.
+    /// The most runs of one tenant that all workers of the store execute at once. By default there is no limit.
     pub tenants: TenantLimits,
-    /// How long a run may be due while no running worker has its saga. Then the run is quarantined, and a review asks its owner. Set it longer
-    /// than a deployment takes.
+    /// How long a run may be due while no live worker has its saga. After that, the run is quarantined and a review is
+    /// opened for its owner. Set it longer than a deployment takes. Defaults to 60 seconds.
     pub missing_after: Duration,
-    /// How long a notifier may take for one notice. After a failure or a crash, the engine tries again after this time, which doubles with
-    /// each try up to an hour.
+    /// The timeout for one call of the notifier. It is also the first retry delay after a failure or a crash, which
+    /// doubles with each attempt up to an hour. Defaults to 30 seconds.
     pub notify_within: Duration,
-    /// How many bytes of resting runs the worker keeps in memory, so that it need not read their journals again when they go on.
+    /// The size in bytes of the cache of suspended runs, which resume without rereading their journals. Defaults to
+    /// 64 MiB.
     pub keep_in_memory: usize,
 }
 
@@ -48,8 +52,9 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// The defaults, with leases that outlast the fail-over of a replicated database: 60 seconds, renewed every 10. In return, the runs of a worker that
-    /// crashes wait that long for another one.
+    /// Returns the defaults with leases that outlast a database failover: 60 seconds, renewed every 10.
+    ///
+    /// The trade-off is that the runs of a crashed worker wait that long for another one.
     pub fn replicated() -> Settings {
         Settings { lease: Duration::from_secs(60), renew: Duration::from_secs(10), ..Settings::default() }
     }

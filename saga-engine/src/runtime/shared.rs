@@ -1,4 +1,4 @@
-//! What all runs of one engine share: the store, the writer, the clock, the leases, and the wish to stop.
+//! The state that all runs of one engine share: the store, the writer, the clock, the leases and the stop signal.
 
 use super::completion::{Completion, CompletionWaiters};
 use super::crash_throttle::CrashThrottle;
@@ -26,10 +26,10 @@ use std::time::Duration;
 use tokio::sync::{Notify, SetOnce};
 use tokio::time::Instant;
 
-/// How long a run that cannot be read rests before it is tried again, in case it was repaired.
+/// How long a quarantined run waits before it is tried again, in case it was repaired.
 const QUARANTINE_RETRY: Duration = Duration::from_secs(30);
 
-/// Set when a stop was asked for: until when attempts may take. Before that, to ask takes no lock.
+/// Holds the end of the grace period once a stop is requested. Until then, checking it takes no lock.
 pub(crate) type Stopping = SetOnce<Mutex<Instant>>;
 
 /// The services of one worker. Each guards its own state; the state of a run is in its driver.
@@ -42,10 +42,10 @@ pub(crate) struct Shared {
     pub(crate) clock: StoreClock,
     pub(crate) leases: Arc<HeldLeases>,
     pub(crate) stopping: Stopping,
-    /// Something may be due: a run was created, or an item arrived.
+    /// Notified when a run may be due, because it was created or an inbox item arrived.
     pub(crate) due: Arc<Notify>,
     pub(crate) completions: Arc<CompletionWaiters>,
-    /// Somebody is to be told of a review.
+    /// Notified when the owner of a review needs a notification.
     pub(crate) review_opened: Notify,
     pub(crate) encoding: Encoding,
     pub(crate) random: Random,
@@ -53,22 +53,22 @@ pub(crate) struct Shared {
     pub(crate) crash_throttle: CrashThrottle,
     pub(crate) unsent: Unsent,
     pub(crate) paused_time: PausedTime,
-    /// Whether the last renewal of the leases was answered in time.
+    /// Whether the last lease renewal succeeded in time.
     pub(crate) renews: AtomicBool,
     pub(crate) paused: PausedSagas,
     pub(crate) claims: ClaimStats,
-    /// By the name of the limit.
+    /// The queues, by the name of their limit.
     pub(crate) limits: BTreeMap<&'static str, Arc<Queue>>,
     pub(crate) parked_tickets: Arc<ParkedTickets>,
     pub(crate) key_scans: KeyScans,
 }
 
-/// The sagas whose runs are not to be taken up, as the store had them a moment ago.
+/// A recent copy of the store's list of paused sagas, whose runs must not be claimed.
 #[derive(Debug, Default)]
 pub(crate) struct PausedSagas(Mutex<Vec<PausedRow>>);
 
 impl PausedSagas {
-    /// Says whether there are fewer than before.
+    /// Replaces the list, and returns whether it has shrunk.
     pub(crate) fn replace(&self, rows: Vec<PausedRow>) -> bool {
         let mut paused = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let fewer = rows.len() < paused.len();
@@ -77,8 +77,8 @@ impl PausedSagas {
     }
 
     pub(crate) fn has(&self, definition: &DefinitionRow) -> bool {
-        let is = |paused: &PausedRow| (&paused.saga, paused.version) == (&definition.saga, definition.version);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(is)
+        let matches = |paused: &PausedRow| (&paused.saga, paused.version) == (&definition.saga, definition.version);
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(matches)
     }
 }
 
@@ -87,22 +87,22 @@ impl Shared {
         self.grace().is_some()
     }
 
-    /// Whether this worker can renew leases. While it cannot, it takes no run: it would lose it again, and what it had sent would be sent once more.
+    /// Returns whether this worker can renew leases. Until it can, it takes no runs, because it would lose them and
+    /// their requests would be sent again.
     pub(crate) fn can_renew(&self) -> bool {
         self.renews.load(Ordering::Acquire)
     }
 
-    /// Ends when a stop was asked for.
     pub(crate) async fn stop_requested(&self) {
         self.stopping.wait().await;
     }
 
-    /// Until when attempts may take, if a stop was asked for.
+    /// Returns the end of the grace period, if a stop was requested.
     pub(crate) fn grace(&self) -> Option<Instant> {
         self.stopping.get().map(|until| *until.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Asks for a stop. A later call replaces the time.
+    /// Requests a stop. A later call replaces the end of the grace period.
     pub(crate) fn stop(&self, until: Instant) {
         if let (Err(_), Some(before)) = (self.stopping.set(Mutex::new(until)), self.stopping.get()) {
             *before.lock().unwrap_or_else(PoisonError::into_inner) = until;
@@ -110,12 +110,11 @@ impl Shared {
         self.leases.wake_all();
     }
 
-    /// A number between 0 and 1 for jitter.
     pub(crate) fn jitter(&self) -> f64 {
         self.random.jitter()
     }
 
-    /// The end of a run is durable.
+    /// Reports a run's end and wakes its waiters. Call it once the end is durable.
     pub(crate) fn ended(&self, run: &Run, lease: &HeldLease) {
         let RunSummary { state, error, .. } = RunSummary::of(run);
         metrics::counter!("saga_runs_ended_total", "saga" => run.saga.clone(), "state" => state.name()).increment(1);
@@ -123,7 +122,7 @@ impl Shared {
             metrics::counter!("saga_runs_started_total", "saga" => run.saga.clone()).increment(1);
         }
         tracing::info!(run = %run.id, saga = run.saga, state = state.name(), "run ended");
-        // First: whoever asks from now on looks into the store, and does not wait for what was told already.
+        // Remove the lease first, so that a later waiter reads the store instead of waiting for a past announcement.
         self.leases.remove(run.id, lease);
         self.completions.ended(
             run.id,
@@ -131,7 +130,7 @@ impl Shared {
         );
     }
 
-    /// The owner of a run that was quarantined is asked.
+    /// Counts and logs a quarantine, and triggers the notification of the run's owner.
     pub(crate) fn report_quarantine(&self, run: RunId, reason: Reason) {
         metrics::counter!("saga_quarantined_total", "reason" => reason.name()).increment(1);
         tracing::warn!(%run, reason = reason.name(), "the run is quarantined: a person must decide");
@@ -139,13 +138,12 @@ impl Shared {
         self.review_opened.notify_one();
     }
 
-    /// Quarantines a run; the rest goes on.
     pub(crate) async fn quarantine(&self, run: RunId, fence: Option<u64>, reason: Reason, cause: String) {
-        // Kept from 0.1.0: alerts look for these words.
+        // Users' alerts match this message, so it must not change.
         tracing::error!(%run, reason = reason.name(), cause, "run set aside");
         let retry_in = if reason == Reason::CrashLoop { QUARANTINE_RETRY * 120 } else { QUARANTINE_RETRY };
-        let aside = QuarantineRequest { run, fence, reason, cause: cut(&cause) };
-        match self.store.quarantine(aside, retry_in).await {
+        let request = QuarantineRequest { run, fence, reason, cause: cut(&cause) };
+        match self.store.quarantine(request, retry_in).await {
             Ok(Ok(())) => self.report_quarantine(run, reason),
             Ok(Err(refused)) => tracing::warn!(%run, %refused, "could not quarantine the run"),
             Err(error) => tracing::warn!(%run, %error, "could not quarantine the run"),

@@ -1,28 +1,28 @@
-//! The slots of this worker: so many runs it works on at a time.
+//! The slots that limit how many runs this worker executes at once.
 //!
-//! Decides who may take which. One in eight is left to runs that are started here, as soon as there was one: without a slot, it would wait behind
-//! everything that is due. All others are for whoever comes first. While runs are started here, due runs come in small claims: they share each
-//! commit with the new ones, for which somebody waits.
+//! After the first local start, one slot in eight is reserved for local starts, which would otherwise queue behind
+//! every due run. The other slots are first come, first served. While runs are being started here, claims are kept
+//! small, because claimed runs share each commit with new runs whose callers are waiting.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-const LEFT_TO_STARTS: usize = 8;
+const RESERVE_ONE_IN: usize = 8;
 
-/// So many claims after a start are small.
+/// The number of claims after a start that are kept small.
 const SMALL_CLAIMS: usize = 16;
 
-/// No claim is cut down to fewer runs: each has a cost of its own.
+/// The minimum size of a small claim, because each claim has a fixed cost.
 const SMALLEST_CLAIM: usize = 16;
 
 #[derive(Debug)]
 pub(crate) struct Slots {
     for_all: Arc<Semaphore>,
     for_starts: Arc<Semaphore>,
-    /// How many are still to be left to starts.
+    /// The number of slots that have yet to be moved to `for_starts`.
     owed: Mutex<usize>,
-    /// How many runs a small claim brings, and how many claims are still to be small.
+    /// The size of a small claim.
     small_claim: usize,
     small_claims_left: AtomicUsize,
 }
@@ -32,13 +32,13 @@ impl Slots {
         Slots {
             for_all: Arc::new(Semaphore::new(size)),
             for_starts: Arc::new(Semaphore::new(0)),
-            owed: Mutex::new(size / LEFT_TO_STARTS),
-            small_claim: (size / LEFT_TO_STARTS).max(SMALLEST_CLAIM),
+            owed: Mutex::new(size / RESERVE_ONE_IN),
+            small_claim: (size / RESERVE_ONE_IN).max(SMALLEST_CLAIM),
             small_claims_left: AtomicUsize::new(0),
         }
     }
 
-    /// A slot for a run that is started here, if there is one.
+    /// Tries to acquire a slot for a run that is started on this worker.
     pub(crate) fn acquire_for_start(&self) -> Option<OwnedSemaphorePermit> {
         {
             let mut owed = self.owed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -49,36 +49,34 @@ impl Slots {
             }
         }
         let slot = self.for_starts.clone().try_acquire_owned().ok().or_else(|| self.slot());
-        // A start without a slot waits behind the due runs, and gains nothing if they come slowly.
+        // A start without a slot queues behind the due runs, so small claims would only delay it.
         self.small_claims_left.store(if slot.is_some() { SMALL_CLAIMS } else { 0 }, Ordering::Relaxed);
         slot
     }
 
-    /// How many runs a claim may bring.
     pub(crate) fn available_for_claims(&self) -> usize {
         self.for_all.available_permits()
     }
 
-    /// How many of these free slots the claim that begins now asks for.
+    /// Returns how many of the `free` slots the next claim should request.
     pub(crate) fn claim_size(&self, free: usize) -> usize {
         let small =
             self.small_claims_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         if small.is_ok() { free.min(self.small_claim) } else { free }
     }
 
-    /// Whether there is none.
     pub(crate) fn is_full(&self) -> bool {
         self.available_for_claims() == 0
     }
 
-    /// A slot for a run that was claimed, if there is one.
+    /// Tries to acquire a slot for a claimed run.
     pub(crate) fn slot(&self) -> Option<OwnedSemaphorePermit> {
         self.for_all.clone().try_acquire_owned().ok()
     }
 
-    /// The next slot for a run that was claimed.
+    /// Waits for a slot for a claimed run.
     pub(crate) async fn next_slot(&self) -> Option<OwnedSemaphorePermit> {
-        // It is never closed.
+        // The semaphore is never closed.
         self.for_all.clone().acquire_owned().await.ok()
     }
 }
@@ -88,7 +86,7 @@ mod tests {
     use super::Slots;
 
     #[test]
-    fn a_claim_leaves_slots_to_starts_where_there_are_any() {
+    fn slots_are_reserved_after_the_first_start() {
         let slots = Slots::new(16);
         assert_eq!(slots.available_for_claims(), 16);
         drop(slots.acquire_for_start());
@@ -99,14 +97,14 @@ mod tests {
     }
 
     #[test]
-    fn starts_that_take_long_leave_the_rest_to_claims() {
+    fn slow_starts_leave_the_other_slots_to_claims() {
         let slots = Slots::new(16);
         let started: Vec<_> = (0..14).filter_map(|_| slots.acquire_for_start()).collect();
         assert_eq!((started.len(), slots.available_for_claims()), (14, 2));
     }
 
     #[test]
-    fn a_worker_that_is_full_at_the_first_start_leaves_what_is_free_later() {
+    fn full_worker_reserves_slots_as_they_become_free() {
         let slots = Slots::new(8);
         let mut claimed: Vec<_> = (0..8).filter_map(|_| slots.slot()).collect();
         assert!(slots.acquire_for_start().is_none());
@@ -125,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_slot_is_for_both() {
+    fn single_slot_is_not_reserved() {
         let slots = Slots::new(1);
         drop(slots.acquire_for_start());
         assert_eq!(slots.available_for_claims(), 1);

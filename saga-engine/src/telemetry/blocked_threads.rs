@@ -1,16 +1,16 @@
-//! Steps that block their thread: nothing else can run on it, and no time limit ends them.
+//! Detects steps that block their thread, which stalls other tasks and defeats timeouts.
 //!
-//! Decides when that is told. A thread of its own watches, because the runtime's may all be blocked.
+//! The watchdog has its own thread, because all of the runtime's threads may be blocked.
 
 use saga_model::run::RunId;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-/// A step that answers without a pause for so long blocks its thread.
+/// A single poll of a step that takes this long counts as blocking.
 const BLOCKED: Duration = Duration::from_secs(1);
 
-/// The steps whose code runs at this moment.
+/// The steps that are being polled right now.
 #[derive(Debug, Default)]
 pub(crate) struct StepPolls(Mutex<Running>);
 
@@ -29,27 +29,27 @@ struct Poll {
 }
 
 impl StepPolls {
-    fn with<T>(&self, act: impl FnOnce(&mut Running) -> T) -> T {
-        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, f: impl FnOnce(&mut Running) -> T) -> T {
+        f(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Calls the code of a step.
+    /// Tracks one poll of a step for the duration of `call`.
     pub(crate) fn track<T>(&self, run: RunId, step: &'static str, call: impl FnOnce() -> T) -> T {
         let number = self.with(|running| {
             running.next += 1;
             running.polls.insert(running.next, Poll { run, step, since: Instant::now(), is_reported: false });
             running.next
         });
-        let answer = call();
+        let result = call();
         self.with(|running| running.polls.remove(&number));
-        answer
+        result
     }
 
-    /// Why a run is not moving, if one of its steps blocks its thread.
+    /// Returns a status message if one of the run's steps is blocking its thread.
     pub(crate) fn blocked_by(&self, run: RunId) -> Option<String> {
         self.with(|running| {
-            let of_run = running.polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED)?;
-            Some(message(of_run))
+            let blocked = running.polls.values().find(|poll| poll.run == run && poll.since.elapsed() >= BLOCKED)?;
+            Some(message(blocked))
         })
     }
 
@@ -63,7 +63,7 @@ impl StepPolls {
         });
     }
 
-    /// Watches for as long as anybody else has them.
+    /// Spawns the watchdog thread, which exits when the last `Arc` is dropped.
     pub(crate) fn watch(self: &Arc<Self>) {
         let polls: Weak<StepPolls> = Arc::downgrade(self);
         let watch = move || {

@@ -1,13 +1,13 @@
-//! How this worker's claims go, for people: how long runs had been due, and how many it took over from workers that had lost them.
+//! This worker's claim statistics: how long runs had been due, and how many it took over from other workers.
 //!
-//! Decides over which time that is told. A store keeps it for whoever looks, see [`saga_store::Store::report`].
+//! They are published with [`saga_store::Store::report`].
 
 use saga_store::{ClaimFigures, Claimed};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The longest wait is that of the present span of this length, and of the one before.
+/// The reported wait is the maximum over the current window of this length and the previous one.
 const WINDOW: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
@@ -19,7 +19,7 @@ struct Counters {
     since: Instant,
     waited: Duration,
     waited_before: Duration,
-    /// Not known after it could not be told.
+    /// The figures that the store has. `None` after a failed report.
     reported: Option<ClaimFigures>,
 }
 
@@ -33,28 +33,28 @@ impl ClaimStats {
     pub(crate) fn record(&self, claimed: &Claimed) {
         let waited = claimed.at.since(claimed.due);
         metrics::histogram!("saga_claim_wait_seconds").record(waited.as_secs_f64());
-        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        seen.waited = seen.waited.max(waited);
+        let mut counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        counters.waited = counters.waited.max(waited);
         if let Some(worker) = &claimed.lost_by {
             metrics::counter!("saga_runs_taken_over_total").increment(1);
             tracing::warn!(run = %claimed.row.run, lost_by = %worker, "took over a run from a worker that did not renew its lease");
-            seen.taken_over += 1;
+            counters.taken_over += 1;
         }
     }
 
-    /// What is to be told, if it is other than what was told last.
+    /// Returns the current figures if they differ from those last reported.
     pub(crate) fn changed_figures(&self) -> Option<ClaimFigures> {
-        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if seen.since.elapsed() >= WINDOW {
-            seen.waited_before = std::mem::take(&mut seen.waited);
-            seen.since = Instant::now();
+        let mut counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if counters.since.elapsed() >= WINDOW {
+            counters.waited_before = std::mem::take(&mut counters.waited);
+            counters.since = Instant::now();
         }
-        let now = ClaimFigures { taken_over: seen.taken_over, waited: seen.waited.max(seen.waited_before) };
-        let is_new = seen.reported.replace(now) != Some(now);
-        is_new.then_some(now)
+        let figures = ClaimFigures { taken_over: counters.taken_over, waited: counters.waited.max(counters.waited_before) };
+        let is_new = counters.reported.replace(figures) != Some(figures);
+        is_new.then_some(figures)
     }
 
-    /// What was to be told last has not arrived.
+    /// Makes the next call of [`ClaimStats::changed_figures`] report again.
     pub(crate) fn report_failed(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).reported = None;
     }

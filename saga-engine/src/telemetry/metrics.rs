@@ -34,7 +34,7 @@ const HISTOGRAMS: &[(&str, &str)] = &[
     ("saga_commit_writes", "Writes in one commit."),
 ];
 
-/// Any program with a client may open reviews about discrepancies.
+/// Describes all metrics, and registers the review counter that any program with a client may increment.
 pub(crate) fn register_client() {
     COUNTERS.iter().for_each(|&(name, text)| describe_counter!(name, text));
     GAUGES.iter().for_each(|&(name, text)| describe_gauge!(name, text));

@@ -1,14 +1,14 @@
 //! The names and fields of the engine's spans.
 //!
-//! The short field names are released. The namespaced ones are for OpenTelemetry. Their prefix is not `saga.`, because
-//! log stores such as Elasticsearch cannot have both a text `saga` and an object `saga`.
+//! The short field names are part of the released API. The namespaced ones are for OpenTelemetry. Their prefix is not
+//! `saga.`, because log stores such as Elasticsearch cannot have both a string `saga` and an object `saga`.
 
 use saga_model::decide::{AttemptStart, Outcome};
 use saga_model::journal::{Phase, Run};
 use tracing::field::Empty;
 use tracing::{Span, info_span};
 
-/// The span of a run's stay in the memory of one worker. `key` is that of the run.
+/// Returns the span that covers a run while one worker drives it. `key` is the run's idempotency key.
 pub(crate) fn of_run(run: &Run, key: &str) -> Span {
     let Run { id, saga, version, tenant, .. } = run;
     info_span!(
@@ -63,7 +63,7 @@ impl AttemptSpans {
         AttemptSpans { attempt, step }
     }
 
-    /// Marks the spans as failed unless the attempt succeeded. The error's message stays out: it may quote a payload.
+    /// Marks the spans as failed unless the attempt succeeded. Omits the error message, which may quote a payload.
     pub(crate) fn record(&self, outcome: &Outcome) {
         if let Some(error_type) = outcome.error_type() {
             self.fail(error_type);

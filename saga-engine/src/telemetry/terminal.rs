@@ -1,4 +1,4 @@
-//! Says on the terminal what a run waits for, where no `tracing` subscriber would. Decides nothing about runs.
+//! Prints hints about stuck runs to stderr when no `tracing` subscriber is installed.
 
 use saga_model::run::RunId;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,21 +6,19 @@ use tracing::subscriber::NoSubscriber;
 
 static IS_ENABLED: AtomicBool = AtomicBool::new(false);
 
-/// From now on, this program says it. For `#[typed_sagas::main]`: a first program that waited in silence would look stuck.
+/// Enables the hints. `#[typed_sagas::main]` calls it, because a first program that waits silently looks stuck.
 pub fn speak_up() {
     IS_ENABLED.store(true, Ordering::Relaxed);
 }
 
-/// The run rests until somebody decides.
-pub(crate) fn print_review(who: &str, run: RunId, why: &str) {
+pub(crate) fn print_review(owner: &str, run: RunId, reason: &str) {
     print_if_unlogged(|| {
         format!(
-            "run {run} waits until {who} decides: {why}\n  `saga review list` shows what can be decided; `run.outcome()` returns after that"
+            "run {run} waits until {owner} decides: {reason}\n  `saga review list` shows what can be decided; `run.outcome()` returns after that"
         )
     });
 }
 
-/// The run was started where nothing runs it.
 pub(crate) fn print_unregistered_saga(saga: &str) {
     print_if_unlogged(|| {
         format!(
@@ -29,9 +27,9 @@ pub(crate) fn print_unregistered_saga(saga: &str) {
     });
 }
 
-fn print_if_unlogged(words: impl FnOnce() -> String) {
-    let is_heard = || tracing::dispatcher::get_default(|subscriber| !subscriber.is::<NoSubscriber>());
-    if IS_ENABLED.load(Ordering::Relaxed) && !is_heard() {
-        eprintln!("{}", words());
+fn print_if_unlogged(message: impl FnOnce() -> String) {
+    let has_subscriber = || tracing::dispatcher::get_default(|subscriber| !subscriber.is::<NoSubscriber>());
+    if IS_ENABLED.load(Ordering::Relaxed) && !has_subscriber() {
+        eprintln!("{}", message());
     }
 }

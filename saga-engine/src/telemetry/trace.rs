@@ -1,24 +1,25 @@
-//! Carries a [W3C trace context](https://www.w3.org/TR/trace-context/) through the store, so that one trace spans the caller, every worker and every child of a run.
+//! Propagates a [W3C trace context](https://www.w3.org/TR/trace-context/) through the store, so that one trace covers
+//! the caller, every worker and every child of a run.
 //!
-//! The library makes `tracing` spans and knows no tracer. A [`Propagator`] connects the two.
+//! The library creates `tracing` spans and does not depend on a tracer. A [`Propagator`] connects the two.
 
 use saga_model::journal::Entry;
 pub use saga_model::journal::TraceContext;
 use std::sync::OnceLock;
 use tracing::Span;
 
-/// Reads and sets the trace of `tracing` spans, for example with the crate `tracing-opentelemetry`.
+/// Reads and sets the trace context of `tracing` spans, for example with the crate `tracing-opentelemetry`.
 pub trait Propagator: Send + Sync + 'static {
-    /// The context of the current span, if it is part of a trace.
+    /// Returns the context of the current span, if it is part of a trace.
     fn current(&self) -> Option<TraceContext>;
 
-    /// Makes a span, which nobody has entered yet, a child of this context.
+    /// Makes `span` a child of `parent`. The span has not been entered yet.
     fn set_parent(&self, span: &Span, parent: &TraceContext);
 }
 
 static PROPAGATOR: OnceLock<Box<dyn Propagator>> = OnceLock::new();
 
-/// The process has a propagator already.
+/// The error from calling [`set_propagator`] a second time.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("this process has a propagator already: set it once, beside the tracing subscriber")]
 #[non_exhaustive]
@@ -27,12 +28,12 @@ pub struct AlreadySet;
 /// Sets the propagator of this process, for all its clients and engines. Without one, no context is stored.
 ///
 /// # Errors
-/// When it was set before.
+/// Fails if a propagator is already set.
 pub fn set_propagator(propagator: impl Propagator) -> Result<(), AlreadySet> {
     PROPAGATOR.set(Box::new(propagator)).map_err(|_| AlreadySet)
 }
 
-/// The entry that makes a run part of the current trace.
+/// Returns the entry that links a run to the current trace.
 pub(crate) fn current() -> Option<Entry> {
     Some(Entry::Traced { context: PROPAGATOR.get()?.current()? })
 }

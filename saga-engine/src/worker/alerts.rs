@@ -1,8 +1,8 @@
-//! Tracks the alerts that a notifier may have raised, each in a register, until they are resolved. Knows no notifier.
+//! Tracks each alert that a notifier may have raised in a register, until it is resolved.
 //!
 //! The registers are independent of the runs, so it does not matter who ends a review, or whether its run is removed.
 //! An alert is recorded before and after each trigger, and removed only if it has not changed since its resolution
-//! began. So the last message about an alert is always a resolution.
+//! started. The last message about an alert is therefore always a resolution.
 
 use saga_model::payload::Payload;
 use saga_model::run::{RunId, Timestamp};
@@ -16,11 +16,11 @@ const PREFIX: &str = "alert ";
 /// How long after its request a trigger may still take effect: pagers process their events asynchronously.
 const TRIGGER_DELAY: Duration = Duration::from_secs(60);
 
-/// Says that the review of a [`Notice`] has ended. All fields but `attempt` have the values of that notice.
+/// Reports that the review of a [`Notice`] has ended. All fields except `attempt` have the values of that notice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Resolution {
-    /// The run.
+    /// The run that the review belongs to.
     pub run: RunId,
     /// The number of the review in the run.
     pub review: u32,
@@ -50,11 +50,11 @@ struct State {
     opened: Timestamp,
     owner: String,
     reminder: u32,
-    /// Until then a trigger or a resolution may be under way.
+    /// Until this time, a trigger or a resolution may be in flight.
     not_before: Timestamp,
-    /// A resolution that begins earlier is repeated at this time, in case a trigger took effect after it.
+    /// A resolution that starts earlier is repeated at this time, in case a trigger took effect after it.
     repeat_at: Timestamp,
-    /// Attempts to resolve the alert.
+    /// The number of attempts to resolve the alert.
     attempts: u32,
     /// Makes each trigger change the value.
     revision: u64,
@@ -121,22 +121,22 @@ pub(crate) async fn due(store: &dyn Store, cursor: &mut Option<String>) -> Resul
 }
 
 impl Alert {
-    /// Has `send` resolve the alert, unless another worker was first. `send` returns whether it succeeded; if not, the
-    /// alert is due again after `wait`, which doubles with each attempt.
+    /// Resolves the alert with `send`, unless another worker got there first. `send` returns whether it succeeded.
+    /// After a failure, the alert is due again after `wait`, which doubles with each attempt.
     pub(crate) async fn resolve<F: Future<Output = bool>>(
         mut self,
         store: &dyn Store,
         wait: Duration,
         send: impl FnOnce(Resolution) -> F,
     ) -> Result<(), StoreError> {
-        let (began, attempt) = (store.now().await?, self.state.attempts.saturating_add(1));
-        (self.state.not_before, self.state.attempts) = (rules::notify_again(began, wait, attempt), attempt);
+        let (started, attempt) = (store.now().await?, self.state.attempts.saturating_add(1));
+        (self.state.not_before, self.state.attempts) = (rules::notify_again(started, wait, attempt), attempt);
         let State { run, review, opened, owner, reminder, repeat_at, .. } = self.state.clone();
         if !self.save(store).await? || !send(Resolution { run, review, opened, owner, reminder, attempt }).await {
             return Ok(());
         }
         // Either swap fails if a trigger was sent meanwhile. The alert is then resolved again.
-        if began < repeat_at {
+        if started < repeat_at {
             (self.state.not_before, self.state.attempts) = (repeat_at, 0);
             self.save(store).await?;
         } else {

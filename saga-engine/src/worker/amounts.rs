@@ -1,4 +1,4 @@
-//! Keeps the gauges of amounts up to date. Decides that this takes a small part of the store's time, however many runs are open.
+//! Updates the `saga_amount` gauges, using only a small share of the store's time however many runs are open.
 
 use crate::client::amounts::{Sums, total};
 use crate::runtime::shared::Shared;
@@ -8,20 +8,20 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The shortest time between two counts.
+/// The minimum time between two counts.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// The pause is at least so many times as long as the count.
+/// The pause is at least this many times as long as the count took.
 const PAUSE_FACTOR: u32 = 100;
 
 pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
     let filter = RunFilter { saga: Some(saga.to_owned()), ..RunFilter::default() };
     let mut gauges: BTreeMap<String, Sums> = BTreeMap::new();
     loop {
-        let began = Instant::now();
+        let started = Instant::now();
         match total(&*shared.store, &shared.encoding, &filter).await {
             Ok(amounts) => {
-                // A currency of which nothing is left goes back to zero.
+                // Reset the currencies that no longer occur.
                 gauges.values_mut().for_each(|sums| *sums = Sums::default());
                 gauges.extend(amounts.by_currency().map(|(currency, sums)| (currency.to_owned(), sums)));
             }
@@ -34,6 +34,6 @@ pub(crate) async fn amounts_loop(shared: Arc<Shared>, saga: &'static str) {
                     .set(units as f64);
             }
         }
-        tokio::time::sleep(PAUSE.max(began.elapsed() * PAUSE_FACTOR)).await;
+        tokio::time::sleep(PAUSE.max(started.elapsed() * PAUSE_FACTOR)).await;
     }
 }

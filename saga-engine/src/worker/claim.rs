@@ -1,4 +1,4 @@
-//! Claims runs that are due, and takes them up.
+//! Claims due runs, and spawns their drivers.
 
 use super::{Worker, drive_run, with_lease_timeout};
 use crate::driver::RunDriver;
@@ -17,16 +17,18 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
 /// The most runs in one claim.
-const LARGEST_CLAIM: usize = limits::LONGEST_BATCH as usize;
+const MAX_CLAIM: usize = limits::LONGEST_BATCH as usize;
 
-/// After a claim that was made small for the sake of new runs, the worker leaves the store to them for so many times the claim's duration.
+/// After a claim that was kept small for new runs, the worker yields the store to them for this multiple of the claim's
+/// duration.
 const PAUSE_FACTOR: u32 = 3;
-const LONGEST_PAUSE: Duration = Duration::from_millis(20);
+const MAX_PAUSE: Duration = Duration::from_millis(20);
 
-/// Due runs give way to new ones only until they are this late. Otherwise a steady stream of starts could let a backlog grow without end.
-const LONGEST_DELAY: Duration = Duration::from_secs(10);
+/// Due runs yield to new ones only until they are this late. Otherwise a steady stream of starts could grow the backlog
+/// without bound.
+const MAX_DELAY: Duration = Duration::from_secs(10);
 
-/// Claims due runs until a stop is asked for.
+/// Claims due runs until a stop is requested.
 pub(crate) async fn claim_loop(worker: Worker) {
     let shared = &worker.shared;
     let definitions = shared.registry.rows();
@@ -38,27 +40,27 @@ pub(crate) async fn claim_loop(worker: Worker) {
         if !shared.random.is_simulated() {
             clocks.catch_up(&*shared.store, &shared.paused_time, shared.settings.poll).await;
         }
-        // No claim without room for what it brings. It takes no slot while it waits: a run that is started here meanwhile would find none, and
-        // become work for the next claim.
+        // Wait for free slots without acquiring them. A run that is started here meanwhile would otherwise find none,
+        // and need a claim of its own.
         let free = loop {
             match if shared.can_renew() { shared.slots.available_for_claims() } else { 0 } {
                 0 => tokio::select! {
                     biased;
                     () = shared.stop_requested() => return,
                     () = shared.leases.freed.notified() => {}
-                    // A start that fails gives its slot back without a word.
+                    // A failed start frees its slot without a notification.
                     () = tokio::time::sleep(shared.settings.poll) => {}
                 },
-                free => break free.min(LARGEST_CLAIM),
+                free => break free.min(MAX_CLAIM),
             }
         };
         let limit = if is_behind { free } else { shared.slots.claim_size(free) };
         if shared.is_stopping() {
             return;
         }
-        // From before the claim: what it comes too early for is not missed.
+        // Subscribe before the claim, so that a change during it is not missed.
         let changed = shared.store.changed();
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         let claim = Claim {
             worker: shared.worker.clone(),
             lease: shared.settings.lease,
@@ -72,14 +74,14 @@ pub(crate) async fn claim_loop(worker: Worker) {
             Vec::new()
         });
         let full = claimed.len() == limit;
-        is_behind = claimed.iter().any(|claimed| claimed.due.plus(LONGEST_DELAY) < claimed.at);
+        is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
         after = last_served(&claimed).unwrap_or(after);
-        let taken: Vec<Taken> = claimed.into_iter().map(|claimed| Taken::of(&worker, claimed, asked)).collect();
-        if !taken.is_empty() {
-            tokio::spawn(resume_claimed(worker.clone(), taken));
+        let claimed_runs: Vec<ClaimedRun> = claimed.into_iter().map(|claimed| ClaimedRun::of(&worker, claimed, requested_at)).collect();
+        if !claimed_runs.is_empty() {
+            tokio::spawn(resume_claimed(worker.clone(), claimed_runs));
         }
         if !full {
-            // Jitter, so that several workers on one store do not ask in step.
+            // Jitter keeps the workers of one store from polling in lockstep.
             let poll = match shared.random.is_simulated() {
                 true => LONGEST,
                 false => {
@@ -95,110 +97,111 @@ pub(crate) async fn claim_loop(worker: Worker) {
                 () = shared.stop_requested() => return,
             }
         } else if limit < free {
-            tokio::time::sleep((asked.elapsed() * PAUSE_FACTOR).min(LONGEST_PAUSE)).await;
+            tokio::time::sleep((requested_at.elapsed() * PAUSE_FACTOR).min(MAX_PAUSE)).await;
         }
     }
 }
 
-/// The last of the tenants that a claim served in turn.
+/// Returns the last tenant of a claim's first round-robin pass.
 fn last_served(claimed: &[Claimed]) -> Option<String> {
     let mut served = BTreeSet::new();
     claimed.iter().map(|claimed| &claimed.row.tenant).take_while(|tenant| served.insert(*tenant)).last().cloned()
 }
 
-/// A run that was claimed, and what is there to go on with it.
-struct Taken {
+/// A claimed run, with the resources to resume it.
+struct ClaimedRun {
     row: RunRow,
     lease: Arc<HeldLease>,
     guard: LeaseGuard,
     slot: Option<OwnedSemaphorePermit>,
-    /// Its memory, where that was kept.
-    kept: Option<Box<RunDriver>>,
-    /// What was read of its journal.
-    beginning: Vec<StoredEntry>,
+    /// The parked driver, if it is still cached.
+    cached: Option<Box<RunDriver>>,
+    /// The first entries of the journal, if they were read in a batch.
+    prefix: Vec<StoredEntry>,
 }
 
-impl Taken {
-    fn of(Worker { shared, parked }: &Worker, claimed: Claimed, asked: Instant) -> Taken {
+impl ClaimedRun {
+    fn of(Worker { shared, parked }: &Worker, claimed: Claimed, requested_at: Instant) -> ClaimedRun {
         shared.claims.record(&claimed);
         shared.clock.observe(claimed.at);
         let row = claimed.row;
-        let lease = shared.leases.add(row.run, row.fence, row.inbox_last, asked, shared.settings.lease);
+        let lease = shared.leases.add(row.run, row.fence, row.inbox_last, requested_at, shared.settings.lease);
         lease.confirm();
         let guard = shared.leases.guard(row.run, &lease);
         let slot = shared.slots.slot();
-        let kept = parked.take(row.run).filter(|kept| kept.is_prefix_of(&row));
-        Taken { row, lease, guard, slot, kept, beginning: Vec::new() }
+        let cached = parked.take(row.run).filter(|cached| cached.is_prefix_of(&row));
+        ClaimedRun { row, lease, guard, slot, cached, prefix: Vec::new() }
     }
 }
 
-/// At most so many journals are read together, and so many entries of each.
-const TOGETHER: usize = 64;
-const BEGINNING: u32 = 64;
+/// The most journals in one batched read, and the most entries of each.
+const READ_BATCH: usize = 64;
+const PREFIX_LEN: u32 = 64;
 
-/// Whether the last worker of a run was lost before the run got any further.
+/// Returns whether the run's previous worker was lost before the run made progress.
 fn is_stuck(row: &RunRow) -> bool {
-    // The worker that creates a run counts as its first claim, although it has brought the run to its first step.
-    let was_with_its_creator = row.fence == 2 && row.length > 1;
-    row.claims > 1 && !was_with_its_creator
+    // Creating a run counts as its first claim, although that worker did bring the run to its first step.
+    let was_with_creator = row.fence == 2 && row.length > 1;
+    row.claims > 1 && !was_with_creator
 }
 
-/// Goes on with the runs of a claim. Where there are several, their journals are read together: after a restart there are many.
-async fn resume_claimed(worker: Worker, mut taken: Vec<Taken>) {
+/// Resumes the runs of a claim. Their journals are read in batches, because there are many after a restart.
+async fn resume_claimed(worker: Worker, mut claimed_runs: Vec<ClaimedRun>) {
     let shared = &worker.shared;
-    let begin = |taken| drop(tokio::spawn(work(worker.clone(), taken)));
-    let mut stuck: Vec<Taken> = taken.extract_if(.., |taken| is_stuck(&taken.row)).collect();
-    taken.extract_if(.., |taken| taken.kept.is_some()).for_each(begin);
-    while !taken.is_empty() {
-        let mut next: Vec<Taken> = taken.drain(..taken.len().min(TOGETHER)).collect();
+    let spawn = |run| drop(tokio::spawn(load_and_drive(worker.clone(), run)));
+    let mut stuck: Vec<ClaimedRun> = claimed_runs.extract_if(.., |run| is_stuck(&run.row)).collect();
+    claimed_runs.extract_if(.., |run| run.cached.is_some()).for_each(spawn);
+    while !claimed_runs.is_empty() {
+        let mut next: Vec<ClaimedRun> = claimed_runs.drain(..claimed_runs.len().min(READ_BATCH)).collect();
         if next.len() > 1 {
-            let journals = shared.store.journals(next.iter().map(|taken| taken.row.run).collect(), BEGINNING);
-            // Where that takes long, or fails, each is asked for by itself.
+            let journals = shared.store.journals(next.iter().map(|run| run.row.run).collect(), PREFIX_LEN);
+            // If the batch is slow or fails, each driver reads its own journal.
             let journals = tokio::time::timeout(shared.settings.renew, journals).await;
-            for (taken, journal) in next.iter_mut().zip(journals.into_iter().flatten().flatten()) {
-                taken.beginning = journal;
+            for (run, journal) in next.iter_mut().zip(journals.into_iter().flatten().flatten()) {
+                run.prefix = journal;
             }
         }
-        next.into_iter().for_each(begin);
+        next.into_iter().for_each(spawn);
     }
-    // Their workers were lost before any of them got further. One may be the cause: the others get by, if they come before it, and next time they may.
-    stuck.sort_by_cached_key(|taken| (taken.row.claims, uuid::Uuid::new_v4()));
-    for taken in stuck {
-        let lease = taken.lease.clone();
-        let working = tokio::spawn(work(worker.clone(), taken));
+    // One of these runs may have crashed its workers. Start them one at a time in random order, so that the others make
+    // progress whenever they come before it.
+    stuck.sort_by_cached_key(|run| (run.row.claims, uuid::Uuid::new_v4()));
+    for run in stuck {
+        let lease = run.lease.clone();
+        let task = tokio::spawn(load_and_drive(worker.clone(), run));
         tokio::select! {
             () = lease.wrote.notified() => {}
-            _ = working => {}
+            _ = task => {}
             () = tokio::time::sleep(shared.settings.renew) => {}
         }
     }
 }
 
-async fn work(worker: Worker, taken: Taken) {
+async fn load_and_drive(worker: Worker, run: ClaimedRun) {
     let shared = &worker.shared;
-    let is_limited = shared.settings.tenants.of(&taken.row.tenant).is_some();
-    let key = taken.row.key.clone();
-    // By itself: what it took to come here is not kept while the run goes on.
-    if let Some((driver, guard)) = Box::pin(ready(shared, taken)).await {
+    let is_limited = shared.settings.tenants.of(&run.row.tenant).is_some();
+    let key = run.row.key.clone();
+    // Boxed, so that the state of loading is freed while the run executes.
+    if let Some((driver, guard)) = Box::pin(load(shared, run)).await {
         drive_run(&worker, driver, key).await;
         drop(guard);
     }
     if is_limited {
-        // There may be room for another run of its tenant.
+        // The tenant may have capacity for another run.
         shared.due.notify_one();
     }
 }
 
-/// The run in memory, with its slot; nothing if it had to be quarantined or left.
-async fn ready(shared: &Shared, taken: Taken) -> Option<(Box<RunDriver>, LeaseGuard)> {
-    let Taken { row, lease, guard, slot, kept, beginning } = taken;
+/// Acquires a slot and loads the run. Returns `None` if the run was quarantined or could not be read.
+async fn load(shared: &Shared, run: ClaimedRun) -> Option<(Box<RunDriver>, LeaseGuard)> {
+    let ClaimedRun { row, lease, guard, slot, cached, prefix } = run;
     let slot = match slot {
         Some(slot) => Some(slot),
-        // Others were quicker. It has its lease, and waits for the next slot.
+        // Other runs took the free slots first. Keep the lease and wait for the next one.
         None => shared.slots.next_slot().await,
     };
     slot.into_iter().for_each(|slot| lease.hold_slot(slot));
-    let loaded = match (shared.registry.get(&row.definition).cloned(), kept) {
+    let loaded = match (shared.registry.get(&row.definition).cloned(), cached) {
         (None, _) => {
             let cause = format!("this worker does not have {} v{}", row.definition.saga, row.definition.version);
             Err((Reason::DefinitionMissing, cause))
@@ -207,10 +210,10 @@ async fn ready(shared: &Shared, taken: Taken) -> Option<(Box<RunDriver>, LeaseGu
             let cause = format!("claimed {} times without any progress: its workers are lost each time", row.claims);
             Err((Reason::CrashLoop, cause))
         }
-        (Some(registered), kept) => {
-            let loaded = match kept {
-                Some(kept) => kept.reclaim(shared, &row, lease).await,
-                None => RunDriver::load(shared, registered, &row, lease, beginning).await.map(Box::new),
+        (Some(registered), cached) => {
+            let loaded = match cached {
+                Some(cached) => cached.reclaim(shared, &row, lease).await,
+                None => RunDriver::load(shared, registered, &row, lease, prefix).await.map(Box::new),
             };
             if let Err(LoadError::Store(error)) = &loaded {
                 tracing::warn!(run = %row.run, %error, "could not read the run; the worker gives its lease back");

@@ -8,10 +8,10 @@ use saga_model::decide::directive::Directive;
 use saga_store::{DefinitionRow, InboxPost, RunFilter, RunWalk};
 use std::time::Duration;
 
-/// The delay before another try, if the store does not answer.
+/// The delay before a retry if the store is unavailable.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// `old` is the earlier version, and `version` the one that continues it.
+/// Wakes the waiting runs of `old`, which `version` continues.
 pub(crate) async fn wake_continued(client: Client, old: DefinitionRow, version: u32) {
     while let Err(error) = wake_all(&client, &old, version).await {
         tracing::warn!(saga = old.saga, %error, "could not wake the runs of an earlier version; the worker tries again");

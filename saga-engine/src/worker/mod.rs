@@ -1,4 +1,4 @@
-//! A worker: its loops, and the runs that it keeps in memory while they rest.
+//! A worker's background loops, and its cache of suspended runs.
 
 pub(crate) mod alerts;
 mod amounts;
@@ -34,7 +34,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::Instrument;
 
-/// What the tasks of one worker share.
+/// The state that the tasks of one worker share.
 #[derive(Clone)]
 pub(super) struct Worker {
     pub(super) shared: Arc<Shared>,
@@ -43,12 +43,12 @@ pub(super) struct Worker {
 
 impl Worker {
     pub(super) fn new(shared: Arc<Shared>) -> Worker {
-        let parked = Arc::new(ParkedRuns::up_to(shared.settings.keep_in_memory));
+        let parked = Arc::new(ParkedRuns::with_capacity(shared.settings.keep_in_memory));
         Worker { shared, parked }
     }
 }
 
-/// Drives a run for as long as it stays in memory.
+/// Drives a run, and caches its driver if the run is suspended.
 pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: String) {
     let span = driver.span(&key);
     drop(key);
@@ -57,15 +57,14 @@ pub(super) async fn drive_run(worker: &Worker, driver: Box<RunDriver>, key: Stri
     }
 }
 
-/// What a store says about leases is worth nothing when they are over. One that does not answer for so long is asked again: whatever it was
-/// waiting for may never come.
-async fn with_lease_timeout<T>(shared: &Shared, asked: StoreFuture<'_, T>) -> Result<T, StoreError> {
+/// Limits a lease request to the length of a lease. A later response would be worthless, and may never come.
+async fn with_lease_timeout<T>(shared: &Shared, request: StoreFuture<'_, T>) -> Result<T, StoreError> {
     let lease = shared.settings.lease;
-    let silent = |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
-    tokio::time::timeout(lease, asked).await.unwrap_or_else(silent)
+    let timed_out = |_| Err(StoreError::Unavailable(format!("it did not answer within the length of a lease, {lease:?}")));
+    tokio::time::timeout(lease, request).await.unwrap_or_else(timed_out)
 }
 
-/// Waits until nothing is held any more, at most until `until`.
+/// Waits until the worker holds no leases. Returns `false` if `until` passes first.
 pub(super) async fn drained(shared: &Shared, until: Instant) -> bool {
     while shared.leases.count() > 0 {
         if Instant::now() >= until {

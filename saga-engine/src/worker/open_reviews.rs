@@ -1,5 +1,5 @@
-//! Keeps the gauge of open reviews up to date. It also shows the reviews that programs without an exporter have opened,
-//! such as `saga reconcile`.
+//! Updates the gauge of open reviews. It includes reviews opened by programs without an exporter, such as
+//! `saga reconcile`.
 
 use crate::runtime::shared::Shared;
 use saga_model::journal::Reason;
@@ -9,13 +9,13 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The shortest time between two counts.
+/// The minimum time between two counts.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// The longest time, so that one slow count does not freeze the gauge.
-const LONGEST_PAUSE: Duration = Duration::from_secs(300);
+/// The maximum, so that one slow count does not freeze the gauge.
+const MAX_PAUSE: Duration = Duration::from_secs(300);
 
-/// Within these bounds, the pause is this many times as long as the count, so that it takes a small part of the store's time.
+/// Within these bounds, the pause is this multiple of the count's duration, which limits the load on the store.
 const PAUSE_FACTOR: u32 = 100;
 
 type Counts = HashMap<Reason, u32>;
@@ -45,12 +45,12 @@ pub(crate) async fn open_reviews_loop(shared: Arc<Shared>) {
     let (mut share, mut pause) = (Share(Counts::new()), PAUSE);
     loop {
         tokio::time::sleep(pause).await;
-        let began = Instant::now();
+        let started = Instant::now();
         pause = match count(&*shared.store).await {
             Ok(counts) => {
                 share.set(counts);
                 metrics::counter!("saga_review_counts_total").increment(1);
-                (began.elapsed() * PAUSE_FACTOR).clamp(PAUSE, LONGEST_PAUSE)
+                (started.elapsed() * PAUSE_FACTOR).clamp(PAUSE, MAX_PAUSE)
             }
             Err(error) => {
                 tracing::warn!(%error, "could not count the open reviews; the worker tries again");

@@ -1,25 +1,22 @@
-//! Runs that rest, and stay in memory: when they go on, their journals need not be read again.
-//!
-//! Decides which of them are dropped where they are too large together.
+//! A size-limited cache of the drivers of suspended runs, so that they resume without rereading their journals.
 
 use crate::driver::RunDriver;
 use saga_model::run::RunId;
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 
-/// Up to so many bytes of them.
 pub(super) struct ParkedRuns {
-    most: usize,
-    kept: Mutex<Kept>,
+    max_bytes: usize,
+    cache: Mutex<Cache>,
 }
 
-/// Each with its size.
-struct Kept {
+/// The cached drivers, each with its size in bytes.
+struct Cache {
     runs: HashMap<RunId, (Box<RunDriver>, usize)>,
     bytes: usize,
 }
 
-impl Kept {
+impl Cache {
     fn take(&mut self, run: RunId) -> Option<Box<RunDriver>> {
         let (driver, size) = self.runs.remove(&run)?;
         self.bytes -= size;
@@ -28,30 +25,30 @@ impl Kept {
 }
 
 impl ParkedRuns {
-    pub(super) fn up_to(most: usize) -> ParkedRuns {
-        ParkedRuns { most, kept: Mutex::new(Kept { runs: HashMap::new(), bytes: 0 }) }
+    pub(super) fn with_capacity(max_bytes: usize) -> ParkedRuns {
+        ParkedRuns { max_bytes, cache: Mutex::new(Cache { runs: HashMap::new(), bytes: 0 }) }
     }
 
     pub(super) fn take(&self, run: RunId) -> Option<Box<RunDriver>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner).take(run)
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner).take(run)
     }
 
     pub(super) fn keep(&self, driver: Box<RunDriver>) {
         let (run, size) = (driver.id(), driver.size());
-        if size > self.most {
+        if size > self.max_bytes {
             return;
         }
-        let mut dropped = Vec::new();
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        while kept.bytes > self.most - size
-            && let Some(any) = kept.runs.keys().next().copied()
+        let mut evicted = Vec::new();
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        while cache.bytes > self.max_bytes - size
+            && let Some(any) = cache.runs.keys().next().copied()
         {
-            dropped.extend(kept.take(any));
+            evicted.extend(cache.take(any));
         }
-        kept.bytes += size;
-        kept.runs.insert(run, (driver, size));
-        // Values of the user's are dropped, which may take its time.
-        drop(kept);
-        drop(dropped);
+        cache.bytes += size;
+        cache.runs.insert(run, (driver, size));
+        // Release the lock first, because dropping the user's values may be slow.
+        drop(cache);
+        drop(evicted);
     }
 }

@@ -1,4 +1,4 @@
-//! Renews the leases of this worker, and gives back those that it cannot use.
+//! Renews this worker's leases, and releases those that it no longer uses.
 
 use super::with_lease_timeout;
 use crate::runtime::shared::Shared;
@@ -13,41 +13,41 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The longest time between a renewal that failed and the next one: the leases run out meanwhile, and the worker takes no runs.
+/// The maximum delay after a failed renewal. Meanwhile the leases are running out, and the worker takes no runs.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// Renews the leases. Half a lease without an answer is a bad sign already.
-async fn renewed(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
-    let mut asked =
+/// Renews the leases. If that takes more than half a lease, the worker stops taking runs.
+async fn renew(shared: &Shared) -> Result<Vec<Lease>, StoreError> {
+    let mut request =
         std::pin::pin!(with_lease_timeout(shared, shared.store.renew(&shared.worker, shared.settings.lease)));
-    match tokio::time::timeout(shared.settings.lease / 2, &mut asked).await {
-        Ok(answer) => answer,
+    match tokio::time::timeout(shared.settings.lease / 2, &mut request).await {
+        Ok(result) => result,
         Err(_) => {
             shared.renews.store(false, Ordering::Release);
-            asked.await
+            request.await
         }
     }
 }
 
-/// Renews all leases, one renewal at a time, until nothing is held and a stop was asked for.
+/// Renews all leases periodically, until a stop is requested and no lease is left.
 pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     let (mut unheld_before, mut warned) = (BTreeSet::new(), None::<Instant>);
     loop {
-        let asked = Instant::now();
-        match renewed(&shared).await {
+        let requested_at = Instant::now();
+        match renew(&shared).await {
             Ok(leases) => {
                 if !shared.renews.swap(true, Ordering::AcqRel) {
                     shared.leases.freed.notify_one();
                 }
-                shared.leases.renewed(&leases, asked, shared.settings.lease);
-                // What is unheld once may have been claimed a moment ago; twice, nobody will ever take it up here.
+                shared.leases.renewed(&leases, requested_at, shared.settings.lease);
+                // A lease that is unheld once may just have been claimed. One that is unheld twice has no driver.
                 let unheld = shared.leases.unheld(&leases);
                 for (run, fence) in unheld.intersection(&unheld_before) {
-                    tokio::spawn(give_back(shared.clone(), *run, *fence));
+                    tokio::spawn(release_unheld(shared.clone(), *run, *fence));
                 }
                 unheld_before = unheld;
             }
-            // The leases run out by themselves, and with them the right to act.
+            // The leases expire by themselves, which stops their drivers.
             Err(error) => {
                 shared.renews.store(false, Ordering::Release);
                 if warned.is_none_or(|warned| warned.elapsed() >= shared.settings.renew) {
@@ -60,9 +60,9 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             return;
         }
         if shared.random.is_simulated() {
-            // The simulator tells its workers when a saga is paused, and nobody looks at figures.
-            let has_one_to_give_back = shared.can_renew() && !unheld_before.is_empty();
-            if shared.leases.count() == 0 && !has_one_to_give_back {
+            // The simulator pushes pauses to its workers, and does not use claim statistics.
+            let has_unheld = shared.can_renew() && !unheld_before.is_empty();
+            if shared.leases.count() == 0 && !has_unheld {
                 shared.leases.taken.notified().await;
             }
             tokio::time::sleep(shared.settings.renew).await;
@@ -73,8 +73,8 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
             continue;
         }
         if let Some(claims) = shared.claims.changed_figures() {
-            // Not here: a renewal must not wait for what is only told to people.
-            tokio::spawn(tell(shared.clone(), claims));
+            // Spawned, so that statistics never delay a renewal.
+            tokio::spawn(report_claims(shared.clone(), claims));
         }
         read_paused(&shared).await;
         let pause = shared.settings.renew;
@@ -84,9 +84,9 @@ pub(crate) async fn renew_loop(shared: Arc<Shared>) {
     }
 }
 
-/// Reads which sagas are paused.
+/// Refreshes the list of paused sagas.
 pub(crate) async fn read_paused(shared: &Shared) {
-    // The next renewal must not wait for it for too long.
+    // The timeout protects the next renewal.
     match tokio::time::timeout(shared.settings.lease / 2, shared.store.paused()).await {
         Ok(Ok(paused)) => {
             if shared.paused.replace(paused) {
@@ -98,16 +98,16 @@ pub(crate) async fn read_paused(shared: &Shared) {
     }
 }
 
-async fn tell(shared: Arc<Shared>, claims: ClaimFigures) {
+async fn report_claims(shared: Arc<Shared>, claims: ClaimFigures) {
     if let Err(error) = shared.store.report(&shared.worker, claims).await {
         tracing::debug!(%error, "could not store the worker's figures; the worker tries again");
         shared.claims.report_failed();
     }
 }
 
-/// Gives up a lease of a run on which this worker no longer works: it lost it here while the store did not answer. Renewed
-/// with all the others, that lease would never end.
-async fn give_back(shared: Arc<Shared>, id: RunId, fence: u64) {
+/// Releases a lease whose driver gave up while the store was unavailable. It would otherwise be renewed forever along
+/// with the others.
+async fn release_unheld(shared: Arc<Shared>, id: RunId, fence: u64) {
     let run = match codec::load(&*shared.store, &shared.encoding, id).await {
         Ok(run) => run,
         Err(LoadError::Store(error)) => {
@@ -129,7 +129,6 @@ async fn give_back(shared: Arc<Shared>, id: RunId, fence: u64) {
     };
     match shared.writer.write(Write::Append(append)).await {
         Ok(Ok(_)) => shared.due.notify_one(),
-        // Somebody has it already.
         Ok(Err(refused)) => {
             tracing::debug!(run = %id, %refused, "did not give a lease back: another worker has the run")
         }

@@ -14,10 +14,10 @@ use std::time::Duration;
 /// The most schedules in one read, and the most runs in one commit.
 const BATCH: u32 = 100;
 
-/// The time between two looks, in polls.
+/// The maximum time between two checks, as a multiple of `Settings::poll`.
 const POLLS: u32 = 5;
 
-/// A schedule whose run cannot start is tried again after this time.
+/// The delay before retrying a schedule whose run cannot start.
 const RETRY: Duration = Duration::from_secs(30);
 
 pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
@@ -30,20 +30,19 @@ pub(crate) async fn schedule_loop(shared: Arc<Shared>) {
         }
         is_new = is_new && resume_stuck(&shared).await.is_err();
         let longest = shared.paused_time.adjust(shared.settings.poll * POLLS, shared.clock.now());
-        let looked = start_due(&shared, longest).await;
-        if let Err(error) = &looked
+        let result = start_due(&shared, longest).await;
+        if let Err(error) = &result
             && !is_failing
         {
             tracing::warn!(%error, "could not start the runs of schedules; the worker goes on trying");
         }
-        is_failing = looked.is_err();
-        // Soon after a start: the next time of a backlog may wait for a short run.
-        pause = looked.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
+        is_failing = result.is_err();
+        // Check again soon after a start, because the next occurrence in a backlog may be waiting for a short run.
+        pause = result.ok().flatten().unwrap_or((pause * 2).max(Duration::from_millis(10))).min(longest);
     }
 }
 
-/// Starts the runs that other workers could not start, without waiting for their next try: this worker is new, and may
-/// have the version that they lacked.
+/// Retries stuck schedules immediately, because this new worker may have the version that the others lacked.
 async fn resume_stuck(shared: &Shared) -> Result<(), ClientError> {
     let Some(table) = shared.store.schedules() else { return Ok(()) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
@@ -56,34 +55,34 @@ async fn resume_stuck(shared: &Shared) -> Result<(), ClientError> {
     Ok(())
 }
 
-/// Works on the schedules that are due. Returns when to look again, if that is within `ahead`.
+/// Advances the due schedules. Returns the time until the next one is due, if that is within `ahead`.
 pub(crate) async fn start_due(shared: &Shared, ahead: Duration) -> Result<Option<Duration>, ClientError> {
     let Some(table) = shared.store.schedules() else { return Ok(None) };
     let sagas = shared.registry.rows().into_iter().map(|row| row.saga).collect();
     let now = shared.store.now().await?;
     let (mut again, mut failure) = (None, None);
     for row in table.due_schedules(Some(sagas), now.plus(ahead), BATCH).await? {
-        let mut left = row.due.map_or(Duration::MAX, |due| due.since(now));
-        if !left.is_zero()
+        let mut remaining = row.due.map_or(Duration::MAX, |due| due.since(now));
+        if !remaining.is_zero()
             && let Some(run) = row.waits_for
             && !shared.store.ended(vec![run]).await?.is_empty()
         {
-            left = Duration::ZERO;
+            remaining = Duration::ZERO;
         }
-        if left.is_zero() {
+        if remaining.is_zero() {
             match advance(shared, table, row, now).await {
                 Ok(Advanced::Here) => {}
                 Ok(Advanced::LeftToOthers) => continue,
-                // One schedule that fails does not hold up the others.
+                // One failing schedule must not block the others.
                 Err(error) => failure = Some(error),
             }
         }
-        again = again.into_iter().chain([left]).min();
+        again = again.into_iter().chain([remaining]).min();
     }
     failure.map_or(Ok(again), Err)
 }
 
-/// Which worker looks after a schedule that is due.
+/// The worker that handles a due schedule.
 enum Advanced {
     Here,
     LeftToOthers,
@@ -106,7 +105,7 @@ async fn advance(
     };
     let starts = take_runs(shared, name, &mut loaded, now);
     if let Some(why) = &loaded.plan.problem {
-        // The limit keeps two workers that both cannot start the run from waiting for each other.
+        // The time limit keeps two workers that both cannot start the run from waiting for each other.
         let is_recent = before.due.is_none_or(|due| now < due.plus(RETRY));
         if starts.is_empty() && is_recent && others_may_start(shared, &loaded.plan.declared).await? {
             return Ok(Advanced::LeftToOthers);
@@ -124,15 +123,15 @@ async fn advance(
     Ok(Advanced::Here)
 }
 
-/// Whether a live worker has a version that the declaration allows, and that this worker lacks.
+/// Returns whether a live worker has a version that the declaration allows and this worker lacks.
 async fn others_may_start(shared: &Shared, declared: &Declaration) -> Result<bool, ClientError> {
     let own = shared.registry.rows();
-    let is_here = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
+    let is_registered = |version| own.iter().any(|row| row.saga == declared.saga && row.version == version);
     let running = running_versions(&*shared.store, &declared.saga).await?;
-    Ok(running.into_iter().any(|version| version >= declared.version && !is_here(version)))
+    Ok(running.into_iter().any(|version| version >= declared.version && !is_registered(version)))
 }
 
-/// The runs that start now. A time whose run cannot be made stays in the backlog.
+/// Returns the runs to start now. An occurrence whose run cannot be prepared stays in the backlog.
 fn take_runs(shared: &Shared, name: &str, loaded: &mut LoadedSchedule, now: Timestamp) -> Vec<NewRun> {
     let mut starts = Vec::new();
     loaded.plan.problem = None;
@@ -166,8 +165,8 @@ fn new_run(
     inputs = time.put_into(&inputs);
     shared.encoding.encode("the input", &mut inputs).map_err(|error| error.to_string())?;
     let saga = shared.registry.newest(&declared.saga, declared.version, &inputs)?;
-    let known = RunNames { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
-    Ok(prepare_run(saga.definition, saga.row.clone(), known, &inputs, None, &shared.encoding, now)?
+    let names = RunNames { run: RunId::fresh(), tenant: declared.tenant.clone(), key: key(name, time.instant()) };
+    Ok(prepare_run(saga.definition, saga.row.clone(), names, &inputs, None, &shared.encoding, now)?
         .with_labels(saga.labels, &shared.encoding)?
         .new)
 }

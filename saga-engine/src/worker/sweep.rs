@@ -8,15 +8,15 @@ use saga_store::limits;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The longest time between two looks for runs whose saga no worker has, unless their owners are asked much later.
-const LONGEST_SWEEP: Duration = Duration::from_secs(30);
+/// The maximum time between two sweeps, unless `Settings::missing_after` is much longer.
+const MAX_SWEEP_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Has the owners of runs asked whose saga no worker has. The store opens each review once, whoever looks.
+/// Opens a review for each run whose saga no worker has registered. The store opens it once, whichever worker sweeps.
 pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     let grace = shared.settings.missing_after;
     let mut next_key = None;
     loop {
-        let pause = (grace / 2).min(LONGEST_SWEEP.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.jitter());
+        let pause = (grace / 2).min(MAX_SWEEP_INTERVAL.max(grace / 16)).mul_f64(0.75 + 0.5 * shared.jitter());
         tokio::select! {
             biased;
             () = tokio::time::sleep(pause) => {}
@@ -35,17 +35,17 @@ pub(crate) async fn sweep_loop(shared: Arc<Shared>) {
     }
 }
 
-/// The time between two cleanings of the blob store, and the age below which a piece may still get its run.
-const CLEAN: Duration = Duration::from_secs(3_600);
+/// The time between two cleanups of the blob store. A younger chunk is kept, because its run may not be committed yet.
+const CLEAN_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub(crate) async fn clean_loop(shared: Arc<Shared>, blobs: Blobs) {
     let clean = async {
         let mut cleaner = blobs.cleaner(&*shared.store);
         loop {
-            if let Err(error) = cleaner.clean(CLEAN).await {
+            if let Err(error) = cleaner.clean(CLEAN_INTERVAL).await {
                 tracing::warn!(%error, "could not remove the blobs of purged runs");
             }
-            tokio::time::sleep(CLEAN).await;
+            tokio::time::sleep(CLEAN_INTERVAL).await;
         }
     };
     tokio::select! {

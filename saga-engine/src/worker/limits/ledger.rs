@@ -1,5 +1,5 @@
-//! Who has how much of a limit, as its register says. Decides who gets what is free: undos first, and among the workers each in turn. Knows no store and
-//! no clock.
+//! The value of a limit's register: each worker's share of the limit. Free capacity goes to undos first, and
+//! round-robin among workers.
 
 use crate::runtime::limit_queue::Usage;
 use saga_model::contract::Limit;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A worker that waits says so again after this time. Nothing is kept free for one that has been silent three times as long.
+/// How often a waiting worker repeats its report. Nothing is reserved for one that is silent for three times as long.
 pub(super) const REPEAT: Duration = Duration::from_millis(400);
 
 /// Workers' views of the store's clock differ a little, so an attempt of another worker counts for this much longer.
@@ -16,18 +16,18 @@ const CLOCK_MARGIN: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Ledger {
-    /// By worker.
+    /// Keyed by worker ID.
     shares: BTreeMap<String, Share>,
-    /// Counts the grants.
+    /// A counter of grants, which orders the round-robin.
     turn: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Share {
     usage: Usage,
-    /// When it was written; for a lost worker, the latest time at which it can have sent an attempt.
+    /// The time of the report. For a lost worker, the latest time at which it can have sent an attempt.
     at: Timestamp,
-    /// The turn of its last grant.
+    /// The value of `Ledger::turn` at this worker's last grant.
     served: u64,
     is_lost: bool,
 }
@@ -37,7 +37,7 @@ impl Ledger {
         self.shares.is_empty()
     }
 
-    /// Whether another worker has a share, and has been silent for a while.
+    /// Returns whether another worker with a share has been silent for a while.
     pub(super) fn has_silent_workers(&self, me: &str, now: Timestamp) -> bool {
         self.shares.iter().any(|(worker, share)| worker != me && !share.is_lost && share.is_silent(now))
     }
@@ -46,39 +46,39 @@ impl Ledger {
         self.shares.keys().all(|worker| worker == me)
     }
 
-    /// The time before which the rate admits nothing, if attempts with known times use all of it.
+    /// Returns the time before which the rate admits nothing, if attempts with known send times exhaust it.
     pub(super) fn exhausted_until(&self, limit: &Limit) -> Option<Timestamp> {
         let expiries = || self.shares.values().flat_map(|share| &share.usage.expiries);
         let is_exhausted = expiries().map(|(_, count)| *count).fold(0, u32::saturating_add) >= limit.rate?.0;
         expiries().map(|(until, _)| *until).min().filter(|_| is_exhausted)
     }
 
-    /// Frees what lost workers had under way. A worker with an unsent attempt keeps reporting, so such an attempt was
-    /// sent within a `lease` of its last report, if at all.
-    pub(super) fn take_back(&mut self, lives: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
-        for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !lives(worker)) {
+    /// Frees the in-flight attempts of lost workers. A worker with an unsent attempt keeps reporting, so such an
+    /// attempt was sent within a `lease` of its last report, if at all.
+    pub(super) fn reclaim_lost(&mut self, is_alive: impl Fn(&str) -> bool, lease: Duration, now: Timestamp) {
+        for (_, share) in self.shares.iter_mut().filter(|(worker, share)| !share.is_lost && !is_alive(worker)) {
             (share.usage.under_way, share.usage.waiting) = (0, [0, 0]);
             (share.at, share.is_lost) = (share.at.plus(lease).min(now), true);
         }
     }
 
-    /// Enters what a worker has and wants, and returns how many of its waiting attempts may begin.
+    /// Records a worker's usage, and returns how many of its waiting attempts may start.
     pub(super) fn grant(&mut self, limit: &Limit, me: &str, usage: Usage, now: Timestamp) -> u32 {
-        let span = limit.rate.map_or(Duration::ZERO, |(_, span)| span);
+        let period = limit.rate.map_or(Duration::ZERO, |(_, period)| period);
         self.shares.iter_mut().filter(|(worker, _)| *worker != me).for_each(|(_, share)| share.expire(now));
         self.shares
-            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < span));
+            .retain(|_, share| share.usage != Usage::default() && (!share.is_lost || now.since(share.at) < period));
         let before = self.shares.get(me).cloned();
-        // A newcomer stands behind those who wait already.
+        // A new worker queues after those that are already waiting.
         let served = before.as_ref().map_or(self.turn + 1, |share| share.served);
         self.shares.insert(me.to_owned(), Share { usage: usage.clone(), at: now, served, is_lost: false });
 
         let sum =
             |of: fn(&Usage) -> u32| self.shares.values().map(|share| of(&share.usage)).fold(0, u32::saturating_add);
-        let room = |most: Option<u32>, used: u32| most.map_or(u32::MAX, |most| most.saturating_sub(used));
-        let free = room(limit.at_once, sum(|usage| usage.under_way))
-            .min(room(limit.rate.map(|(most, _)| most), sum(|usage| usage.recent)));
-        // What falls to others is left free: each takes its part at its next look.
+        let remaining = |max: Option<u32>, used: u32| max.map_or(u32::MAX, |max| max.saturating_sub(used));
+        let free = remaining(limit.at_once, sum(|usage| usage.under_way))
+            .min(remaining(limit.rate.map(|(max, _)| max), sum(|usage| usage.recent)));
+        // Deal out all free capacity on a copy. Other workers take their part at their next exchange.
         let mut dealt = self.shares.clone();
         dealt.retain(|_, share| !share.is_silent(now));
         let (mut turn, mut granted) = (self.turn + 1, 0);
@@ -99,11 +99,11 @@ impl Ledger {
         if granted > 0 {
             self.turn = turn;
         }
-        // Without news, the register stays as it is.
+        // Avoid a write if nothing has changed.
         let repeats = usage.is_waiting() || usage.has_unsent();
-        let is_known =
+        let is_unchanged =
             |before: &Share| granted == 0 && before.usage == usage && (!repeats || now.since(before.at) < REPEAT);
-        mine = before.filter(is_known).unwrap_or(mine);
+        mine = before.filter(is_unchanged).unwrap_or(mine);
         if mine.usage == Usage::default() {
             self.shares.remove(me);
         } else {
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_that_asks_more_often_gets_no_more_turns() {
+    fn polling_more_often_gains_no_extra_grants() {
         let mut ledger = Ledger::default();
         assert_eq!(ledger.grant(&ONE, "a", usage(0, 0, 9), NOW), 1);
         assert_eq!(ledger.grant(&ONE, "b", usage(0, 0, 9), NOW), 0);
@@ -165,20 +165,20 @@ mod tests {
     }
 
     #[test]
-    fn what_a_lost_worker_sent_counts_for_one_more_span() {
+    fn attempts_of_a_lost_worker_count_for_one_more_period() {
         let (limit, mut ledger) = (ONE.rate(1, Duration::from_secs(1)), Ledger::default());
         assert_eq!(ledger.grant(&limit, "a", usage(0, 0, 1), NOW), 1);
-        ledger.take_back(|worker| worker == "b", Duration::from_secs(15), NOW);
+        ledger.reclaim_lost(|worker| worker == "b", Duration::from_secs(15), NOW);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 1), Timestamp(999_999)), 0);
         assert_eq!(ledger.grant(&limit, "b", usage(0, 0, 1), Timestamp(1_000_000)), 1);
     }
 
     #[test]
-    fn a_share_in_the_form_of_an_earlier_release_counts_until_a_lease_and_a_period_after_its_last_report() {
+    fn old_format_share_counts_for_a_lease_plus_a_period() {
         let stored = r#"{"shares":{"a":{"usage":{"under_way":0,"recent":1,"waiting":[0,0]},"at":0,"served":2,"is_lost":false}},"turn":2}"#;
         let granted_at = |seconds: i64| {
             let (mut ledger, now) = (serde_json::from_str::<Ledger>(stored).ok()?, Timestamp(seconds * 1_000_000));
-            ledger.take_back(|worker| worker == "b", Duration::from_secs(15), now);
+            ledger.reclaim_lost(|worker| worker == "b", Duration::from_secs(15), now);
             Some(ledger.grant(&ONE.rate(1, Duration::from_secs(60)), "b", usage(0, 0, 1), now))
         };
         assert_eq!([granted_at(74), granted_at(75)], [Some(0), Some(1)]);

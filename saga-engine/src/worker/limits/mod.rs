@@ -1,8 +1,7 @@
-//! Limits for the other side, over all workers of a store.
+//! Enforces concurrency and rate limits across all workers of a store.
 //!
-//! Each worker has one [`Queue`] for each limit, and one task that synchronizes it with the limit's register. So one
-//! change of the register carries all that happened in the worker meanwhile. A share lasts as long as its worker's
-//! lease.
+//! Each worker has one [`Queue`] per limit, and one task that synchronizes it with the limit's register. A single write
+//! to the register therefore batches all of the worker's changes. A share lasts as long as its worker's lease.
 
 mod ledger;
 
@@ -15,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often a worker that waits checks whether others have freed something.
+/// How often a waiting worker checks whether others have freed capacity.
 const POLL: Duration = Duration::from_millis(20);
 
 /// How often it checks whether the other workers that have shares are still alive.
@@ -25,7 +24,8 @@ const LIVENESS_POLL: Duration = Duration::from_secs(1);
 pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     let Some(registers) = shared.store.registers() else { return };
     let (name, mut checked) = (queue.limit.name, None::<Instant>);
-    // A write that failed may still take effect at any time, and enter permits that nobody has. From then on, an idle worker checks too.
+    // A failed write may still take effect at any time, and record permits that no attempt holds. After one, the worker
+    // keeps synchronizing even when it is idle.
     let mut idle_pause = None;
     queue.changed.notified().await;
     loop {
@@ -59,14 +59,14 @@ pub(crate) async fn limit_loop(shared: Arc<Shared>, queue: Arc<Queue>) {
     }
 }
 
-/// The time until the next exchange, if nothing changes in this worker.
+/// Returns the time until the next exchange, assuming that nothing changes in this worker.
 fn next_exchange(shared: &Shared, usage: &Usage, reply: &Reply) -> Option<Duration> {
     if !usage.is_waiting() || reply.is_only_user {
         // Other workers rely on a recent report to bound the time at which an attempt can have been sent.
         return usage.has_unsent().then_some(REPEAT);
     }
     let poll = if shared.random.is_simulated() { REPEAT } else { POLL.mul_f64(0.5 + shared.jitter()) };
-    // The worker reports again before the rate has room, so that the others leave its part free.
+    // Report again before the rate has capacity, so that other workers reserve this worker's part.
     let exhausted = reply.exhausted_until.map(|until| until.since(shared.clock.now()).saturating_sub(2 * REPEAT));
     Some(exhausted.map_or(poll, |exhausted| exhausted.max(poll)))
 }
@@ -85,7 +85,7 @@ pub(crate) async fn release_shares(shared: &Shared) {
 
 /// The result of an exchange with the register.
 struct Reply {
-    /// How many attempts may begin.
+    /// The number of attempts that may start.
     granted: u32,
     /// Whether no other worker has a share. Then only this worker can free something.
     is_only_user: bool,
@@ -104,13 +104,13 @@ async fn exchange(
     let (name, me) = (format!("limit {}", queue.limit.name), &shared.worker.0);
     let text =
         registers.registers_from(&name, 1).await?.pop().filter(|(found, _)| *found == name).map(|(_, text)| text);
-    // One that cannot be read begins anew: each worker enters its share again with its next change.
+    // Reset an unreadable ledger. Each worker records its share again with its next change.
     let before: Ledger = text.as_deref().and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
     let mut ledger = before.clone();
     if checks_liveness && ledger.has_silent_workers(me, shared.clock.now()) {
         let workers = shared.store.workers().await?;
-        let lives = |name: &str| name == me || workers.iter().any(|row| row.worker.0 == name);
-        ledger.take_back(lives, shared.settings.lease, shared.clock.now());
+        let is_alive = |name: &str| name == me || workers.iter().any(|row| row.worker.0 == name);
+        ledger.reclaim_lost(is_alive, shared.settings.lease, shared.clock.now());
     }
     let now = shared.clock.now();
     let granted = ledger.grant(&queue.limit, me, usage.clone(), now);
