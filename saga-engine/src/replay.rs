@@ -60,7 +60,9 @@ impl<S: SagaType> Replay<'_, S> {
                     count += 1;
                     let (row, mismatch) = (&run.row, self.replay_run(&run).err());
                     misfits.extend(
-                        mismatch.map(|reason| format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version)),
+                        mismatch.map(|reason| {
+                            format!("run {} ({}, v{}): {reason}", row.run, row.key, row.definition.version)
+                        }),
                     );
                 }
                 Err(reason) => misfits.push(format!("line {number}: {reason}")),

@@ -55,7 +55,11 @@ impl<'a, S: Step> Call<'a, S> {
         Call { saga, state: CallState::Ready(inputs), step: PhantomData }
     }
 
-    fn decode_answer(&self, call: CallNumber, answer: Answer) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
+    fn decode_answer(
+        &self,
+        call: CallNumber,
+        answer: Answer,
+    ) -> Result<Result<Done<S>, StepError<S::Error>>, BodyFault> {
         let recorded = |source| BodyFault::Recorded { call, source };
         match answer {
             Answer::Done(output) => Ok(Ok(evidence(self.saga.exchange.run(), call, output.read().map_err(recorded)?))),

@@ -124,7 +124,9 @@ pub(crate) fn adapt_check<'a, S: Step, E: Failure>(
 }
 
 /// Adapts the future of an undo.
-pub(crate) fn adapt_undo<'a, E: Failure>(attempt: impl Future<Output = Result<(), E>> + Send + 'a) -> OperationFuture<'a> {
+pub(crate) fn adapt_undo<'a, E: Failure>(
+    attempt: impl Future<Output = Result<(), E>> + Send + 'a,
+) -> OperationFuture<'a> {
     Some(Box::pin(async move {
         OperationResult::of(match attempt.await {
             Ok(()) => StepReply::Undone,

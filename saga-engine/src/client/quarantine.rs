@@ -40,7 +40,9 @@ pub(crate) async fn decide(
                     .increment(1);
                 return Ok(());
             }
-            Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. })) if attempts < MAX_ATTEMPTS => {
+            Err(ClientError::Refused(Refused::WrongLength { .. } | Refused::InboxMoved { .. }))
+                if attempts < MAX_ATTEMPTS =>
+            {
                 attempts += 1;
             }
             result => return result.map(drop),
@@ -100,7 +102,13 @@ async fn abandon(client: &Client, row: &RunRow, by: &str, note: &str) -> Result<
         }
         None => Vec::new(),
     };
-    Ok(QuarantineDecision::Abandon { length: row.length, inbox_last: row.inbox_last, entries, head: summary, relatives })
+    Ok(QuarantineDecision::Abandon {
+        length: row.length,
+        inbox_last: row.inbox_last,
+        entries,
+        head: summary,
+        relatives,
+    })
 }
 
 /// Returns the calls whose effects may remain, using only the kind and call number that are stored with each entry.

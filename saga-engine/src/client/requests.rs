@@ -95,7 +95,11 @@ impl UntypedHandle {
                     Some(RequestResult::HandedTo(next)) => tracker = RequestTracker::at(next, number, may_be_old),
                     Some(RequestResult::Purged) => {
                         may_be_old = true;
-                        tracker = RequestTracker::at(client.find_receiving_turn(self.row().await?.run, number).await?, number, true);
+                        tracker = RequestTracker::at(
+                            client.find_receiving_turn(self.row().await?.run, number).await?,
+                            number,
+                            true,
+                        );
                     }
                     None => poller.wait(|updates| updates.concerns(tracker.run)).await,
                 }
@@ -180,8 +184,14 @@ impl RequestTracker {
             }
             if is_last {
                 let is_lost = was_taken && self.received.is_none();
-                let lost = is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended, and is removed"));
-                return Ok(self.answer.take().map(|(_, answer)| RequestResult::Answered(answer)).or(self.end.take()).or(lost));
+                let lost =
+                    is_lost.then_some(RequestResult::Unanswered("the turn that received it has ended, and is removed"));
+                return Ok(self
+                    .answer
+                    .take()
+                    .map(|(_, answer)| RequestResult::Answered(answer))
+                    .or(self.end.take())
+                    .or(lost));
             }
         }
     }

@@ -38,7 +38,9 @@ pub struct StepView {
 
 /// Returns a view of each step of a run. If a step's contract is unknown, all of its payloads are masked.
 pub fn steps(run: &Run, definition: Option<&StoredDefinition>) -> Vec<StepView> {
-    run.steps().map(|(call, step)| view(call, step, definition.and_then(|definition| definition.step(&step.step)))).collect()
+    run.steps()
+        .map(|(call, step)| view(call, step, definition.and_then(|definition| definition.step(&step.step))))
+        .collect()
 }
 
 fn view(call: CallNumber, step: &StepState, promise: Option<&Promise>) -> StepView {

@@ -54,8 +54,11 @@ async fn run_with_timeout(
             Ok(Outcome::Failed(report, None).into())
         }
         Err(_) => {
-            let report =
-                FailureReport::internal(Class::Unknown, "timed_out", format!("no answer within {:?}", attempt_timeout(contract)));
+            let report = FailureReport::internal(
+                Class::Unknown,
+                "timed_out",
+                format!("no answer within {:?}", attempt_timeout(contract)),
+            );
             Ok(Outcome::Failed(report, None).into())
         }
     };

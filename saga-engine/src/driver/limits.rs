@@ -104,7 +104,12 @@ impl RunDriver {
     }
 
     /// Makes an attempt count against its limit from when it is sent.
-    pub(super) fn with_ticket(&mut self, shared: &Shared, start: AttemptStart, future: PendingAttempt) -> PendingAttempt {
+    pub(super) fn with_ticket(
+        &mut self,
+        shared: &Shared,
+        start: AttemptStart,
+        future: PendingAttempt,
+    ) -> PendingAttempt {
         let Some(tickets) = &mut self.tickets else { return future };
         let is_for = |attempt: &LimitedCall, _: &mut Ticket| {
             attempt.call == start.call && attempt.is_undo == (start.phase == Phase::Undo)
@@ -153,7 +158,12 @@ impl RunDriver {
         self.wait_in_store(shared, until).await
     }
 
-    async fn wait_in_memory(&mut self, shared: &Shared, until: Option<Timestamp>, reason: &str) -> Result<WaitResult, Stop> {
+    async fn wait_in_memory(
+        &mut self,
+        shared: &Shared,
+        until: Option<Timestamp>,
+        reason: &str,
+    ) -> Result<WaitResult, Stop> {
         shared.leases.release_slot(&self.lease);
         let (started, now) = (Instant::now(), shared.clock.now());
         let parks_at = self.keeps_lease_for(shared).map(|duration| started + duration);

@@ -60,7 +60,8 @@ impl RunDriver {
     pub(super) fn derive_non_blocking_reviews(&mut self) {
         let signals = self.run.open_waits().filter(|(_, wait)| matches!(wait.kind, WaitKind::Signal { .. }));
         self.inherited_waits = signals.map(|(call, _)| call).collect();
-        let reviews: Vec<ReviewChange> = self.waits_with_reviews().into_iter().filter_map(|call| self.open_signal_review(call)).collect();
+        let reviews: Vec<ReviewChange> =
+            self.waits_with_reviews().into_iter().filter_map(|call| self.open_signal_review(call)).collect();
         self.journal.review_changes.extend(reviews);
     }
 
@@ -79,7 +80,8 @@ impl RunDriver {
         };
         let after = self.waits_with_reviews();
         let settled = before.iter().filter(|call| !after.contains(call)).map(settle);
-        let opened = after.iter().filter(|call| !before.contains(call)).filter_map(|call| self.open_signal_review(*call));
+        let opened =
+            after.iter().filter(|call| !before.contains(call)).filter_map(|call| self.open_signal_review(*call));
         settled.chain(opened).chain(self.discrepancy_review(entry)).collect()
     }
 

@@ -251,7 +251,8 @@ impl UntypedAdoption {
         let (new, inputs) = (prepared.new, prepared.run.inputs);
         let (id, store) = (new.run, Arc::new(MemoryStore::new()));
         let remaining = Arc::new(RemainingEvidence { left: Mutex::new(known.iter().cloned().collect()) });
-        let sandbox = engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
+        let sandbox =
+            engine.sandbox(store.clone(), &|step| Arc::new(EvidenceStep { step, remaining: remaining.clone() }));
         store.commit(vec![Write::Create(new.clone())]).await?.into_iter().collect::<Result<Vec<_>, _>>()?;
         let sandbox = sandbox.start().await.map_err(|error| ClientError::Journal(error.to_string()))?;
         for (name, payload) in &signals {
@@ -298,7 +299,8 @@ impl UntypedAdoption {
             }
             encoded.push(codec::encode(&mut entry, adopted.as_ref(), encoding).map_err(ClientError::Journal)?);
         }
-        if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name)) {
+        if let Some(unused) = remaining.next().map(|known| known.step).or(signals.get(received).map(|(name, _)| *name))
+        {
             return Err(ClientError::Journal(format!(
                 "`{unused}` comes after a call that cannot be adopted: a child, a detached start, the next turn, or a step \
                  without evidence"

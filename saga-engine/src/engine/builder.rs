@@ -224,7 +224,10 @@ impl EngineBuilder<()> {
             // The simulation's summary lists limits as skipped.
             limits.clear();
         } else if self.store.registers().is_none() && (!limits.is_empty() || self.registry.has_alone()) {
-            return Err(invalid("the store of sagas with `limit` or `alone`", "one that implements `Store::registers`"));
+            return Err(invalid(
+                "the store of sagas with `limit` or `alone`",
+                "one that implements `Store::registers`",
+            ));
         }
         if !self.random.is_simulated() {
             crate::worker::register_metrics(&self.registry);

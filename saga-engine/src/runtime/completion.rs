@@ -52,7 +52,11 @@ struct Subscription {
 
 impl Subscription {
     fn new() -> Subscription {
-        Subscription { result: watch::Sender::default(), interval: FIRST_INTERVAL, next: Instant::now() + FIRST_INTERVAL }
+        Subscription {
+            result: watch::Sender::default(),
+            interval: FIRST_INTERVAL,
+            next: Instant::now() + FIRST_INTERVAL,
+        }
     }
 }
 
@@ -66,9 +70,9 @@ impl Awaited {
     fn apply_updates(&mut self, updates: &Heard, now: Instant) {
         match updates.runs() {
             None => self.runs.values_mut().for_each(|subscription| subscription.next = now),
-            Some(runs) => {
-                runs.iter().for_each(|run| self.runs.get_mut(run).into_iter().for_each(|subscription| subscription.next = now))
-            }
+            Some(runs) => runs
+                .iter()
+                .for_each(|run| self.runs.get_mut(run).into_iter().for_each(|subscription| subscription.next = now)),
         }
     }
 

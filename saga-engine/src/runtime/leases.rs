@@ -79,7 +79,10 @@ impl HeldLease {
     }
 
     fn confirmed_before(&self, requested_at: Instant) -> bool {
-        self.confirmed_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|confirmed_at| confirmed_at < requested_at)
+        self.confirmed_at
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .is_some_and(|confirmed_at| confirmed_at < requested_at)
     }
 }
 

@@ -157,7 +157,8 @@ impl Registry {
             }
         }
         let clashes = self.sagas.keys().any(|existing| {
-            (&existing.saga, existing.version) == (&registered.row.saga, registered.row.version) && *existing != registered.row
+            (&existing.saga, existing.version) == (&registered.row.saga, registered.row.version)
+                && *existing != registered.row
         }) || self
             .sagas
             .get(&registered.row)

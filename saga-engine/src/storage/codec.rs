@@ -224,7 +224,8 @@ mod tests {
         for (body, rules) in
             [(written, RulesVersion::CURRENT), (ENTRIES[0].as_bytes().to_vec(), RulesVersion::ORIGINAL)]
         {
-            let new_run = fold(None, RunId::fresh(), &[stored("started", body)], &Encoding::default()).unwrap().unwrap();
+            let new_run =
+                fold(None, RunId::fresh(), &[stored("started", body)], &Encoding::default()).unwrap().unwrap();
             assert_eq!(new_run.rules, rules);
         }
     }

@@ -22,9 +22,18 @@ pub(crate) fn related_write(
 ) -> Result<RelatedWrite, String> {
     Ok(match effect {
         ChildEffect::Begin { child, key, saga, inputs, parent } => {
-            let child_definition = definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
+            let child_definition =
+                definition.child(&saga).ok_or_else(|| format!("`{saga}` is no child of this saga"))?;
             let names = RunNames { run: child, tenant: tenant.to_owned(), key };
-            let prepared = prepare_run(child_definition, row_of(child_definition), names, &inputs, parent, encoding, Timestamp(0))?;
+            let prepared = prepare_run(
+                child_definition,
+                row_of(child_definition),
+                names,
+                &inputs,
+                parent,
+                encoding,
+                Timestamp(0),
+            )?;
             let labels = labels_of(&prepared.new.definition);
             RelatedWrite::Begin(Box::new(prepared.with_metadata(labels, encoding)?.new))
         }

@@ -19,7 +19,8 @@ pub(crate) fn missing(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
 
 /// Returns the missing metadata entries that derive from the run's inputs and shown state.
 pub(crate) fn from_inputs(run: &Run, labels: Option<Labels>) -> Vec<Entry> {
-    let mut entries = labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| label_entries(run, labels));
+    let mut entries =
+        labels.filter(|_| run.labels.is_empty()).map_or_else(Vec::new, |labels| label_entries(run, labels));
     entries.extend(foreign_blobs(run, std::iter::once(&run.inputs).chain(run.shown_state())));
     entries
 }

@@ -49,7 +49,8 @@ impl ClaimStats {
             counters.waited_before = std::mem::take(&mut counters.waited);
             counters.since = Instant::now();
         }
-        let figures = ClaimFigures { taken_over: counters.taken_over, waited: counters.waited.max(counters.waited_before) };
+        let figures =
+            ClaimFigures { taken_over: counters.taken_over, waited: counters.waited.max(counters.waited_before) };
         let is_new = counters.reported.replace(figures) != Some(figures);
         is_new.then_some(figures)
     }

@@ -76,7 +76,8 @@ pub(crate) async fn claim_loop(worker: Worker) {
         let full = claimed.len() == limit;
         is_behind = claimed.iter().any(|claimed| claimed.due.plus(MAX_DELAY) < claimed.at);
         after = last_served(&claimed).unwrap_or(after);
-        let claimed_runs: Vec<ClaimedRun> = claimed.into_iter().map(|claimed| ClaimedRun::of(&worker, claimed, requested_at)).collect();
+        let claimed_runs: Vec<ClaimedRun> =
+            claimed.into_iter().map(|claimed| ClaimedRun::of(&worker, claimed, requested_at)).collect();
         if !claimed_runs.is_empty() {
             tokio::spawn(resume_claimed(worker.clone(), claimed_runs));
         }

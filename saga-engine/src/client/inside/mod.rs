@@ -4,7 +4,7 @@
 
 pub mod request;
 
-use self::request::{Operation, Item, JoinsTransactions, KnownRun, Request};
+use self::request::{Item, JoinsTransactions, KnownRun, Operation, Request};
 use super::Client;
 use super::deduplication::Message;
 use super::error::ClientError;
@@ -131,7 +131,8 @@ impl<S: SagaType, D: JoinsTransactions> Uncommitted<S, D> {
     /// Fails like [`Handle::cancel`].
     pub fn cancel<'a>(&self, tx: D::Connection<'a>, by: &str, reason: &str) -> Answer<'a, D, CancelAnswer> {
         let post = self.handle.untyped.client.cancel_item(self.run(), by, reason);
-        let operation = post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
+        let operation =
+            post.map(|post| Operation::Post { item: self.item(post, None), then: Box::new(CancelAnswer::of) });
         self.store.perform_inside(tx, Request(operation))
     }
 

@@ -154,7 +154,12 @@ async fn post(open: &mut impl OpenTransaction, item: Item) -> Result<(), ClientE
     let Item { tenant, key, definition, post, message, encoding } = item;
     limits::post(&post)?;
     if let Some(Message { name, payload, .. }) = &message {
-        signal_shapes::validate(&signal_shapes::signals(open.described(&definition).await?), &definition, name, payload)?;
+        signal_shapes::validate(
+            &signal_shapes::signals(open.described(&definition).await?),
+            &definition,
+            name,
+            payload,
+        )?;
     }
     let (run, once) = (post.run, post.once.clone());
     open.post(&tenant, &key, post).await?;

@@ -85,7 +85,12 @@ pub(super) fn waiting_member(value: &str) -> Option<Member> {
 
 impl Key<'_> {
     /// Acquires the key or joins its queue, under the lease with this `fence`.
-    pub(super) async fn acquire(&self, me: &Applicant, has_made_calls: bool, fence: u64) -> Result<Acquired, StoreError> {
+    pub(super) async fn acquire(
+        &self,
+        me: &Applicant,
+        has_made_calls: bool,
+        fence: u64,
+    ) -> Result<Acquired, StoreError> {
         let (member, mut is_queued) = (&me.member, false);
         loop {
             let holders = self.update(Some(member.run), |holders| match holders.hold_of(member.run) {
