@@ -1,8 +1,9 @@
-//! Reads of the clock, of chance and of the surroundings in a body, and collections without an order: a replay would see something
-//! else. Each has a substitute, which the message names.
+//! Rejects nondeterminism in a body: clocks, randomness, the process environment and unordered collections. Each error
+//! names a replacement.
 //!
-//! Decides by the written path, called or only named, also between the parentheses of a macro; its first name may be [imported](crate::source).
-//! What is hidden in other functions is not seen, and a method is the user's own: `clock.now()` may be anything.
+//! The check matches paths, whether called or passed as values, also in macro arguments, and resolves
+//! [imports](crate::source). It does not look into other functions. It allows methods such as `clock.now()`, whose
+//! receiver may be any type.
 
 use crate::errors::Errors;
 use crate::messages::{self, ORDER, Replayed, SURROUNDINGS, TIME};
@@ -12,19 +13,19 @@ use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprPath, FnArg, Macro, Signature, Stmt, Type};
 
-/// What to write instead of a type.
-fn of_type(ty: &syn::TypePath) -> Option<&'static Replayed> {
+/// Returns the problem with a type, if it is forbidden.
+fn forbidden_type(ty: &syn::TypePath) -> Option<&'static Replayed> {
     let last = ty.path.segments.last()?.ident.to_string();
     ["HashMap", "HashSet"].contains(&&*last).then_some(&ORDER)
 }
 
-/// A path without its arguments.
-fn plain(path: &syn::Path) -> TokenStream {
+/// Strips the generic arguments from a path.
+fn without_generics(path: &syn::Path) -> TokenStream {
     let names = path.segments.iter().map(|segment| &segment.ident);
     quote::quote!(#(#names)::*)
 }
 
-/// Reports every such read in a body, closures included.
+/// Reports all nondeterminism in a body, including its closures.
 pub(crate) fn check(signature: &Signature, body: &Block, errors: &mut Errors) {
     let imports = Imports::around(&signature.ident);
     let typed =
@@ -36,7 +37,7 @@ pub(crate) fn check(signature: &Signature, body: &Block, errors: &mut Errors) {
     Finder { errors, imports, bound, times }.visit_block(body);
 }
 
-/// Reports what a replay would see otherwise in the type of a saga's input.
+/// Reports unordered collections in the type of an input.
 pub(crate) fn check_input(ty: &Type, errors: &mut Errors) {
     Finder { errors, imports: Imports::default(), bound: Vec::new(), times: Vec::new() }.visit_type(ty);
 }
@@ -44,7 +45,7 @@ pub(crate) fn check_input(ty: &Type, errors: &mut Errors) {
 struct Finder<'a> {
     errors: &'a mut Errors,
     imports: Imports,
-    /// Names that are variables somewhere in the body.
+    /// The names of all variables, which may shadow imports.
     bound: Vec<String>,
     /// Inputs whose `.elapsed()` reads the clock.
     times: Vec<String>,
@@ -53,8 +54,8 @@ struct Finder<'a> {
 impl Visit<'_> for Finder<'_> {
     fn visit_stmt(&mut self, statement: &Stmt) {
         match statement {
-            // A counter that is only raised, as a metric, tells the body nothing.
-            Stmt::Expr(Expr::MethodCall(call), Some(_)) if counts(call) => {}
+            // Incrementing a metric is harmless, because the body does not use the value.
+            Stmt::Expr(Expr::MethodCall(call), Some(_)) if is_counter_update(call) => {}
             _ => visit::visit_stmt(self, statement),
         }
     }
@@ -68,7 +69,7 @@ impl Visit<'_> for Finder<'_> {
     }
     fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
         match &*wait.base {
-            // What is awaited here and no step is reported as that.
+            // The model already reports an awaited function that is not a step.
             Expr::Call(call) if matches!(&*call.func, Expr::Path(path) if path.path.get_ident().is_some()) => {
                 call.args.iter().for_each(|argument| self.visit_expr(argument));
             }
@@ -86,34 +87,34 @@ impl Visit<'_> for Finder<'_> {
             let receiver = &call.receiver;
             self.errors.at(call, messages::forbidden(&quote::quote!(#receiver.elapsed()), &TIME));
         }
-        if counts(call) {
+        if is_counter_update(call) {
             let receiver = &call.receiver;
             let method = &call.method;
-            let words = messages::forbidden(&quote::quote!(#receiver.#method(..)), &SURROUNDINGS);
-            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.with(words));
+            let message = messages::forbidden(&quote::quote!(#receiver.#method(..)), &SURROUNDINGS);
+            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.with(message));
         }
         visit::visit_expr_method_call(self, call);
     }
     fn visit_type_path(&mut self, ty: &syn::TypePath) {
-        match of_type(ty) {
-            Some(substitute) => self.errors.at(&ty.path, messages::forbidden(&plain(&ty.path), substitute)),
+        match forbidden_type(ty) {
+            Some(substitute) => self.errors.at(&ty.path, messages::forbidden(&without_generics(&ty.path), substitute)),
             None => visit::visit_type_path(self, ty),
         }
     }
     fn visit_macro(&mut self, mac: &Macro) {
-        in_tokens(mac.tokens.clone(), self.errors);
+        check_tokens(mac.tokens.clone(), self.errors);
     }
     fn visit_item(&mut self, _: &syn::Item) {}
 }
 
-/// `NUMBER.fetch_add(1, ..)`: another number in each process, and each time.
-fn counts(call: &syn::ExprMethodCall) -> bool {
+/// Matches `COUNTER.fetch_add(1, ..)` and similar calls, which return another number on every replay.
+fn is_counter_update(call: &syn::ExprMethodCall) -> bool {
     ["fetch_add", "fetch_sub", "fetch_update"].iter().any(|name| call.method == name)
 }
 
-/// The paths among the tokens of a macro. What follows a dot is a field or a method.
-fn in_tokens(tokens: TokenStream, errors: &mut Errors) {
-    let mut path = WrittenPath::default();
+/// Checks the paths in the arguments of a macro. A name after a dot is a field or a method.
+fn check_tokens(tokens: TokenStream, errors: &mut Errors) {
+    let mut path = PathBuilder::default();
     for tree in tokens {
         match &tree {
             TokenTree::Punct(colon) if colon.as_char() == ':' && !path.names.is_empty() => path.colons.push(tree),
@@ -121,19 +122,19 @@ fn in_tokens(tokens: TokenStream, errors: &mut Errors) {
                 let name = name.to_string();
                 path.push(name, tree);
             }
-            // The end of `<SystemTime>::now`, or of nothing.
+            // Skips the `>` of `<SystemTime>::now`.
             TokenTree::Punct(angle) if angle.as_char() == '>' => {}
             _ => {
                 path.report(errors);
-                let behind_a_dot = std::mem::take(&mut path).behind_a_dot;
+                let after_dot = std::mem::take(&mut path).after_dot;
                 match &tree {
                     TokenTree::Ident(name) => {
-                        path.behind_a_dot = behind_a_dot;
+                        path.after_dot = after_dot;
                         path.push(name.to_string(), tree);
                     }
                     // Two dots are a range.
-                    TokenTree::Punct(dot) => path.behind_a_dot = dot.as_char() == '.' && !behind_a_dot,
-                    TokenTree::Group(group) => in_tokens(group.stream(), errors),
+                    TokenTree::Punct(dot) => path.after_dot = dot.as_char() == '.' && !after_dot,
+                    TokenTree::Group(group) => check_tokens(group.stream(), errors),
                     TokenTree::Literal(_) => {}
                 }
             }
@@ -142,16 +143,16 @@ fn in_tokens(tokens: TokenStream, errors: &mut Errors) {
     path.report(errors);
 }
 
-/// A path that is being read.
+/// A path that is being assembled from tokens.
 #[derive(Default)]
-struct WrittenPath {
-    behind_a_dot: bool,
+struct PathBuilder {
+    after_dot: bool,
     names: Vec<String>,
     tokens: TokenStream,
     colons: Vec<TokenTree>,
 }
 
-impl WrittenPath {
+impl PathBuilder {
     fn continues(&self) -> bool {
         self.colons.len() == 2
     }
@@ -162,7 +163,7 @@ impl WrittenPath {
     }
 
     fn report(&self, errors: &mut Errors) {
-        if let Some(substitute) = substitute(&self.names).filter(|_| !self.behind_a_dot) {
+        if let Some(substitute) = substitute(&self.names).filter(|_| !self.after_dot) {
             errors.at(&self.tokens, messages::forbidden(&self.tokens, substitute));
         }
     }

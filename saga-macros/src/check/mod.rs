@@ -1,41 +1,39 @@
-//! The third pass: what may not be declared. Decides the rules that syntax alone can tell; order is decided by the compiler.
+//! The third pass: checks that need only the syntax and the model. The order of steps is checked later, by constant
+//! evaluation of the generated code.
+//!
+//! The modules here enforce the rules of the library. Heuristic analyses are in [`lints`].
 
-mod anew;
-mod answered;
-mod answers;
-mod callees;
-mod carried;
-mod companions;
-mod dropped;
-pub(crate) mod extras;
-mod flow;
+mod amounts;
 pub(crate) mod forbidden;
-mod key;
-mod loops;
-mod macros;
-mod overwritten;
-mod passed;
-mod repeated;
+mod lints;
 mod replies;
 mod saga;
-mod sent;
-mod shortened;
-mod spelling;
+mod since;
 mod step;
 
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::Parameter;
 use crate::parse::LONGEST_NAME;
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Ident, Type, TypePath};
 
-pub(crate) use callees::is;
 pub(crate) use saga::{check as check_saga, check_part};
 pub(crate) use step::check as check_step;
 
-/// A map whose keys are no text cannot be written as JSON, and that shows only when there is something in it.
+/// Returns a constant expression that reads `property` of `__private::generated::Is<ty>`.
+pub(crate) fn is(krate: &impl ToTokens, ty: &impl ToTokens, property: &TokenStream) -> TokenStream {
+    quote!({
+        #[allow(unused_imports)]
+        use #krate::__private::generated::IsNot as _;
+        <#krate::__private::generated::Is<#ty>>::#property
+    })
+}
+
+/// Warns about map keys that JSON cannot represent. At run time, that fails only once the map has an entry.
 fn map_keys(ty: &Type, errors: &mut Errors) {
     struct Finder<'a>(&'a mut Errors);
     impl Visit<'_> for Finder<'_> {
@@ -50,7 +48,8 @@ fn map_keys(ty: &Type, errors: &mut Errors) {
     Finder(errors).visit_type(ty);
 }
 
-/// Names stand in the journal, and stores keep them up to a length.
+/// Checks that the names of a function and its inputs fit the length limit of the stores, and checks the inputs' map
+/// keys.
 fn names(function: &Ident, inputs: &[Parameter], errors: &mut Errors) {
     inputs.iter().for_each(|input| map_keys(&input.ty, errors));
     for name in std::iter::once(function).chain(inputs.iter().map(|input| &input.name)) {

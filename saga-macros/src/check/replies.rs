@@ -1,6 +1,8 @@
-//! Every request is answered: on each path behind `request::<M>(cx)`, the body passes its reply on before it leaves. Rust refuses a second use.
+//! Checks that every request is answered: each path after `request::<M>(cx)` must use the reply before it exits. The
+//! borrow checker rejects a second use.
 //!
-//! A reply that goes into another value or a part counts as passed on. It is followed again from where a pattern or a parameter gives it a name.
+//! Moving a reply into another value or a part counts as a use. It is tracked again when a pattern or a parameter binds
+//! it.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -34,7 +36,7 @@ struct Requests<'a> {
 }
 
 impl Requests<'_> {
-    /// Follows the reply that a pattern binds, with `is_used`.
+    /// Checks the reply that a pattern binds. `is_used` walks the scope of the binding.
     fn bound(&mut self, pat: &Pat, is_used: impl FnOnce(&mut Paths<'_>) -> bool) {
         match pat {
             Pat::TupleStruct(some) if some.elems.len() == 1 => self.bound(&some.elems[0], is_used),
@@ -55,16 +57,17 @@ impl Requests<'_> {
 
     fn condition(&mut self, condition: &Expr, then: &Block) {
         match condition {
-            Expr::Let(form) if gives_a_request(&form.expr) => {
-                self.bound(&form.pat, |paths| paths.statements(&then.stmts));
+            Expr::Let(binding) if gives_a_request(&binding.expr) => {
+                self.bound(&binding.pat, |paths| paths.statements(&then.stmts));
             }
-            Expr::Let(form) => self.taken_out(&form.pat, &then.stmts),
+            Expr::Let(binding) => self.check_unpacked(&binding.pat, &then.stmts),
             _ => {}
         }
     }
 
-    /// Follows the names of a pattern that its scope passes to `answer_request`, such as a reply that has left `first!` in an enum.
-    fn taken_out(&mut self, pat: &Pat, scope: &[Stmt]) {
+    /// Checks the variables of a pattern that its scope passes to `answer_request`, such as a reply that has left
+    /// `first!` in an enum.
+    fn check_unpacked(&mut self, pat: &Pat, scope: &[Stmt]) {
         let mut names = Names::default();
         names.visit_pat(pat);
         for name in std::mem::take(&mut names.bound) {
@@ -77,7 +80,7 @@ impl Requests<'_> {
     }
 }
 
-/// The names that patterns bind, and those that are given to `answer_request` before a pattern binds them anew.
+/// Collects the names that patterns bind, and the outer names that are passed to `answer_request`.
 #[derive(Default)]
 struct Names {
     bound: Vec<PatIdent>,
@@ -103,12 +106,14 @@ impl Visit<'_> for Names {
 
 impl Visit<'_> for Requests<'_> {
     fn visit_block(&mut self, block: &Block) {
-        for (number, statement) in block.stmts.iter().enumerate() {
+        for (index, statement) in block.stmts.iter().enumerate() {
             match statement {
                 Stmt::Local(local) if local.init.as_ref().is_some_and(|init| gives_a_request(&init.expr)) => {
-                    self.bound(&local.pat, |paths| paths.statements(&block.stmts[number + 1..]));
+                    self.bound(&local.pat, |paths| paths.statements(&block.stmts[index + 1..]));
                 }
-                Stmt::Local(local) if local.init.is_some() => self.taken_out(&local.pat, &block.stmts[number + 1..]),
+                Stmt::Local(local) if local.init.is_some() => {
+                    self.check_unpacked(&local.pat, &block.stmts[index + 1..])
+                }
                 Stmt::Expr(dropped, Some(_)) if gives_a_request(dropped) => {
                     self.errors.at(dropped, messages::REPLY_DROPPED)
                 }
@@ -121,18 +126,21 @@ impl Visit<'_> for Requests<'_> {
     fn visit_expr(&mut self, expr: &Expr) {
         match expr {
             Expr::If(choice) => self.condition(&choice.cond, &choice.then_branch),
-            Expr::While(cycle) => self.condition(&cycle.cond, &cycle.body),
+            Expr::While(loop_expr) => self.condition(&loop_expr.cond, &loop_expr.body),
             Expr::Match(choice) if gives_a_request(&choice.expr) => {
-                // Behind an arm that takes every request, `_` stands for `None`.
-                for (number, arm) in choice.arms.iter().enumerate() {
-                    let is_taken = choice.arms[..number].iter().any(|earlier| crate::model::cover(&earlier.pat).all_ok);
+                // After an arm that matches every request, `_` stands for `None`.
+                for (index, arm) in choice.arms.iter().enumerate() {
+                    let is_taken = choice.arms[..index].iter().any(|earlier| crate::model::cover(&earlier.pat).all_ok);
                     if !is_taken {
                         self.bound(&arm.pat, |paths| paths.expr(&arm.body));
                     }
                 }
             }
             Expr::Match(choice) => {
-                choice.arms.iter().for_each(|arm| self.taken_out(&arm.pat, &[Stmt::Expr((*arm.body).clone(), None)]));
+                choice
+                    .arms
+                    .iter()
+                    .for_each(|arm| self.check_unpacked(&arm.pat, &[Stmt::Expr((*arm.body).clone(), None)]));
             }
             _ => {}
         }
@@ -146,10 +154,10 @@ impl Visit<'_> for Requests<'_> {
     }
 }
 
-/// Whether an expression is a wait for a request, with at most `?` and `.ok_or(..)` behind it.
+/// Returns whether an expression is a wait for a request, optionally followed by `.ok_or(..)` and `?`.
 pub(super) fn gives_a_request(expr: &Expr) -> bool {
     match expr {
-        Expr::Try(attempt) => gives_a_request(&attempt.expr),
+        Expr::Try(try_expr) => gives_a_request(&try_expr.expr),
         Expr::MethodCall(call) => {
             (call.method == "ok_or" || call.method == "ok_or_else") && gives_a_request(&call.receiver)
         }
@@ -165,13 +173,13 @@ pub(super) fn gives_a_request(expr: &Expr) -> bool {
     }
 }
 
-/// Follows one reply through what stands behind its binding.
+/// Follows one reply through its scope.
 struct Paths<'a> {
     handle: &'a Ident,
     reply: &'a Ident,
-    /// How many loops that began behind the binding are around this place.
+    /// The number of enclosing loops inside that scope.
     loops: usize,
-    /// Whether a part of the expression that is being read has used it.
+    /// Whether a subexpression of the current expression has used the reply.
     used: bool,
     errors: &'a mut Errors,
 }
@@ -187,12 +195,13 @@ impl Paths<'_> {
                 is_used
             }),
             Stmt::Expr(expr, _) => self.expr(expr),
-            Stmt::Macro(call) => self.is_in(&call.mac),
+            Stmt::Macro(call) => self.is_used_in_macro(&call.mac),
             Stmt::Item(_) => false,
         })
     }
 
-    /// Whether every path through the expression uses the reply. One that leaves without it is reported, and counts as well.
+    /// Returns whether every path through the expression uses the reply. A path that exits without it is reported, and
+    /// then counts as a use.
     fn expr(&mut self, expr: &Expr) -> bool {
         match expr {
             Expr::Path(path) => path.path.is_ident(self.reply),
@@ -207,47 +216,47 @@ impl Paths<'_> {
                 self.expr(&choice.expr) || choice.arms.iter().filter(|arm| !self.expr(&arm.body)).count() == 0
             }
             Expr::Loop(syn::ExprLoop { body, .. }) | Expr::Block(syn::ExprBlock { block: body, .. }) => {
-                self.cycle(body);
+                self.walk_loop(body);
                 mentions(body.to_token_stream(), &self.reply.to_string())
             }
             Expr::While(syn::ExprWhile { body, .. }) | Expr::ForLoop(syn::ExprForLoop { body, .. }) => {
-                self.cycle(body);
+                self.walk_loop(body);
                 false
             }
             Expr::Break(_) | Expr::Continue(_) if self.loops > 0 => true,
-            Expr::Return(_) | Expr::Break(_) | Expr::Continue(_) => self.parts(expr) || self.leaves(expr),
-            Expr::Try(attempt) => self.expr(&attempt.expr) || self.leaves(attempt.question_token),
+            Expr::Return(_) | Expr::Break(_) | Expr::Continue(_) => self.subexpressions(expr) || self.report_exit(expr),
+            Expr::Try(try_expr) => self.expr(&try_expr.expr) || self.report_exit(try_expr.question_token),
             Expr::Await(wait)
                 if called(wait).is_some_and(|(name, call)| {
                     name.get_ident().is_some_and(|name| name == "again" && starts_a_run(name, call))
                 }) =>
             {
-                self.leaves(expr)
+                self.report_exit(expr)
             }
-            Expr::Macro(call) => self.is_in(&call.mac),
+            Expr::Macro(call) => self.is_used_in_macro(&call.mac),
             Expr::Closure(_) => mentions(expr.to_token_stream(), &self.reply.to_string()),
-            _ => self.parts(expr),
+            _ => self.subexpressions(expr),
         }
     }
 
-    fn cycle(&mut self, body: &Block) {
+    fn walk_loop(&mut self, body: &Block) {
         self.loops += 1;
         self.statements(&body.stmts);
         self.loops -= 1;
     }
 
-    fn parts(&mut self, expr: &Expr) -> bool {
+    fn subexpressions(&mut self, expr: &Expr) -> bool {
         let outer = std::mem::take(&mut self.used);
         visit::visit_expr(self, expr);
         std::mem::replace(&mut self.used, outer)
     }
 
-    fn leaves(&mut self, at: impl ToTokens) -> bool {
+    fn report_exit(&mut self, at: impl ToTokens) -> bool {
         self.errors.at(at, messages::left_unanswered(self.reply));
         true
     }
 
-    fn is_in(&mut self, mac: &Macro) -> bool {
+    fn is_used_in_macro(&mut self, mac: &Macro) -> bool {
         let panics = ["panic", "unreachable", "todo", "unimplemented"].iter().any(|name| mac.path.is_ident(name));
         let Some(Ok(branches)) = Branches::of(mac, &self.handle.to_string()) else {
             return panics || mentions(mac.tokens.clone(), &self.reply.to_string());

@@ -1,14 +1,13 @@
-//! The rules of a saga's declaration that syntax alone can tell. Order is decided by the compiler, from the machine.
+//! Checks of a saga or a part: its signature, its properties and its body.
 
-use super::callees::{Callees, is};
-use super::{answers, carried, dropped, flow, forbidden, loops, replies, spelling};
+use super::{forbidden, is, lints, replies, since};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Kind, PartFacts, SagaModel, Site};
 use quote::quote;
 use syn::spanned::Spanned;
 
-/// Reports everything that is wrong with a saga's declaration.
+/// Reports all errors and warnings of a saga.
 pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     let signature = &saga.item.signature;
     super::names(&signature.ident, &saga.inputs, errors);
@@ -32,7 +31,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
         forbidden::check_input(&input.ty, errors);
     }
     body(saga, errors);
-    super::extras::check_since(saga, errors);
+    since::check(saga, errors);
     if let Some(keeps) =
         saga.settings.get("keeps").filter(|_| errors.is_empty() && saga.body.is_some() && !saga.graph.is_endless())
     {
@@ -40,7 +39,7 @@ pub(crate) fn check(saga: &SagaModel, errors: &mut Errors) {
     }
 }
 
-/// Reports everything that is wrong with a part. Returns what the warnings in its callers need.
+/// Reports all errors and warnings of a part. Returns the facts that the lints of its callers need.
 pub(crate) fn check_part(part: &SagaModel, errors: &mut Errors) -> PartFacts {
     for input in &part.item.signature.inputs {
         if let syn::FnArg::Typed(input) = input {
@@ -54,20 +53,11 @@ fn body(saga: &SagaModel, errors: &mut Errors) -> PartFacts {
     let (signature, mut facts) = (&saga.item.signature, PartFacts::default());
     if let Some(body) = &saga.body {
         forbidden::check(signature, body, errors);
-        // What is wrong otherwise has to be mended first.
+        // The remaining checks assume a body without errors.
         if let Some(handle) = saga.handle.as_ref().filter(|_| errors.is_empty()) {
             replies::check(handle, signature, body, errors);
             requests_as_signals(saga, errors);
-            let callees = Callees { krate: &saga.krate, parts: saga.parts(), paths: &saga.graph.paths };
-            let has_patterns = ["match", "_"].iter().any(|word| crate::model::mentions(saga.item.body.clone(), word));
-            let normalized = has_patterns.then(|| spelling::normalized(body, &handle.to_string()));
-            let body = normalized.as_ref().unwrap_or(body);
-            let has_replies = saga.is_part || !saga.graph.requests().is_empty();
-            let drops_a_reply = has_replies && errors.is_empty() && carried::check(handle, signature, body, errors);
-            facts = answers::check(callees, handle, body, saga.settings.micros("deadline").copied(), errors);
-            loops::check(callees, handle, body, errors);
-            dropped::check(callees, handle, saga.is_part.then_some(signature), body, errors);
-            flow::check(saga, handle, !drops_a_reply, errors);
+            facts = lints::check_body(saga, handle, body, errors);
         }
     }
     if errors.is_empty() && saga.body.is_some() {
@@ -97,5 +87,5 @@ fn requests_as_signals(saga: &SagaModel, errors: &mut Errors) {
     }
 }
 
-/// `saga_core::definition::LONGEST_BODY`; a test of `saga-tests` compares them.
+/// A copy of `saga_core::definition::LONGEST_BODY`. A test in `saga-tests` compares them.
 const LONGEST_BODY: usize = 256;

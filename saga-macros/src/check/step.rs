@@ -1,7 +1,9 @@
-//! The rules of a step's declaration: one reversibility, one idempotency, no contradiction, sane numbers.
+//! Checks of a step: its signature, exactly one reversibility and one idempotency, and consistent properties.
 
-use super::key::{self, Key};
-use super::sent::Sent;
+use super::amounts;
+use super::lints::key_flow::Sent;
+use super::lints::key_usage::{self, Key};
+use super::lints::{companions, shortened_keys, varying};
 use crate::errors::Errors;
 use crate::messages;
 use crate::model::{Evidence, Passed, StepModel, arguments, mentions, names};
@@ -10,7 +12,7 @@ use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::quote;
 use syn::spanned::Spanned;
 
-/// Reports everything that is wrong with a step's declaration.
+/// Reports all errors and warnings of a step.
 pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     signature(step, errors);
     super::names(&step.item.signature.ident, &step.inputs, errors);
@@ -20,12 +22,12 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     reversibility(step, errors);
     let name = &step.item.signature.ident;
     let sent = step.context.as_ref().map(|context| Sent::by(&step.item.body, context, name)).unwrap_or_default();
-    super::companions::check(step, &sent, errors);
+    companions::check(step, &sent, errors);
     idempotency(step, errors);
-    if let Some((at, warning)) = super::shortened::find(&sent, step.sends_its_key()) {
+    if let Some((at, warning)) = shortened_keys::find(&sent, step.sends_its_key()) {
         errors.warn(at, warning);
     }
-    super::extras::check_step(step, errors);
+    amounts::check(step, errors);
     let settings = &step.settings;
     policy(settings, errors);
     if let Some(retry) = settings.inside("retry")
@@ -70,8 +72,9 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
         let names = names(&transaction.pat);
         if !names.iter().any(|name| written(name)) {
             errors.warn(transaction.pat.span(), messages::TRANSACTION_UNUSED);
-        } else if let Some(at) =
-            names.first().and_then(|name| key::beside_a_transaction(&syn::parse2(step.item.body.clone()).ok()?, name))
+        } else if let Some(at) = names
+            .first()
+            .and_then(|name| key_usage::effect_outside_transaction(&syn::parse2(step.item.body.clone()).ok()?, name))
         {
             errors.warn(at, messages::NOT_ROLLED_BACK);
         }
@@ -86,7 +89,7 @@ pub(crate) fn check(step: &StepModel, errors: &mut Errors) {
     }
 }
 
-/// An SQL text that ends the transaction: `tx.execute_batch("COMMIT")`.
+/// Finds an SQL literal that ends the transaction, as in `tx.execute_batch("COMMIT")`.
 fn end_of_a_transaction(body: TokenStream) -> Option<Span> {
     body.into_iter().find_map(|tree| match tree {
         TokenTree::Group(group) => end_of_a_transaction(group.stream()),
@@ -101,7 +104,7 @@ fn end_of_a_transaction(body: TokenStream) -> Option<Span> {
 
 /// The `cap` of `saga_core::contract::Retry::DEFAULT`.
 const DEFAULT_CAP_MICROS: u64 = 30_000_000;
-/// `saga_core::contract::DEFAULT_TIMEOUT`; a test of `saga-tests` compares them.
+/// A copy of `saga_core::contract::DEFAULT_TIMEOUT`. A test in `saga-tests` compares them.
 const DEFAULT_TIMEOUT_MICROS: u64 = 30_000_000;
 
 fn signature(step: &StepModel, errors: &mut Errors) {
@@ -136,7 +139,7 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
         [] => {}
     }
     let consumed = step.inputs.iter().find(|input| matches!(input.passed, Passed::Evidence(Evidence::Consumed)));
-    // Who says that its effect may stay, and can look it up, may keep what it takes over.
+    // A `may_stay` step may consume evidence only if it is also `verifiable`.
     let keeps = settings.get("may_stay").filter(|_| settings.get("verifiable").is_none());
     if let (Some(class), Some(input)) = (settings.get("read_only").or(keeps), consumed) {
         errors.at(&input.ty, messages::takes_over(class, &input.ty));
@@ -160,7 +163,7 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     for (outer, inner, message) in
         [("compensable", "undo", messages::NO_UNDO), ("verifiable", "check", messages::NO_CHECK)]
     {
-        // What could not be read there, or stands outside, has been reported with what to write.
+        // A malformed or misplaced property has already been reported.
         let given = settings.inside(outer).is_some_and(|inside| inside.get(inner).is_some() || inside.has_unread())
             || settings.mentioned(inner);
         if let Some(at) = settings.get(outer)
@@ -204,9 +207,9 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         (Some(first), Some(other)) => errors.at(other, messages::contradiction(first, other)),
         (None, Some(at)) => {
             let reviewed = settings.get("unknown").is_some();
-            // Sending a question again is no guess.
+            // A read can safely be sent again.
             let verified = settings.get("verifiable").is_some() || settings.get("read_only").is_some();
-            // Nobody has to know whether it is there.
+            // The outcome of a `may_stay` step does not have to be known.
             let may_stay = settings.get("may_stay").is_some();
             if !reviewed && !verified && !may_stay {
                 errors.at(at, messages::NOT_IDEMPOTENT_UNVERIFIED);
@@ -224,10 +227,10 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         _ => {}
     }
     if settings.get("idempotent").is_some() && !step.sends_its_key() && settings.get("read_only").is_none() {
-        if let Some(at) = step.context.as_ref().and_then(|context| super::anew::named_anew(&step.item.body, context)) {
+        if let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context)) {
             errors.warn(at, messages::ANOTHER_WITH_EACH_ATTEMPT);
         }
-        if let (Some(_), Some(at)) = (settings.get("compensable"), super::anew::old_value(&step.item.body)) {
+        if let (Some(_), Some(at)) = (settings.get("compensable"), varying::old_value(&step.item.body)) {
             errors.warn(at, messages::OLD_VALUE);
         }
     }
@@ -239,15 +242,15 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
         return;
     };
     if !step.callable {
-        // Whether it sends the key of its context can be told when it has one.
+        // The key cannot be traced until the signature is fixed.
         return;
     }
-    match step.context.as_ref().map_or(Key::NotSent, |context| key::of(&step.item.body, context)) {
+    match step.context.as_ref().map_or(Key::NotSent, |context| key_usage::analyse(&step.item.body, context)) {
         Key::Sent => {}
         Key::NotSent => errors.at(key, messages::key_unused(step.context.as_ref())),
-        Key::ThrownAway(at) => errors.warn(at, messages::KEY_THROWN_AWAY),
-        Key::WithTheAttempt(at) => errors.warn(at, messages::KEY_WITH_THE_ATTEMPT),
-        Key::OnOnePath(at) => errors.warn(at, messages::KEY_ON_ONE_PATH),
+        Key::Discarded(at) => errors.warn(at, messages::KEY_THROWN_AWAY),
+        Key::VariesByAttempt(at) => errors.warn(at, messages::KEY_WITH_THE_ATTEMPT),
+        Key::MissingOnAPath(at) => errors.warn(at, messages::KEY_ON_ONE_PATH),
     }
 }
 

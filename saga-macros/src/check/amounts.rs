@@ -1,0 +1,85 @@
+//! Checks of the step properties that are shown to operators: `worth`, `approval(above = ..)` and `link`.
+
+use crate::errors::Errors;
+use crate::messages;
+use crate::model::{StepModel, mentions};
+use quote::ToTokens;
+use syn::{Expr, ExprLit, Lit};
+
+pub(super) fn check(step: &StepModel, errors: &mut Errors) {
+    let settings = &step.settings;
+    if let (Some(at), Some(worth)) = (settings.get("worth"), settings.inside("worth")) {
+        let values: Vec<&Expr> = ["amount", "currency"].into_iter().filter_map(|name| worth.expression(name)).collect();
+        if settings.get("read_only").is_some() {
+            errors.at(at, messages::READ_ONLY_WORTH);
+        } else if values.len() < 2 && !worth.has_unread() {
+            errors.at(at, messages::WORTH_INCOMPLETE);
+        }
+        if let Some(may_stay) = settings.get("may_stay") {
+            errors.warn(may_stay.span(), messages::MONEY_MAY_STAY);
+        }
+        if let Some(Expr::Lit(ExprLit { lit, .. })) = worth.expression("currency")
+            && !matches!(lit, Lit::Str(text) if !text.value().trim().is_empty())
+        {
+            errors.at(lit, messages::BAD_CURRENCY);
+        }
+        for name in settings.names("redact").into_iter().flatten().map(ToString::to_string) {
+            if let Some(value) = values.iter().find(|value| mentions(value.to_token_stream(), &name)) {
+                errors.at(value, messages::worth_is_redacted(&name));
+            }
+        }
+    }
+    if let Some(above) = settings.inside("approval").and_then(|approval| approval.get("above"))
+        && settings.get("worth").is_none()
+        && !settings.mentioned("worth")
+    {
+        errors.at(above, messages::ABOVE_WITHOUT_WORTH);
+    }
+    if let Some(link) = settings.text("link")
+        && let Some(error) = link_error(&link.value())
+    {
+        errors.at(link, error);
+    }
+}
+
+fn link_error(link: &str) -> Option<&'static str> {
+    let rest = link.strip_prefix("https://").or_else(|| link.strip_prefix("http://")).unwrap_or_default();
+    let (host, path) = rest.split_once(['/', '?', '#']).unwrap_or((rest, ""));
+    if host.is_empty() || link.contains(|character: char| character.is_whitespace() || character.is_control()) {
+        Some(messages::BAD_LINK)
+    } else if host.contains(['{', '}']) {
+        // A response of the remote service must not be able to choose the host.
+        Some(messages::LINK_WITH_AN_OPEN_HOST)
+    } else {
+        let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
+        known
+            .iter()
+            .fold(path.to_owned(), |path, name| path.replace(name, ""))
+            .contains(['{', '}'])
+            .then_some(messages::LINK_PLACEHOLDER)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_has_a_fixed_host_and_known_placeholders() {
+        for (link, error) in [
+            ("https://bank.example", None),
+            ("https://bank.example?key={key}", None),
+            ("https://bank.example/{short_key}/{uuid_key}", None),
+            ("http://bank.example:8080/{reference}#{key}", None),
+            ("", Some(messages::BAD_LINK)),
+            ("javascript:alert(1)", Some(messages::BAD_LINK)),
+            ("https:///{key}", Some(messages::BAD_LINK)),
+            ("https://bank.example/a\nb", Some(messages::BAD_LINK)),
+            ("https://bank.example{key}", Some(messages::LINK_WITH_AN_OPEN_HOST)),
+            ("https://{reference}@bank.example/", Some(messages::LINK_WITH_AN_OPEN_HOST)),
+            ("https://bank.example/{key", Some(messages::LINK_PLACEHOLDER)),
+        ] {
+            assert_eq!(link_error(link), error, "{link}");
+        }
+    }
+}

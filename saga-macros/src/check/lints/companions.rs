@@ -1,0 +1,288 @@
+//! Lints for the companions of a step: its undo and its check. They apply only to functions in the same file as the
+//! step.
+
+use super::key_flow::{Form, Origin, Role, Sent};
+use super::key_usage::{self, Key};
+use super::shortened_keys;
+use crate::errors::Errors;
+use crate::lint::Warning;
+use crate::messages;
+use crate::model::{StepModel, arguments, mentions, names, words};
+use crate::source;
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
+use syn::spanned::Spanned;
+use syn::visit::{self, Visit};
+use syn::{Block, Expr, ExprAwait, FnArg, Ident, ItemFn, Local, Pat, Path, Type};
+
+/// Warns about a missing `.await`, and about a companion that identifies the wrong effect or causes one itself.
+pub(in crate::check) fn check(step: &StepModel, sent: &Sent, errors: &mut Errors) {
+    let Ok(body) = syn::parse2::<Block>(step.item.body.clone()) else { return };
+    if let Some(context) = &step.context
+        && let Some(unawaited) = Calls::of(&body).unawaited(context, &[])
+    {
+        errors.warn(unawaited.name.span(), messages::never_runs(&unawaited.name));
+    }
+    for (outer, name) in [("compensable", "undo"), ("verifiable", "check")] {
+        if let Some(path) = step.settings.inside(outer).and_then(|inside| inside.path(name))
+            && let Some(companion) = Companion::of(path, step)
+        {
+            let forms = Forms::compare(step, sent, &companion.forms());
+            if let Some(warning) = companion.first_warning(step, &body, sent, &forms, name == "undo") {
+                errors.warn(path.span(), &warning);
+            } else if let Forms::DifferIf(condition) = forms {
+                errors.warn_if(path.span(), &condition, messages::KEY_FORMS_DIFFER);
+            }
+        }
+    }
+}
+
+/// An undo or a check.
+struct Companion {
+    function: ItemFn,
+    context: Ident,
+    /// Whether it takes a `StepCx`, whose `key()` is the key of the companion and not of the step.
+    takes_step_cx: bool,
+    sent: Sent,
+    /// Its body, without spaces.
+    text: String,
+}
+
+impl Companion {
+    fn of(path: &Path, step: &StepModel) -> Option<Companion> {
+        let name = path.get_ident()?;
+        let function = source::around(name).and_then(|file| file.function(name, "Cx"))?;
+        let Some(FnArg::Typed(first)) = function.sig.inputs.first() else { return None };
+        let (Type::Reference(borrowed), Pat::Ident(context)) = (&*first.ty, &*first.pat) else { return None };
+        let (context, takes_step_cx) = (context.ident.clone(), arguments(&borrowed.elem, "StepCx").is_some());
+        let body = function.block.to_token_stream();
+        let (sent, text) = (Sent::by(&body, &context, &step.item.signature.ident), body.to_string().replace(' ', ""));
+        Some(Companion { function, context, takes_step_cx, sent, text })
+    }
+
+    /// Returns the first warning that applies.
+    fn first_warning(
+        &self,
+        step: &StepModel,
+        body: &Block,
+        sent: &Sent,
+        forms: &Forms,
+        is_undo: bool,
+    ) -> Option<Warning> {
+        let text = &self.text;
+        let uses =
+            |method: &str| ["()", "_in("].iter().any(|end| text.contains(&format!("{}.{method}{end}", self.context)));
+        let (in_step, here) = (Calls::of(body), Calls::of(&self.function.block));
+        if let Some(unawaited) = here.unawaited(&self.context, &in_step.awaited) {
+            return Some(messages::never_runs(&unawaited.name));
+        }
+        if let Some(transaction) = step.transaction.as_ref().filter(|_| is_undo)
+            && !matches!(self.function.sig.inputs.iter().nth(1), Some(FnArg::Typed(second))
+                if matches!(&*second.ty, Type::Reference(borrowed) if borrowed.mutability.is_some()))
+        {
+            return Some(messages::undo_without_the_transaction(transaction));
+        }
+        if let (Some(_), Some(FnArg::Typed(transaction))) = (&step.transaction, self.function.sig.inputs.iter().nth(1))
+            && let Some(name) = names(&transaction.pat).first()
+            && key_usage::effect_outside_transaction(&self.function.block, name).is_some()
+        {
+            return Some(messages::NOT_ROLLED_BACK);
+        }
+        if !is_undo && here.repeats(&in_step) {
+            return Some(messages::CHECK_THAT_SENDS);
+        }
+        if is_undo && self.sends_the_key_of_the_step(text) {
+            let own = if self.takes_step_cx { "key" } else { "undo_key" };
+            let call = if text.contains(".effect_key_in(") { format!("{own}_in(..)") } else { format!("{own}()") };
+            return Some(messages::undo_with_the_key_of_the_step(&call));
+        }
+        let has_other_id = self.uses_other_parameters();
+        if let Some((_, warning)) = shortened_keys::find(&self.sent, !has_other_id) {
+            return Some(warning);
+        }
+        if matches!(forms, Forms::Differ) {
+            return Some(messages::KEY_FORMS_DIFFER);
+        }
+        if has_other_id {
+            return None;
+        }
+        if is_undo && self.takes_step_cx && uses("key") && !uses("effect_key") {
+            return Some(messages::UNDO_WITH_ITS_OWN_KEY);
+        }
+        let (Some(context), true) = (&step.context, uses("effect_key") && step.transaction.is_none()) else {
+            return None;
+        };
+        let uses_whole_key = key_usage::is_sent_unchanged(&self.function.block, &self.context);
+        match key_usage::analyse(&step.item.body, context) {
+            // The step already gets a warning.
+            _ if shortened_keys::find(sent, step.sends_its_key()).is_some() => None,
+            Key::Sent if uses_whole_key && !key_usage::is_sent_unchanged(body, context) => {
+                Some(messages::KEY_IN_ANOTHER_FORM)
+            }
+            Key::NotSent | Key::Discarded(_) if !in_step.awaited.is_empty() && !step.sends_its_key() => {
+                Some(messages::KEY_THAT_WAS_NOT_SENT)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether it uses an input or the step's output. Those can identify the effect, so the key may serve only
+    /// to deduplicate its own request.
+    fn uses_other_parameters(&self) -> bool {
+        let body = self.function.block.to_token_stream();
+        let parameters = self.function.sig.inputs.iter().skip(1).filter_map(|input| match input {
+            FnArg::Typed(input) => Some(names(&input.pat)),
+            FnArg::Receiver(_) => None,
+        });
+        parameters.flatten().any(|name| mentions(body.clone(), &name) || self.text.contains(&format!("{{{name}")))
+    }
+
+    /// Matches `request.header("Idempotency-Key", cx.effect_key())`, which reuses the key of the step's request.
+    fn sends_the_key_of_the_step(&self, text: &str) -> bool {
+        let (text, key) = (text.to_lowercase().replace('&', ""), format!("{}.effect_key", self.context).to_lowercase());
+        ["idempotency-key\",", "idempotency_key("].iter().any(|name| text.contains(&format!("{name}{key}")))
+    }
+
+    /// Returns the key forms by which it identifies the effect. A key in a description counts only if nothing else
+    /// identifies it.
+    fn forms(&self) -> Vec<&Form> {
+        let keys = self.sent.whole().map(|sent| &sent.key).filter(|key| key.origin != Origin::Own);
+        keys.filter(|key| key.role >= Role::Unknown || !self.uses_other_parameters()).map(|key| &key.form).collect()
+    }
+}
+
+/// The result of comparing the key forms that a companion uses with those that its step sends.
+enum Forms {
+    MayAgree,
+    Differ,
+    /// They differ if this constant expression is true.
+    DifferIf(TokenStream),
+}
+
+impl Forms {
+    /// Every form that the step sends counts, because the remote service may also find an effect by its metadata.
+    fn compare(step: &StepModel, sent: &Sent, expected: &[&Form]) -> Forms {
+        let variants = expected.iter().map(|form| match form {
+            Form::Long => Some(quote!(Long)),
+            Form::Short => Some(quote!(Short)),
+            Form::Uuid => Some(quote!(Uuid)),
+            Form::Constant(_) | Form::Unknown => None,
+        });
+        let Some(variants) = variants.collect::<Option<Vec<_>>>() else { return Forms::MayAgree };
+        if expected.is_empty() || sent.whole().next().is_none() {
+            return Forms::MayAgree;
+        }
+        let krate = &step.krate;
+        let mut conditions = Vec::new();
+        for form in sent.whole().map(|sent| &sent.key.form) {
+            match form {
+                Form::Constant(path) if is_visible_outside(step, path) => {
+                    conditions.push(quote!(!::core::matches!(#path, #(#krate::KeyForm::#variants)|*)));
+                }
+                Form::Long | Form::Short | Form::Uuid if !expected.contains(&form) => {}
+                _ => return Forms::MayAgree,
+            }
+        }
+        if conditions.is_empty() { Forms::Differ } else { Forms::DifferIf(quote!(#(#conditions)&&*)) }
+    }
+}
+
+/// Returns whether a path in the body of a step certainly resolves to the same constant outside the body.
+fn is_visible_outside(step: &StepModel, path: &Path) -> bool {
+    let declares =
+        |word: &String| ["cfg", "const", "enum", "impl", "mod", "static", "type", "use"].contains(&word.as_str());
+    !words(step.item.body.clone()).iter().any(declares) && !step.inputs.iter().any(|input| path.is_ident(&input.name))
+}
+
+/// A call of a function or a method.
+struct Call {
+    name: Ident,
+    args: Vec<Expr>,
+    /// The context, if the receiver is its environment: `cx` in `cx.env().delete(id)`.
+    env_of: Option<Expr>,
+    text: String,
+}
+
+impl Call {
+    fn of(expr: &Expr) -> Option<Call> {
+        let text = expr.to_token_stream().to_string().replace(' ', "");
+        match expr {
+            Expr::MethodCall(call) => {
+                let env_of = match &*call.receiver {
+                    Expr::MethodCall(env) if env.method == "env" => Some((*env.receiver).clone()),
+                    _ => None,
+                };
+                Some(Call { name: call.method.clone(), args: call.args.iter().cloned().collect(), env_of, text })
+            }
+            Expr::Call(call) => {
+                let Expr::Path(function) = &*call.func else { return None };
+                let name = function.path.segments.last()?.ident.clone();
+                Some(Call { name, args: call.args.iter().cloned().collect(), env_of: None, text })
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns whether the name suggests a read.
+    fn is_read(&self) -> bool {
+        let name = self.name.to_string();
+        ["fetch", "find", "get", "is_", "list", "look", "query", "sleep", "status"]
+            .iter()
+            .any(|word| name.starts_with(word))
+    }
+}
+
+/// The calls of a function.
+#[derive(Default)]
+struct Calls {
+    awaited: Vec<Call>,
+    /// Calls such as `let _ = cx.env().delete(id);`.
+    dropped: Vec<Call>,
+    /// The variables that the function binds.
+    bound: Vec<String>,
+}
+
+impl Calls {
+    fn of(body: &Block) -> Calls {
+        let mut calls = Calls::default();
+        calls.visit_block(body);
+        calls
+    }
+
+    /// Finds a call on the environment that is dropped without `.await`. It counts only if another such call is
+    /// awaited, here or `elsewhere`.
+    fn unawaited(&self, context: &Ident, elsewhere: &[Call]) -> Option<&Call> {
+        let is_async = self.awaited.iter().chain(elsewhere).any(|call| call.env_of.is_some());
+        let is_here = |call: &&Call| call.env_of.as_ref().is_some_and(|env| is_path(env, &context.to_string()));
+        self.dropped.iter().find(is_here).filter(|_| is_async)
+    }
+
+    /// Returns whether every call that the step awaits is a write that is repeated here verbatim.
+    fn repeats(&self, step: &Calls) -> bool {
+        let is_repeated = |call: &Call| {
+            let uses_a_local =
+                step.bound.iter().any(|name| call.args.iter().any(|part| mentions(part.to_token_stream(), name)));
+            self.awaited.iter().any(|here| here.text == call.text) && !call.is_read() && !uses_a_local
+        };
+        !step.awaited.is_empty() && step.awaited.iter().all(is_repeated)
+    }
+}
+
+impl Visit<'_> for Calls {
+    fn visit_expr_await(&mut self, wait: &ExprAwait) {
+        self.awaited.extend(Call::of(&wait.base));
+        visit::visit_expr_await(self, wait);
+    }
+    fn visit_local(&mut self, local: &Local) {
+        self.bound.extend(names(&local.pat));
+        if let (Pat::Wild(_), Some(init)) = (&local.pat, &local.init) {
+            self.dropped.extend(Call::of(&init.expr));
+        }
+        visit::visit_local(self, local);
+    }
+    fn visit_item(&mut self, _: &syn::Item) {}
+}
+
+fn is_path(expr: &Expr, name: &str) -> bool {
+    matches!(expr, Expr::Path(path) if path.path.is_ident(name))
+}

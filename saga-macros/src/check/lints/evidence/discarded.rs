@@ -1,0 +1,152 @@
+//! Warnings about discarded and shadowed values: evidence, refusals and answers.
+
+use super::expressions::TAKES_ONE;
+use super::outcomes::Outcomes;
+use super::state::{CallId, Value};
+use super::syntax::{ends_in, gives_a_result};
+use super::{Pass, Walk};
+use crate::messages;
+use crate::model::{Branches, child_called, is_first, mentions};
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
+use std::collections::BTreeMap;
+use syn::spanned::Spanned;
+use syn::{Block, Expr, Ident, Pat, Stmt};
+
+impl Walk<'_> {
+    /// Warns about evidence that is removed from a variable and dropped: `best.replace(slot);`, `slots.remove(0);`.
+    pub(super) fn check_replaced(&mut self, expr: &Expr, dropped: &Value) {
+        let Expr::MethodCall(call) = expr else { return };
+        if let Some(effect) = dropped.all().into_iter().find(|call| self.state.live.contains_key(call))
+            && TAKES_ONE.iter().chain(&["replace", "take"]).any(|name| call.method == name)
+            && self.pass == Pass::First
+        {
+            let warning = if call.method == "remove" || call.method == "swap_remove" {
+                messages::evidence_removed(&call.method, self.handle)
+            } else {
+                messages::evidence_replaced(&call.receiver, &call.method, self.handle)
+            };
+            self.warn(call.method.span(), effect, warning);
+        }
+    }
+
+    /// Warns about a refusal or an answer inside the dropped value of a statement that ends in `?`.
+    pub(super) fn check_unread(&mut self, expr: &Expr, dropped: &Value) {
+        if self.pass != Pass::First || !matches!(expr, Expr::Try(_)) {
+            return;
+        }
+        let step =
+            |call: &CallId| self.calls[*call].step.as_ref().and_then(|step| Some((step, &step.segments.last()?.ident)));
+        let evidence = dropped.all();
+        let awaited = match expr {
+            Expr::Try(try_expr) if let Expr::Await(wait) = &*try_expr.expr => Some(wait),
+            _ => None,
+        };
+        if let Some((step, name)) = dropped.all_results().iter().find_map(step) {
+            self.errors.warn_if(name.span(), &self.callees.can_fail(step), messages::refusal_dropped(name));
+        } else if let Some(wait) = awaited
+            && let Some((saga, name)) = child_called(wait)
+            && let Some(is_answer) = self.callees.child_gives_an_answer(saga)
+        {
+            self.errors.warn_of_flow(name.span(), &is_answer, &messages::answer_dropped(name));
+        } else if let Some(Expr::Macro(fork)) = awaited.map(|wait| &*wait.base)
+            && let Some(Ok(branches)) = Branches::of(&fork.mac, &self.handle.to_string())
+            && !is_first(&fork.mac)
+            && branches
+                .blocks()
+                .iter()
+                .any(|branch| gives_a_result(branch) && mentions(branch.to_token_stream(), "signal"))
+            && evidence.iter().all(|call| self.calls[*call].signal.is_none())
+        {
+            self.errors.warn(fork.mac.path.span(), messages::ANSWERS_DROPPED);
+        } else if let Some(at) = dropped.race {
+            self.errors.warn(at, messages::RACE_RESULT_DROPPED);
+        } else if let waits @ [_, ..] =
+            &evidence.iter().filter_map(|call| self.calls[*call].signal.clone()).collect::<Vec<_>>()[..]
+        {
+            // One warning, at the first wait that gives an answer.
+            for (index, (at, is_answer)) in waits.iter().enumerate() {
+                let earlier = waits[..index].iter().map(|(_, is_answer)| is_answer);
+                self.errors.warn_if(*at, &quote!((#is_answer) #(&& !(#earlier))*), messages::ANSWER_DROPPED);
+            }
+        } else {
+            for (is_answer, name) in evidence.iter().filter_map(|call| self.answer_condition(*call)).collect::<Vec<_>>()
+            {
+                self.errors.warn_if(name.span(), &is_answer, messages::answer_dropped(&name));
+            }
+        }
+    }
+
+    /// Records the branch results that this arm matches with `_`, and that may be `Ok` while another one is `Err`.
+    /// Called only for a `match` that contains an `undo`, and so wants all effects or none.
+    pub(super) fn record_wildcards(&mut self, pat: &Pat, results: &Value, outcomes: &Outcomes) {
+        for (index, result) in results.parts.iter().enumerate().filter(|(index, _)| outcomes.may_be_ok_alone(*index)) {
+            let part = if let Pat::Tuple(parts) = pat { parts.elems.get(index) } else { Some(pat) };
+            if let (Some(Pat::Wild(wild)), Some(call)) = (part, result.results.first())
+                && let Some(step) = self.calls[*call].step.as_ref().and_then(|step| step.segments.last())
+            {
+                let warning = messages::left_without_a_name(&step.ident, self.handle);
+                self.state.abandoned.insert(*call, (wild.span(), warning));
+            }
+        }
+    }
+
+    /// Returns the condition under which a call gives an answer, and the name of the callee.
+    pub(super) fn answer_condition(&self, call: CallId) -> Option<(TokenStream, Ident)> {
+        let callee = self.calls[call].step.as_ref()?;
+        Some((self.callees.gives_an_answer(callee)?, callee.segments.last()?.ident.clone()))
+    }
+
+    /// Warns about a variable that shadows one from the same step and is dropped unconsumed: `let car = ..` where
+    /// `car = ..` was meant.
+    pub(super) fn check_shadowed(&mut self, block: &Block, outer: &BTreeMap<String, Value>) {
+        for local in block.stmts.iter().filter_map(|statement| match statement {
+            Stmt::Local(local) => Some(local),
+            _ => None,
+        }) {
+            let Pat::Ident(name) = &local.pat else { continue };
+            let of = |names: &BTreeMap<String, Value>| names.get(&name.ident.to_string())?.evidence.first().copied();
+            let (Some(shadowed), Some(inner)) = (of(outer), of(&self.state.names)) else { continue };
+            let step = |call: CallId| self.calls[call].step.as_ref().map(|step| step.to_token_stream().to_string());
+            let stays = self.state.live.contains_key(&inner) && !self.consumed_somewhere.contains(&inner);
+            if shadowed != inner
+                && self.consumed_somewhere.contains(&shadowed)
+                && stays
+                && step(shadowed) == step(inner)
+            {
+                self.warn(name.ident.span(), inner, messages::hides_another(&name.ident, self.handle));
+            }
+        }
+    }
+
+    /// Warns about replaced evidence that is dropped at the end of its block: `let old = mem::replace(&mut seat, ..);`.
+    pub(super) fn check_swapped_out(&mut self, block: &Block) {
+        for statement in &block.stmts {
+            if let Stmt::Local(local) = statement
+                && let (Pat::Ident(name), Some(init)) = (&local.pat, &local.init)
+                && let Expr::Call(call) = &*init.expr
+                && ends_in(&call.func, &["replace"])
+                && let Some(old) = self.state.names.get(&name.ident.to_string()).cloned()
+                && let Some(effect) = self.state.first_live(&old)
+            {
+                self.warn(name.ident.span(), effect, messages::evidence_dropped(&name.ident, self.handle));
+            }
+        }
+    }
+
+    /// Warns if a second call of a step shadows the evidence of the first, and only the second is consumed.
+    pub(super) fn check_rebound(&mut self, name: &Ident, value: &Value) {
+        let Some(before) = self.state.names.get(&name.to_string()) else { return };
+        let step = |call: &CallId| self.calls[*call].step.as_ref().map(|step| step.to_token_stream().to_string());
+        if let (Some(old), Some(new)) = (before.evidence.first().copied(), value.evidence.first())
+            && self.pass == Pass::Second
+            && old != *new
+            && step(&old) == step(new)
+            && self.state.live.contains_key(&old)
+            && self.consumed_somewhere.contains(new)
+            && !self.consumed_somewhere.contains(&old)
+        {
+            self.warn(name.span(), old, messages::bound_over(name, self.handle));
+        }
+    }
+}

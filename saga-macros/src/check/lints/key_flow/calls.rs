@@ -1,0 +1,319 @@
+//! The effect of functions and methods on the keys that they receive, guessed from their names.
+
+use super::role::Role;
+use super::value::{Shape, Value};
+use super::{KEYS, Reader, file, is_full_range};
+use crate::model::words;
+use proc_macro2::Span;
+use quote::ToTokens;
+use syn::spanned::Spanned;
+use syn::visit::Visit;
+use syn::{Expr, ExprCall, ExprMethodCall, Ident, LitChar};
+
+/// Methods that return the whole key, and do not make it longer.
+const PRESERVING: &[&str] = &[
+    "as_bytes",
+    "as_deref",
+    "as_ref",
+    "as_slice",
+    "as_str",
+    "by_ref",
+    "bytes",
+    "char_indices",
+    "chars",
+    "clone",
+    "cloned",
+    "collect",
+    "copied",
+    "enumerate",
+    "filter",
+    "into",
+    "into_boxed_str",
+    "into_bytes",
+    "into_iter",
+    "into_owned",
+    "iter",
+    "ok",
+    "parse",
+    "peekable",
+    "retain",
+    "strip_prefix",
+    "strip_suffix",
+    "to_ascii_lowercase",
+    "to_ascii_uppercase",
+    "to_lowercase",
+    "to_owned",
+    "to_string",
+    "to_uppercase",
+    "to_vec",
+    "trim",
+    "trim_end",
+    "trim_end_matches",
+    "trim_matches",
+    "trim_start",
+    "trim_start_matches",
+    "try_into",
+    "unwrap",
+    "unwrap_or_default",
+];
+
+/// Methods that keep their receiver, and whose arguments go into an error or a log.
+const REPORTING: &[&str] =
+    &["context", "expect", "inspect_err", "instrument", "map_err", "ok_or", "ok_or_else", "with_context"];
+
+/// Methods that inspect their receiver, and return no part of it.
+const INSPECTING: &[&str] = &[
+    "all",
+    "any",
+    "contains",
+    "count",
+    "ends_with",
+    "find",
+    "is_ascii",
+    "is_char_boundary",
+    "is_empty",
+    "is_none",
+    "is_some",
+    "len",
+    "position",
+    "rfind",
+    "starts_with",
+    "sum",
+];
+
+/// Methods whose last argument is the separator.
+const SPLITTING: &[&str] =
+    &["rsplit", "rsplit_once", "rsplitn", "split", "split_inclusive", "split_once", "split_terminator", "splitn"];
+
+/// Functions whose value is their argument.
+const CONVERTING: &[&str] =
+    &["Borrowed", "Ok", "Owned", "Some", "from", "from_iter", "from_str", "from_utf8", "from_utf8_lossy", "try_from"];
+
+/// Names in the path of a hash function or of a hasher's constructor.
+const HASHES: &[&str] = &[
+    "DefaultHasher",
+    "Md5",
+    "Sha1",
+    "Sha224",
+    "Sha256",
+    "Sha384",
+    "Sha3_256",
+    "Sha512",
+    "blake3",
+    "crc32fast",
+    "md5",
+    "new_v3",
+    "new_v5",
+    "sha1",
+    "sha256",
+];
+
+impl Reader {
+    pub(super) fn call(&mut self, call: &ExprCall) -> Value {
+        let closure = self.value(&call.func);
+        let mut arguments = self.arguments(&call.args);
+        let function = match &*call.func {
+            Expr::Path(function) => function.path.segments.last().map(|last| &last.ident),
+            _ => None,
+        };
+        let Some(function) = function else {
+            self.send(arguments);
+            return closure;
+        };
+        let path = words(call.func.to_token_stream());
+        if path.iter().any(|word| HASHES.contains(&word.as_str())) {
+            self.hash(arguments, || call.span());
+            return Value { is_hasher: true, ..Value::default() };
+        }
+        match function.to_string().as_str() {
+            "new" | "with_capacity" if path.iter().any(|word| word == "String") => Value::literal(String::new()),
+            "Err" | "drop" => Value::default(),
+            name if CONVERTING.contains(&name) && arguments.len() == 1 => arguments.remove(0),
+            name if name.starts_with("truncate") => {
+                Value::any(arguments).cut(function.span(), call.args.iter().find_map(|limit| self.number(limit)))
+            }
+            name if name == "new" || name.starts_with(char::is_uppercase) => Value::any(arguments).packed(),
+            _ => {
+                let arguments = self.named(arguments, function, None);
+                self.send(arguments);
+                closure
+            }
+        }
+    }
+
+    pub(super) fn method_call(&mut self, call: &ExprMethodCall) -> Value {
+        let (method, at) = (call.method.to_string(), call.method.span());
+        let (method, first) = (method.as_str(), call.args.first());
+        if let (Expr::Array(array), "join" | "concat") = (&*call.receiver, method) {
+            let separator = first.map_or_else(|| Value::literal(String::new()), |separator| self.value(separator));
+            let texts = array.elems.iter().flat_map(|text| [separator.clone(), self.value(text)]);
+            return Value::concat(texts.skip(1).collect());
+        }
+        let receiver = self.value(&call.receiver);
+        if receiver.is_context && KEYS.contains(&method) {
+            return self.key(method, first);
+        }
+        let receiver = if receiver.is_context && method != "clone" { Value::default() } else { receiver };
+        if let "and_then" | "filter_map" | "flat_map" | "map" | "map_or" | "map_or_else" = method {
+            return self.mapped(receiver, call);
+        }
+        let arguments = self.arguments(&call.args);
+        if (receiver.has(Shape::Text) || receiver.has(Shape::Parts))
+            && let Some(value) = self.shortened(&receiver, call, &arguments)
+        {
+            return value;
+        }
+        match method {
+            _ if receiver.is_hasher => {
+                self.hash(arguments, || call.span());
+                return Value { is_hasher: method == "chain_update", ..Value::default() };
+            }
+            "hash" if !receiver.keys.is_empty() => self.hash(vec![receiver], || at),
+            "push_str" => self.append(&call.receiver, Value::concat(arguments)),
+            "insert_str" => {
+                self.store(&call.receiver, Value::any(arguments), |old, new| Value::any([old, new]).unbounded())
+            }
+            "push" | "extend" | "extend_from_slice" if self.variable(&call.receiver).is_some() => {
+                // Only a `String` has a known length. Another collection may be an outbox.
+                let item = Value::concat(arguments).placed(Role::named_by(&call.receiver).min(Role::Unknown));
+                if receiver.len.is_some() {
+                    self.append(&call.receiver, item);
+                } else {
+                    self.send(vec![item.clone()]);
+                    self.append(&call.receiver, item.packed());
+                }
+            }
+            "join" | "concat" if !receiver.keys.is_empty() => {
+                let text = Value::any([receiver].into_iter().chain(arguments)).unbounded();
+                return text.reshaped(Shape::Parts, Shape::Text).reshaped(Shape::Packed, Shape::Text);
+            }
+            "replace" | "replacen" if !receiver.keys.is_empty() || receiver.literal.is_some() => {
+                let grows = arguments.get(1).and_then(|new| new.len).is_none_or(|len| len > 1);
+                return if grows {
+                    Value::any([receiver].into_iter().chain(arguments.into_iter().skip(1))).unbounded()
+                } else {
+                    receiver
+                };
+            }
+            "or" | "or_else" | "unwrap_or" | "unwrap_or_else" => {
+                return Value::either([receiver].into_iter().chain(arguments));
+            }
+            "chain" | "rev" => return Value::any([receiver].into_iter().chain(arguments)).unbounded(),
+            _ if REPORTING.contains(&method) => return receiver,
+            _ if PRESERVING.contains(&method) && arguments.iter().all(|argument| argument.keys.is_empty()) => {
+                return receiver;
+            }
+            _ => {
+                let mut arguments = self.named(arguments, &call.method, Some(&call.receiver));
+                if !INSPECTING.contains(&method) {
+                    arguments.insert(0, receiver);
+                }
+                self.send(arguments);
+            }
+        }
+        Value::default()
+    }
+
+    /// Evaluates a method that returns or removes a part of a key. Returns `None` for other methods.
+    fn shortened(&mut self, receiver: &Value, call: &ExprMethodCall, arguments: &[Value]) -> Option<Value> {
+        let (method, at, mut text) = (call.method.to_string(), call.method.span(), receiver.clone());
+        let (first, is_split) = (call.args.first(), receiver.has(Shape::Parts));
+        // The result of the call, and the length that remains in the receiver.
+        let (value, kept) = match (method.as_str(), first) {
+            ("get" | "drain", Some(range)) if is_full_range(range) => return Some(text),
+            ("first" | "get" | "last" | "next" | "next_back" | "nth", _) if is_split => {
+                return Some(self.part(text, at));
+            }
+            ("get", Some(range)) => return Some(text.cut(at, self.kept_by(range))),
+            ("take" | "split_at" | "split_at_checked", Some(len)) => return Some(text.cut(at, self.number(len))),
+            ("first_chunk" | "last_chunk" | "skip" | "step_by", _) => return Some(text.cut(at, None)),
+            ("chunks" | "chunks_exact", _) => return Some(text.reshaped(Shape::Text, Shape::Parts)),
+            ("take_while" | "skip_while" | "map_while", Some(test)) => {
+                let mut separators = Separators::default();
+                separators.visit_expr(test);
+                split(&mut text, separators.0.as_deref());
+                return Some(self.part(text, at));
+            }
+            (name, _) if SPLITTING.contains(&name) => {
+                split(&mut text, arguments.last().and_then(|separator| separator.literal.as_deref()));
+                return Some(text);
+            }
+            ("truncate", Some(len)) => (Value::default(), self.number(len)),
+            ("split_off", Some(len)) => (text.cut(at, None), self.number(len)),
+            ("drain" | "replace_range", Some(Expr::Range(range))) => {
+                let is_replaced = arguments.get(1).is_some_and(|new| new.len != Some(0));
+                if is_replaced && range.end.is_some() {
+                    return Some(Value::default());
+                }
+                let kept = range.start.as_ref().and_then(|start| self.number(start));
+                (text.cut(at, first.and_then(|range| self.kept_by(range))), kept)
+            }
+            ("pop" | "remove", _) if is_split => (self.part(text, at), None),
+            // Outside a loop, this only removes a trailing separator.
+            ("pop" | "remove", _) => {
+                match self.shortens_to.filter(|_| self.variable(&call.receiver) < Some(self.outside_the_loop)) {
+                    Some(kept) => (Value::default(), kept),
+                    None => return Some(Value::default()),
+                }
+            }
+            _ => return None,
+        };
+        if self.variable(&call.receiver).is_some() {
+            self.store(&call.receiver, Value::default(), |old, _| old.cut(at, kept));
+        }
+        Some(value)
+    }
+
+    /// Evaluates `map` and similar methods: the result of the closure if it holds a key, otherwise the receiver.
+    fn mapped(&mut self, receiver: Value, call: &ExprMethodCall) -> Value {
+        let values = call.args.iter().map(|argument| match argument {
+            Expr::Closure(closure) => self.closure(closure, &receiver),
+            _ => self.value(argument),
+        });
+        let mapped = Value::either(values);
+        if mapped.keys.is_empty() { Value::any([receiver]) } else { mapped }
+    }
+
+    /// Gives arguments the roles that the names of the parameters, the function and the receiver suggest.
+    fn named(&self, arguments: Vec<Value>, function: &Ident, receiver: Option<&Expr>) -> Vec<Value> {
+        if arguments.iter().all(|argument| argument.keys.is_empty()) {
+            return arguments;
+        }
+        let file = self.file.as_ref().filter(|_| self.reads_signatures);
+        let parameters = file.and_then(|file| file::parameters(file, function, receiver.is_some()));
+        let parameters = parameters.filter(|parameters| parameters.len() == arguments.len()).unwrap_or_default();
+        let role = receiver.map_or(Role::Unknown, Role::named_by).around(Role::of(&function.to_string()));
+        // `description(text)` names its argument, but `post_comment(key, text)` names none.
+        let role = if arguments.len() == 1 { role } else { role.around(Role::Unknown) };
+        let of_parameter = |index: usize| parameters.get(index).map_or(Role::Unknown, |name| Role::of(name));
+        arguments.into_iter().enumerate().map(|(index, value)| value.placed(of_parameter(index)).placed(role)).collect()
+    }
+
+    /// Records a hash. Hashing a truncated key is as bad as sending it, while the hash of a whole request is a
+    /// signature.
+    fn hash(&mut self, arguments: Vec<Value>, at: impl FnOnce() -> Span) {
+        let mut input = Value::any(arguments);
+        let all = input.keys.len();
+        input.keys.retain(|key| key.cut.is_some() || key.shape == Shape::Packed);
+        if input.keys.len() < all {
+            self.sent.hashed.get_or_insert_with(at);
+        }
+        self.send(vec![input]);
+    }
+}
+
+/// Splits the keys in which the separator can occur.
+fn split(text: &mut Value, separator: Option<&str>) {
+    let keys = text.keys.iter_mut().filter(|key| key.shape == Shape::Text && key.form.contains(separator));
+    keys.for_each(|key| key.shape = Shape::Parts);
+}
+
+/// The character literals of a closure such as `|c| *c != ':'`.
+#[derive(Default)]
+struct Separators(Option<String>);
+
+impl Visit<'_> for Separators {
+    fn visit_lit_char(&mut self, character: &LitChar) {
+        self.0.get_or_insert_default().push(character.value());
+    }
+}

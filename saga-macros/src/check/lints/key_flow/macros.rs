@@ -1,0 +1,130 @@
+//! Follows keys through `format!` and through macros of unknown syntax.
+
+use super::Reader;
+use super::role::Role;
+use super::value::Value;
+use crate::check::lints::macros::{LOGS, PRINTS, is_macro};
+use crate::model::uses;
+use proc_macro2::{TokenStream, TokenTree};
+use syn::parse::discouraged::Speculative;
+use syn::parse::{ParseStream, Parser};
+use syn::punctuated::Punctuated;
+use syn::{Expr, ExprLit, Lit, LitStr, Macro, Token};
+
+/// Macros that build an error.
+const ERRORS: &[&str] = &["anyhow", "bail", "ensure", "eyre", "format_err"];
+
+impl Reader {
+    pub(super) fn macro_call(&mut self, mac: &Macro) -> Value {
+        let is_silent = [LOGS, PRINTS, ERRORS].iter().any(|names| is_macro(mac, names));
+        let is_write = is_macro(mac, &["write", "writeln"]);
+        let mut holders = self.variables.iter().filter(|variable| !variable.value.keys.is_empty());
+        if is_silent || !is_write && !holders.any(|variable| uses(&mac.tokens, &variable.name)) {
+            return Value::default();
+        }
+        if (is_write || is_macro(mac, &["format", "format_args"]))
+            && let Ok(parts) = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
+            && let parts = parts.iter().collect::<Vec<_>>()
+            && let Some((target, [Expr::Lit(ExprLit { lit: Lit::Str(template), .. }), arguments @ ..])) =
+                parts.split_at_checked(usize::from(is_write))
+        {
+            let text = self.format(template, arguments);
+            let [target] = target else { return text };
+            // Only a `String` has a known length. Another target may be a socket.
+            if self.value(target).len.is_none() && self.variable(target).is_some() {
+                self.send(vec![text.clone()]);
+            }
+            self.append(target, text);
+            return Value::default();
+        }
+        let entries = self.entries(mac.tokens.clone());
+        if is_macro(mac, &["dbg", "json", "vec"]) {
+            return Value::any(entries).packed();
+        }
+        self.send(entries);
+        Value::default()
+    }
+
+    /// Evaluates all expressions in tokens of unknown syntax. In `name: value` and `name => value`, the name sets the
+    /// role.
+    fn entries(&mut self, tokens: TokenStream) -> Vec<Value> {
+        let mut entries = Vec::new();
+        let read = |input: ParseStream<'_>| {
+            let mut role = Role::Unknown;
+            while !input.is_empty() {
+                let ahead = input.fork();
+                let value = if let Ok(expr) = ahead.parse::<Expr>() {
+                    input.advance_to(&ahead);
+                    let value = match &expr {
+                        Expr::Lit(ExprLit { lit: Lit::Str(template), .. }) => self.format(template, &[]),
+                        _ => self.value(&expr),
+                    };
+                    if input.peek(Token![:]) || input.peek(Token![=>]) {
+                        role = Role::named_by(&expr);
+                        continue;
+                    }
+                    value
+                } else if let TokenTree::Group(group) = input.parse()? {
+                    Value::any(self.entries(group.stream()))
+                } else {
+                    continue;
+                };
+                entries.push(value.placed(std::mem::replace(&mut role, Role::Unknown)));
+            }
+            Ok(())
+        };
+        // Entries before a syntax error still count, and the macro reports that error itself.
+        let _ = read.parse2(tokens);
+        entries
+    }
+
+    /// Evaluates a format string. A precision, such as `{:.32}`, truncates its argument.
+    fn format(&mut self, template: &LitStr, arguments: &[&Expr]) -> Value {
+        let arguments: Vec<(Option<String>, &Expr)> =
+            arguments.iter().map(|argument| name_and_value(argument)).collect();
+        let values: Vec<Value> = arguments.iter().map(|(_, expr)| self.value(expr)).collect();
+        let position = |name: &str| {
+            name.parse().ok().or_else(|| arguments.iter().position(|(named, _)| named.as_deref() == Some(name)))
+        };
+        // Escaped braces only count as one character each.
+        let text = template.value().replace("{{", "(");
+        let mut pieces = text.split('{');
+        let mut texts = vec![Value::literal(pieces.next().unwrap_or_default().replace("}}", ")"))];
+        let mut unnamed = 0..;
+        for (placeholder, after) in pieces.filter_map(|piece| piece.split_once('}')) {
+            let (name, spec) = placeholder.split_once(':').unwrap_or((placeholder, ""));
+            let precision = spec.rsplit_once('.').filter(|(_, rest)| !rest.starts_with(['<', '^', '>']));
+            let kept = precision.map(|(_, precision)| {
+                let argument = |at: Option<usize>| self.number(arguments.get(at?)?.1);
+                match precision.split_once('$') {
+                    Some((name, _)) => argument(position(name)).or_else(|| self.number(&syn::parse_str(name).ok()?)),
+                    None if precision.starts_with('*') => argument(unnamed.next()),
+                    None => precision.parse().ok(),
+                }
+            });
+            let value = match if name.is_empty() { unnamed.next() } else { position(name) } {
+                Some(at) => values.get(at),
+                None => self.position(name).map(|at| &self.variables[at].value),
+            };
+            let mut value = value.cloned().unwrap_or_default();
+            if let Some(kept) = kept {
+                value = value.cut(template.span(), kept);
+            }
+            let is_padded = !precision.map_or(spec, |(width, _)| width).is_empty();
+            texts.push(if is_padded { value.unbounded() } else { value });
+            texts.push(Value::literal(after.replace("}}", ")")));
+        }
+        Value::concat(texts)
+    }
+}
+
+/// Splits the argument `name = value` of a format string.
+fn name_and_value(argument: &Expr) -> (Option<String>, &Expr) {
+    match argument {
+        Expr::Assign(named) => match &*named.left {
+            Expr::Path(name) => (name.path.get_ident().map(ToString::to_string), &named.right),
+            _ => (None, argument),
+        },
+        _ => (None, argument),
+    }
+}

@@ -1,0 +1,217 @@
+//! Abstract values: the keys that an expression contains, and how they were transformed.
+
+use super::role::Role;
+use proc_macro2::Span;
+use syn::Path;
+
+/// The source of a key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::check) enum Origin {
+    /// `key` or `undo_key`.
+    Own,
+    /// `effect_key`.
+    Effect,
+    /// The context itself. A callee that receives it may use any key in any form.
+    Context,
+}
+
+/// The `KeyForm` of a key.
+#[derive(Clone, PartialEq)]
+pub(in crate::check) enum Form {
+    Long,
+    Short,
+    Uuid,
+    /// A constant whose value cannot be found in the file.
+    Constant(Path),
+    Unknown,
+}
+
+impl Form {
+    /// Returns whether a separator can occur in a key of this form. An unknown separator may be any punctuation.
+    pub(super) fn contains(&self, separator: Option<&str>) -> bool {
+        let punctuation: &[char] = match self {
+            Form::Short => &[],
+            Form::Uuid => &['-'],
+            _ => &[':', '-', '_'],
+        };
+        separator.map_or(!punctuation.is_empty(), |separator| separator.contains(punctuation))
+    }
+}
+
+/// The truncation of a key.
+#[derive(Clone, Copy)]
+pub(in crate::check) struct Cut {
+    pub(in crate::check) at: Span,
+    /// The ID of a part between separators, such as the run ID. `None` for other truncations.
+    pub(in crate::check) part: Option<usize>,
+}
+
+/// The way in which a value holds a key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// As a string, or as its characters or bytes.
+    Text,
+    /// As all the parts that a split returns.
+    Parts,
+    /// In a struct or a collection, where indexing does not truncate it.
+    Packed,
+}
+
+/// A key inside a value.
+#[derive(Clone)]
+pub(in crate::check) struct Key {
+    pub(in crate::check) origin: Origin,
+    pub(in crate::check) form: Form,
+    pub(in crate::check) cut: Option<Cut>,
+    pub(in crate::check) role: Role,
+    /// Whether the role comes from a field or a parameter. A role from a variable name or a string is provisional.
+    pub(super) is_placed: bool,
+    pub(super) shape: Shape,
+    /// An upper bound for the offset at which the key ends in the string.
+    pub(super) end: Option<usize>,
+}
+
+impl Key {
+    pub(super) fn new(origin: Origin, form: Form, end: Option<usize>) -> Key {
+        let shape = if origin == Origin::Context { Shape::Packed } else { Shape::Text };
+        Key { origin, form, cut: None, role: Role::Unknown, is_placed: false, shape, end }
+    }
+
+    /// Marks the key as truncated. A description keeps its role, but a part of a `reference` is not that reference.
+    pub(super) fn truncate(&mut self, cut: Cut) {
+        self.cut.get_or_insert(cut);
+        self.role = self.role.min(Role::Unknown);
+    }
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Value {
+    pub(super) keys: Vec<Key>,
+    /// The maximum length of the string.
+    pub(super) len: Option<usize>,
+    /// The string, if it is a literal.
+    pub(super) literal: Option<String>,
+    pub(super) is_context: bool,
+    pub(super) is_hasher: bool,
+}
+
+impl Value {
+    pub(super) fn literal(text: String) -> Value {
+        Value { len: Some(text.len()), literal: Some(text), ..Value::default() }
+    }
+
+    /// Returns a value that contains the keys of all `values`.
+    pub(super) fn any(values: impl IntoIterator<Item = Value>) -> Value {
+        Value { keys: values.into_iter().flat_map(|value| value.keys).collect(), ..Value::default() }
+    }
+
+    /// Merges alternatives. A key that is whole in only some of them counts as truncated.
+    pub(super) fn either(values: impl IntoIterator<Item = Value>) -> Value {
+        let mut value = Value::any(values);
+        if value.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_some()) {
+            value.keys.retain(|key| key.shape == Shape::Packed || key.cut.is_some());
+        }
+        value
+    }
+
+    /// Concatenates strings. The literals among them suggest the roles of the keys.
+    pub(super) fn concat(mut values: Vec<Value>) -> Value {
+        rejoin(&mut values);
+        let literals: String = values.iter().filter_map(|value| value.literal.as_deref()).collect();
+        let is_prose = literals.contains(' ') && !literals.contains(['"', '=']);
+        let mut text = Value { len: Some(0), ..Value::default() };
+        let mut before = None;
+        for mut value in values {
+            let named = before.as_deref().filter(|_| !value.keys.is_empty()).and_then(name_at_end).map(Role::of);
+            let role = named.filter(|role| *role != Role::Unknown).or(is_prose.then_some(Role::Description));
+            value.guess(role.unwrap_or(Role::Unknown));
+            value.keys.iter_mut().for_each(|key| key.end = sum(text.len, key.end));
+            text.keys.append(&mut value.keys);
+            text.len = sum(text.len, value.len);
+            before = value.literal;
+        }
+        // A string with a whole key is unique, even if it also contains a part of the key.
+        if text.keys.iter().any(|key| key.shape == Shape::Text && key.cut.is_none() && key.role != Role::Metadata) {
+            text.keys.retain(|key| key.cut.is_none() || key.role > Role::Unknown);
+        }
+        text.reshaped(Shape::Parts, Shape::Text)
+    }
+
+    pub(super) fn has(&self, shape: Shape) -> bool {
+        self.keys.iter().any(|key| key.shape == shape)
+    }
+
+    pub(super) fn reshaped(mut self, from: Shape, to: Shape) -> Value {
+        self.keys.iter_mut().filter(|key| key.shape == from).for_each(|key| key.shape = to);
+        self
+    }
+
+    pub(super) fn packed(self) -> Value {
+        Value::any([self]).reshaped(Shape::Text, Shape::Packed).reshaped(Shape::Parts, Shape::Packed)
+    }
+
+    /// Forgets the length of the string and the offsets of its keys.
+    pub(super) fn unbounded(mut self) -> Value {
+        self.keys.iter_mut().for_each(|key| key.end = None);
+        Value::any([self])
+    }
+
+    /// Truncates the string. `kept` is the remaining length, if the start of the string is kept.
+    pub(super) fn cut(mut self, at: Span, kept: Option<usize>) -> Value {
+        for key in &mut self.keys {
+            let fits = key.shape == Shape::Text && key.end.zip(kept).is_some_and(|(end, kept)| end <= kept);
+            if key.shape != Shape::Packed && !fits {
+                key.truncate(Cut { at, part: None });
+            }
+        }
+        Value { len: self.len.into_iter().chain(kept).min(), ..Value::any([self]) }
+    }
+
+    /// Applies the role of the field or parameter that receives this value.
+    pub(super) fn placed(mut self, role: Role) -> Value {
+        self.guess(role);
+        self.keys.iter_mut().for_each(|key| key.is_placed |= role != Role::Unknown);
+        self
+    }
+
+    /// Applies the role of the variable that holds this value. The name `key` adds no information about a whole key.
+    pub(super) fn stored(mut self, variable: &str) -> Value {
+        // Keeps `text = text + &text` from doubling the work with each statement.
+        self.keys.truncate(64);
+        if !self.keys.is_empty() {
+            let role = Role::of(variable);
+            if role != Role::Key || self.keys.iter().any(|key| key.cut.is_some()) {
+                self.guess(role);
+            }
+        }
+        self
+    }
+
+    fn guess(&mut self, role: Role) {
+        for key in &mut self.keys {
+            if role == Role::Metadata || role != Role::Unknown && !key.is_placed {
+                key.role = role;
+            }
+        }
+    }
+}
+
+/// Treats different parts of a key that are used together as the whole key.
+pub(super) fn rejoin(values: &mut [Value]) {
+    let part = |key: &Key| key.cut.and_then(|cut| cut.part);
+    let parts: Vec<usize> = values.iter().filter_map(|value| value.keys.iter().find_map(part)).collect();
+    if parts.windows(2).any(|pair| pair[0] != pair[1]) {
+        let keys = values.iter_mut().flat_map(|value| &mut value.keys);
+        keys.filter(|key| part(key).is_some()).for_each(|key| key.cut = None);
+    }
+}
+
+/// Extracts `reference` from a string that ends in `?reference=`, `Reference: ` or `{"reference": "`.
+fn name_at_end(text: &str) -> Option<&str> {
+    let name = text.trim_end_matches([' ', '"', '\'']).strip_suffix([':', '='])?.trim_end_matches([' ', '"']);
+    name.rsplit([' ', '"', '&', '?', '/', '\n']).next()
+}
+
+fn sum(left: Option<usize>, right: Option<usize>) -> Option<usize> {
+    left?.checked_add(right?)
+}

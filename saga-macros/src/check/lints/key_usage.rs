@@ -1,0 +1,457 @@
+//! Determines whether the body of a step sends its idempotency key.
+//!
+//! The value of `cx.key()` is followed through variables. It counts as sent when it reaches a call, a field or an
+//! unknown macro, but not when it is only inspected, converted, logged or returned. A body that cannot be parsed is
+//! assumed to send it.
+
+use super::macros::{LOGS, PRINTS, is_macro};
+use super::varying::Varying;
+use crate::messages;
+use crate::model::{mentions, names};
+use proc_macro2::{Span, TokenStream, TokenTree};
+use quote::ToTokens;
+use std::collections::HashSet;
+use syn::punctuated::Punctuated;
+use syn::spanned::Spanned;
+use syn::visit::{self, Visit};
+use syn::{BinOp, Block, Expr, ExprAssign, ExprCall, ExprLet, ExprMethodCall, Ident, Local, Macro, Pat, Token};
+
+/// Functions that wrap or drop their argument without sending it.
+const WRAPPERS: &[&str] = &["Ok", "Err", "Some", "from", "identity", "drop", "forget", "type_name_of_val"];
+
+/// Methods that convert a string to another representation.
+const CONVERSIONS: &[&str] = &[
+    "as_bytes",
+    "as_ref",
+    "as_str",
+    "borrow",
+    "bytes",
+    "chars",
+    "clone",
+    "get",
+    "into",
+    "into_bytes",
+    "into_owned",
+    "into_string",
+    "to_ascii_lowercase",
+    "to_lowercase",
+    "to_owned",
+    "to_string",
+    "to_uppercase",
+    "to_vec",
+    "trim",
+];
+
+/// Methods that add their argument to their receiver.
+const INSERTIONS: &[&str] = &["append", "extend", "header", "headers", "insert", "push", "push_back", "push_str"];
+
+/// Methods that only inspect a string.
+const INSPECTIONS: &[&str] =
+    &["cmp", "contains", "ends_with", "eq", "is_empty", "len", "ne", "partial_cmp", "starts_with"];
+
+/// Macros whose value contains their arguments.
+const WRAPPING_MACROS: &[&str] = &["dbg", "format", "format_args", "json", "vec"];
+
+/// Methods of the context whose result differs between attempts.
+const PER_ATTEMPT: &[&str] = &["attempt", "fence", "time_left"];
+
+/// The verdict on how a body uses its key.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::check) enum Key {
+    /// The body may send the key.
+    Sent,
+    /// The body never sends the key.
+    NotSent,
+    /// The body discards the key on purpose, with `let _ = cx.key();` or `.len()`, as stub steps in tests do.
+    Discarded(Span),
+    /// The body combines the key with a value that differs between attempts.
+    VariesByAttempt(Span),
+    /// One path sends the key, but the path at this span sends a request without it.
+    MissingOnAPath(Span),
+}
+
+/// Analyses how `body` uses the key of `context`.
+pub(in crate::check) fn analyse(body: &TokenStream, context: &Ident) -> Key {
+    let uses_the_environment = mentions(body.clone(), "env");
+    let Ok(body) = syn::parse2::<Block>(body.clone()) else { return Key::Sent };
+    let has_another_effect = uses_the_environment || awaits_a_call(&body);
+    let mut finder = Finder::new(context, has_another_effect);
+    // In a loop, a variable may be used before the statement that fills it, so repeat until a fixed point.
+    loop {
+        let known = finder.holders.len();
+        finder.context = context.to_string();
+        finder.visit_block(&body);
+        if finder.sent {
+            return finder.problem.unwrap_or(Key::Sent);
+        }
+        if finder.holders.len() == known {
+            let returns_key = matches!(body.stmts.last(), Some(syn::Stmt::Expr(last, None)) if finder.holds(last));
+            if returns_key && !has_another_effect && !calls_something(&body) {
+                return Key::Sent;
+            }
+            return finder.discarded.map_or(Key::NotSent, Key::Discarded);
+        }
+    }
+}
+
+/// Returns whether a body passes the unchanged key, or its whole context, to anything that may send it.
+pub(super) fn is_sent_unchanged(body: &Block, context: &Ident) -> bool {
+    let mut finder = Finder::new(context, true);
+    finder.visit_block(body);
+    finder.sent_unchanged
+}
+
+fn sleeps(wait: &syn::ExprAwait) -> bool {
+    matches!(&*wait.base, Expr::Call(call) if matches!(&*call.func, Expr::Path(path)
+        if path.path.segments.last().is_some_and(|last| last.ident == "sleep")))
+}
+
+/// Returns whether a body awaits anything other than `sleep`.
+fn awaits_a_call(body: &Block) -> bool {
+    struct Finder(bool);
+    impl Visit<'_> for Finder {
+        fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
+            self.0 |= !sleeps(wait);
+            visit::visit_expr_await(self, wait);
+        }
+    }
+    let mut finder = Finder(false);
+    finder.visit_block(body);
+    finder.0
+}
+
+/// Returns whether a body calls anything that could send a request. A body that does not, and returns its key, is a
+/// stub.
+fn calls_something(body: &Block) -> bool {
+    struct Finder(bool);
+    impl Visit<'_> for Finder {
+        fn visit_expr_call(&mut self, call: &ExprCall) {
+            let is_constructor = matches!(&*call.func, Expr::Path(path) if path.path.segments.last().is_some_and(|last| {
+                WRAPPERS.iter().any(|name| last.ident == name) || last.ident.to_string().starts_with(char::is_uppercase)
+            }));
+            self.0 |= !is_constructor;
+            visit::visit_expr_call(self, call);
+        }
+        fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
+            self.0 |=
+                !is_own_key(&call.method) && !CONVERSIONS.iter().chain(INSPECTIONS).any(|name| call.method == name);
+            visit::visit_expr_method_call(self, call);
+        }
+    }
+    let mut finder = Finder(false);
+    finder.visit_block(body);
+    finder.0
+}
+
+struct Finder {
+    context: String,
+    varying: Varying,
+    /// Local values that the body has built. A key that is added to one is sent only when that value is.
+    locals: HashSet<String>,
+    /// Variables that are the unchanged key.
+    whole: HashSet<String>,
+    /// Variables that hold the key, or the context as a whole.
+    holders: HashSet<String>,
+    prints_are_logs: bool,
+    sent: bool,
+    sent_unchanged: bool,
+    discarded: Option<Span>,
+    /// The first problem with the way the key is sent.
+    problem: Option<Key>,
+}
+
+impl Finder {
+    fn new(context: &Ident, prints_are_logs: bool) -> Finder {
+        Finder {
+            context: context.to_string(),
+            holders: HashSet::new(),
+            whole: HashSet::new(),
+            varying: Varying::default(),
+            locals: HashSet::new(),
+            prints_are_logs,
+            sent: false,
+            sent_unchanged: false,
+            discarded: None,
+            problem: None,
+        }
+    }
+
+    /// Compares alternative paths: if one sends the key, then each path that awaits something should.
+    fn paths<'a>(&mut self, paths: impl Iterator<Item = &'a Expr>) {
+        let paths: Vec<TokenStream> = paths.map(ToTokens::to_token_stream).collect();
+        let (with, without): (Vec<&TokenStream>, Vec<&TokenStream>) = paths
+            .iter()
+            .filter(|path| mentions((*path).clone(), "await"))
+            .partition(|path| self.names((*path).clone()));
+        if let (false, Some(path)) = (with.is_empty(), without.first()) {
+            self.problem.get_or_insert(Key::MissingOnAPath(path.span()));
+        }
+    }
+
+    /// Returns whether the value of an expression contains the key.
+    fn holds(&self, expr: &Expr) -> bool {
+        match expr {
+            Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.is_holder(name)),
+            Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
+            Expr::MethodCall(call) => {
+                !INSPECTIONS.iter().any(|name| call.method == name)
+                    && (self.holds(&call.receiver) || call.args.iter().any(|argument| self.holds(argument)))
+            }
+            Expr::Call(call) => call.args.iter().any(|argument| self.holds(argument)),
+            Expr::Binary(binary) if matches!(binary.op, BinOp::Add(_)) => {
+                self.holds(&binary.left) || self.holds(&binary.right)
+            }
+            Expr::Binary(_) => false,
+            Expr::Macro(call) => is_macro(&call.mac, WRAPPING_MACROS) && self.names(call.mac.tokens.clone()),
+            Expr::Array(array) => array.elems.iter().any(|part| self.holds(part)),
+            Expr::Tuple(tuple) => tuple.elems.iter().any(|part| self.holds(part)),
+            Expr::Struct(literal) => {
+                literal.fields.iter().any(|field| self.holds(&field.expr))
+                    || literal.rest.as_ref().is_some_and(|rest| self.holds(rest))
+            }
+            Expr::Await(inner) => self.holds(&inner.base),
+            Expr::Cast(inner) => self.holds(&inner.expr),
+            Expr::Field(inner) => !self.is_context(&inner.base) && self.holds(&inner.base),
+            Expr::Group(inner) => self.holds(&inner.expr),
+            Expr::Index(inner) => self.holds(&inner.expr),
+            Expr::Paren(inner) => self.holds(&inner.expr),
+            Expr::Reference(inner) => self.holds(&inner.expr),
+            Expr::Try(inner) => self.holds(&inner.expr),
+            Expr::Unary(inner) => self.holds(&inner.expr),
+            // Any mention of the key inside a block, a branch or a closure may be its value.
+            Expr::Async(_) | Expr::Block(_) | Expr::Closure(_) | Expr::If(_) | Expr::Match(_) | Expr::Unsafe(_) => {
+                self.names(ToTokens::to_token_stream(expr))
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns whether an expression is the unchanged key, or its bytes.
+    fn is_the_key(&self, expr: &Expr) -> bool {
+        match expr {
+            Expr::Path(path) => path.path.get_ident().is_some_and(|name| self.whole.contains(&name.to_string())),
+            Expr::MethodCall(call) if self.is_context(&call.receiver) => is_key(&call.method),
+            Expr::MethodCall(call) => {
+                CONVERSIONS.iter().any(|name| call.method == name) && self.is_the_key(&call.receiver)
+            }
+            Expr::Reference(inner) => self.is_the_key(&inner.expr),
+            _ => false,
+        }
+    }
+
+    fn is_context(&self, expr: &Expr) -> bool {
+        matches!(expr, Expr::Path(path) if path.path.is_ident(&self.context))
+    }
+
+    fn is_holder(&self, name: &Ident) -> bool {
+        *name == self.context || self.holders.contains(&name.to_string())
+    }
+
+    /// Returns whether tokens mention the key: as `cx.key()`, as a variable that holds it, or in a format string.
+    fn names(&self, tokens: TokenStream) -> bool {
+        let trees: Vec<TokenTree> = tokens.into_iter().collect();
+        trees.iter().enumerate().any(|(index, tree)| match tree {
+            TokenTree::Group(group) => self.names(group.stream()),
+            TokenTree::Ident(name) if *name == self.context => match (trees.get(index + 1), trees.get(index + 2)) {
+                (Some(TokenTree::Punct(dot)), Some(TokenTree::Ident(method))) if dot.as_char() == '.' => is_key(method),
+                _ => true,
+            },
+            TokenTree::Ident(name) => self.is_holder(name),
+            TokenTree::Literal(text) => {
+                let text = text.to_string();
+                let named = |holder: &String| [":", "}"].iter().any(|end| text.contains(&format!("{{{holder}{end}")));
+                self.holders.iter().any(named)
+            }
+            TokenTree::Punct(_) => false,
+        })
+    }
+
+    fn store(&mut self, place: &Expr, value: &Expr) {
+        match place {
+            _ if !self.holds(value) => {}
+            Expr::Path(path) => self.holders.extend(path.path.get_ident().map(ToString::to_string)),
+            Expr::Infer(_) => {}
+            // Any other place may be a field of a request.
+            _ => self.sent = true,
+        }
+    }
+
+    /// Marks the variables of a pattern as holding the key.
+    fn bind(&mut self, pat: &Pat) {
+        self.holders.extend(names(pat));
+    }
+}
+
+/// Inside a step, `effect_key` is the same as `key`.
+fn is_key(method: &Ident) -> bool {
+    is_own_key(method) || method == "effect_key" || method == "effect_key_in"
+}
+
+fn is_own_key(method: &Ident) -> bool {
+    method == "key" || method == "key_in"
+}
+
+/// Finds an effect of a `transactional` function that bypasses its transaction: an awaited call without it, or file,
+/// network or process I/O.
+pub(in crate::check) fn effect_outside_transaction(body: &Block, transaction: &str) -> Option<Span> {
+    struct Finder<'a>(&'a str, Option<Span>);
+    impl Visit<'_> for Finder<'_> {
+        fn visit_expr_await(&mut self, wait: &syn::ExprAwait) {
+            if !sleeps(wait)
+                && !mentions(wait.base.to_token_stream(), self.0)
+                && matches!(&*wait.base, Expr::Call(_) | Expr::MethodCall(_))
+            {
+                self.1.get_or_insert(wait.base.span());
+            }
+            visit::visit_expr_await(self, wait);
+        }
+        fn visit_expr_call(&mut self, call: &ExprCall) {
+            if crate::source::called(call).is_some_and(|found| *found == messages::WORK) {
+                self.1.get_or_insert(call.func.span());
+            }
+            visit::visit_expr_call(self, call);
+        }
+    }
+    let mut finder = Finder(transaction, None);
+    finder.visit_block(body);
+    finder.1
+}
+
+impl Visit<'_> for Finder {
+    fn visit_local(&mut self, local: &Local) {
+        visit::visit_local(self, local);
+        let Some(init) = &local.init else { return };
+        // After `let cx = cx.env();`, the name no longer refers to the context.
+        if names(&local.pat).contains(&self.context) && !self.is_context(&init.expr) {
+            self.context.clear();
+        }
+        if self.holds(&init.expr) {
+            self.bind(&local.pat);
+        } else {
+            // The new binding shadows any variable that held the key.
+            names(&local.pat).iter().for_each(|name| _ = self.holders.remove(name));
+            names(&local.pat).iter().for_each(|name| _ = self.whole.remove(name));
+        }
+        let text = init.expr.to_token_stream().to_string();
+        if !mentions(init.expr.to_token_stream(), &self.context)
+            && !["lock", "write", "borrow", "mut"].iter().any(|word| text.contains(word))
+        {
+            self.locals.extend(names(&local.pat));
+        }
+        if self.varying.occurs_in(&init.expr.to_token_stream(), PER_ATTEMPT) && !self.holds(&init.expr) {
+            self.varying.insert(&local.pat);
+        }
+        if self.is_the_key(&init.expr) {
+            self.whole.extend(names(&local.pat));
+        }
+        if let (Pat::Wild(_), Expr::MethodCall(call)) = (&local.pat, &*init.expr)
+            && self.is_context(&call.receiver)
+            && is_own_key(&call.method)
+        {
+            self.discarded = Some(call.method.span());
+        }
+    }
+
+    fn visit_expr_let(&mut self, condition: &ExprLet) {
+        visit::visit_expr_let(self, condition);
+        if self.holds(&condition.expr) {
+            self.bind(&condition.pat);
+        }
+    }
+
+    fn visit_expr_match(&mut self, choice: &syn::ExprMatch) {
+        if self.holds(&choice.expr) {
+            choice.arms.iter().for_each(|arm| self.bind(&arm.pat));
+        }
+        visit::visit_expr_match(self, choice);
+        if !self.holds(&choice.expr) {
+            self.paths(choice.arms.iter().map(|arm| &*arm.body));
+        }
+    }
+
+    fn visit_expr_for_loop(&mut self, loop_expr: &syn::ExprForLoop) {
+        if self.holds(&loop_expr.expr) {
+            self.bind(&loop_expr.pat);
+        }
+        visit::visit_expr_for_loop(self, loop_expr);
+    }
+
+    fn visit_expr_assign(&mut self, assign: &ExprAssign) {
+        visit::visit_expr_assign(self, assign);
+        self.store(&assign.left, &assign.right);
+    }
+
+    fn visit_expr_binary(&mut self, binary: &syn::ExprBinary) {
+        visit::visit_expr_binary(self, binary);
+        if matches!(binary.op, BinOp::AddAssign(_)) {
+            self.store(&binary.left, &binary.right);
+        }
+    }
+
+    fn visit_expr_call(&mut self, call: &ExprCall) {
+        let holds = match &*call.func {
+            Expr::Path(function) => {
+                function.path.segments.last().is_some_and(|last| WRAPPERS.iter().any(|name| last.ident == name))
+            }
+            _ => false,
+        };
+        self.sent |= !holds && call.args.iter().any(|argument| self.holds(argument));
+        self.sent_unchanged |= call.args.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument));
+        visit::visit_expr_call(self, call);
+    }
+
+    fn visit_expr_method_call(&mut self, call: &ExprMethodCall) {
+        let is_any_of = |names: &[&str]| names.iter().any(|name| call.method == name);
+        let receives = !self.is_context(&call.receiver) && self.holds(&call.receiver);
+        if receives && call.method == "len" {
+            self.discarded = Some(call.method.span());
+        }
+        let passes_key = call.args.iter().any(|argument| self.holds(argument));
+        if let Expr::Array(parts) = &*call.receiver
+            && (call.method == "join" || call.method == "concat")
+            && receives
+            && self.varying.occurs_in(&parts.to_token_stream(), PER_ATTEMPT)
+        {
+            self.problem.get_or_insert(Key::VariesByAttempt(parts.span()));
+        }
+        if passes_key && ["RandomState", "random"].iter().any(|word| mentions(call.receiver.to_token_stream(), word)) {
+            self.problem.get_or_insert(Key::VariesByAttempt(call.method.span()));
+        }
+        let collects = match &*call.receiver {
+            Expr::Path(path) if passes_key && is_any_of(INSERTIONS) => {
+                path.path.get_ident().filter(|name| self.locals.contains(&name.to_string()))
+            }
+            _ => None,
+        };
+        if let Some(name) = collects {
+            self.holders.insert(name.to_string());
+            self.discarded.get_or_insert(call.method.span());
+        } else {
+            self.sent |= !is_any_of(INSPECTIONS) && (passes_key || receives && !is_any_of(CONVERSIONS));
+        }
+        self.sent_unchanged |= call.args.iter().any(|argument| self.is_the_key(argument) || self.is_context(argument));
+        visit::visit_expr_method_call(self, call);
+    }
+
+    fn visit_expr_struct(&mut self, literal: &syn::ExprStruct) {
+        self.sent_unchanged |= literal.fields.iter().any(|field| self.is_the_key(&field.expr));
+        visit::visit_expr_struct(self, literal);
+    }
+
+    fn visit_macro(&mut self, mac: &Macro) {
+        self.sent_unchanged |= !is_macro(mac, &["format"]) && self.names(mac.tokens.clone());
+        if is_macro(mac, &["format"])
+            && self.names(mac.tokens.clone())
+            && self.varying.occurs_in(&mac.tokens, PER_ATTEMPT)
+        {
+            self.problem.get_or_insert(Key::VariesByAttempt(mac.path.span()));
+        }
+        // A macro argument may itself send the key: `format!("{}", send(cx.key()))`.
+        let parts = mac.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated);
+        parts.iter().flatten().for_each(|part| self.visit_expr(part));
+        let logs = is_macro(mac, LOGS) || self.prints_are_logs && is_macro(mac, PRINTS);
+        self.sent |= !logs && !is_macro(mac, WRAPPING_MACROS) && self.names(mac.tokens.clone());
+    }
+
+    fn visit_item(&mut self, _: &syn::Item) {}
+}

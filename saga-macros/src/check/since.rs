@@ -1,0 +1,42 @@
+//! Checks of `since`: its number must be in range, and must make a difference for some run.
+
+use crate::errors::Errors;
+use crate::messages;
+use crate::model::SagaModel;
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::spanned::Spanned;
+
+pub(super) fn check(saga: &SagaModel, errors: &mut Errors) {
+    let (Some(&version), krate, name) = (saga.settings.number("version"), &saga.krate, &saga.item.signature.ident)
+    else {
+        return;
+    };
+    let Some(earlier) = saga.settings.path("continues") else {
+        if !saga.settings.mentioned("continues") {
+            saga.graph.since.iter().for_each(|(_, at)| errors.warn(*at, messages::SINCE_ALWAYS_TRUE));
+        }
+        return;
+    };
+    if !saga.graph.removing.is_empty() || !saga.parts().is_empty() {
+        let saga = quote!(<#name as #krate::SagaType>);
+        let is_moved = quote!(#saga::SINCE.removes_in(#version) && #saga::DEFINITION.appends_to(__EARLIER.0));
+        errors.warn_of_flow(earlier.span(), &is_moved, &messages::moved_to_the_end(version));
+    }
+    let is_stale = |calls: TokenStream| quote!(#calls.has_a_stale_one(&<#name as #krate::SagaType>::SINCE, &__EARLIER.3, __EARLIER.0.version));
+    for &(since, at) in &saga.graph.since {
+        if !(2..=version).contains(&since) {
+            errors.push(syn::Error::new(at, messages::SINCE_OUT_OF_RANGE));
+        } else if since < version {
+            let own = quote!((#krate::__private::notes::SinceCalls { own: &[#since], removing: &[], parts: &[] }));
+            errors.warn_of_flow(at, &is_stale(own), &messages::stale_since(version));
+        }
+    }
+    for part in saga.parts().iter().filter(|_| version > 2) {
+        errors.warn_of_flow(
+            part.span(),
+            &is_stale(quote!(<#part as #krate::__private::Part>::SINCE)),
+            &messages::stale_since(version),
+        );
+    }
+}
