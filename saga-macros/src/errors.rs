@@ -1,4 +1,4 @@
-//! Collects what is wrong with one item, so that several mistakes are reported at once. Knows no rule.
+//! Collects the errors and warnings of one item, so that all of them are reported together.
 
 use crate::lint::{Lint, Warning};
 use crate::messages;
@@ -6,28 +6,28 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote_spanned};
 use std::borrow::Borrow;
 
-/// The mistakes found so far.
+/// The diagnostics of one item.
 #[derive(Debug, Default)]
 pub(crate) struct Errors {
-    /// To be reported.
+    /// Errors that still have to be emitted.
     all: Vec<syn::Error>,
-    /// What the code already reports where it was made.
+    /// The messages of errors that the generated code already contains.
     placed: Vec<String>,
-    /// Code that only warns.
+    /// The code that emits the warnings.
     warnings: TokenStream,
-    /// The lint and the condition of each of those.
+    /// The lint and the condition of each entry of `warnings`.
     warned: Vec<(Lint, TokenStream)>,
-    /// The conditions and lint levels of the item.
+    /// The `#[cfg]` and `#[allow]` attributes of the item.
     levels: Vec<syn::Attribute>,
-    /// Warnings whose conditions ask the flow analysis, and so belong beside the generated assertions.
+    /// Warnings whose conditions use the flow analysis, and so must be emitted next to the generated assertions.
     flow_warnings: TokenStream,
-    /// The name of the attribute that takes `allow(..)`, and what it allows.
+    /// The name of the attribute that takes `allow(..)`.
     attribute: &'static str,
     allowed: Vec<Lint>,
 }
 
 impl Errors {
-    /// What the user allows on the item is allowed in its warnings.
+    /// Applies the `#[allow]` and `#[cfg]` attributes of the item to its warnings.
     pub(crate) fn under(&mut self, attributes: &[syn::Attribute]) {
         let applies = |attribute: &&syn::Attribute| ["allow", "cfg"].iter().any(|name| attribute.path().is_ident(name));
         self.levels = attributes.iter().filter(applies).cloned().collect();
@@ -37,7 +37,7 @@ impl Errors {
     pub(crate) fn allow<'a>(&mut self, attribute: &'static str, names: impl IntoIterator<Item = &'a Ident>) {
         self.attribute = attribute;
         for name in names {
-            match Lint::named(&name.to_string()) {
+            match Lint::from_name(&name.to_string()) {
                 Some(lint) => self.allowed.push(lint),
                 None => self.at(name, messages::unknown_lint(name)),
             }
@@ -48,12 +48,12 @@ impl Errors {
         self.allowed.contains(&lint)
     }
 
-    /// A mistake at `tokens`.
+    /// Reports an error that spans `tokens`.
     pub(crate) fn at(&mut self, tokens: impl ToTokens, message: impl std::fmt::Display) {
         self.all.push(syn::Error::new_spanned(tokens, message));
     }
 
-    /// Warns of what compiles and is likely a mistake.
+    /// Warns unconditionally.
     pub(crate) fn warn(&mut self, at: Span, warning: impl Borrow<Warning>) {
         self.warn_if(at, &quote_spanned!(at=> true), warning);
     }
@@ -65,12 +65,12 @@ impl Errors {
         self.warned.push((warning.borrow().lint, condition.clone()));
     }
 
-    /// The conditions of the warnings of this lint that [`Errors::warn_if`] has got.
+    /// Returns the conditions of all warnings of `lint` that were passed to [`Errors::warn_if`].
     pub(crate) fn conditions_of(&self, lint: Lint) -> Vec<TokenStream> {
         self.warned.iter().filter(|(of, _)| *of == lint).map(|(_, condition)| condition.clone()).collect()
     }
 
-    /// As [`Errors::warn_if`], for a condition that uses `__ORDER`, or the alias of an awaited path.
+    /// Like [`Errors::warn_if`], for a condition that uses `__ORDER` or the alias of an awaited path.
     pub(crate) fn warn_of_flow(&mut self, at: Span, condition: &TokenStream, warning: &Warning) {
         let code = self.warning(at, condition, warning);
         self.flow_warnings.extend(code);
@@ -80,14 +80,14 @@ impl Errors {
         &self.flow_warnings
     }
 
-    /// A macro cannot warn, but its code can use a deprecated constant. The compiler finds that one only if the
-    /// condition is true, and prints its name, which is that of the lint.
+    /// Generates a warning. A macro cannot warn on stable Rust, so the code uses a deprecated constant that is named
+    /// after the lint. The path resolves to that constant only if the condition is true.
     fn warning(&self, at: Span, condition: &TokenStream, warning: &Warning) -> Option<TokenStream> {
         let (levels, lint) = (&self.levels, warning.lint.name());
         let (name, note) = (Ident::new(lint, at), messages::how_to_allow(&warning.text, self.attribute, lint));
         (!self.is_allowed(warning.lint)).then(|| {
             quote_spanned!(at=> #(#levels)* #[allow(dead_code, non_upper_case_globals, unused_parens, clippy::all)] const _: () = {
-                // Outside the block, in which `Warning` hides a type of the user's.
+                // Evaluated outside the inner block, where `Warning` would shadow a user's type of that name.
                 const __IS: bool = #condition;
                 {
                 struct __If<const IS: bool>;
@@ -105,12 +105,12 @@ impl Errors {
         })
     }
 
-    /// A mistake that already has its place.
+    /// Reports an error that already has a span.
     pub(crate) fn push(&mut self, error: syn::Error) {
         self.all.push(error);
     }
 
-    /// A mistake that the code itself reports, in the place where it was made.
+    /// Counts an error that the generated code already contains.
     pub(crate) fn placed(&mut self, error: &syn::Error) {
         self.placed.push(error.to_string());
     }
@@ -123,7 +123,7 @@ impl Errors {
         self.count() == 0
     }
 
-    /// Takes one mistake out, as an expression or an item that reports it where it is put.
+    /// Removes one error, and returns it as a `compile_error!` for the caller to place.
     pub(crate) fn take(&mut self) -> Option<TokenStream> {
         if self.all.is_empty() {
             return None;
@@ -134,12 +134,12 @@ impl Errors {
         first.map(|error| error.to_compile_error())
     }
 
-    /// One `compile_error!` per mistake.
+    /// Returns one `compile_error!` for each error, followed by the warnings.
     pub(crate) fn into_tokens(self) -> TokenStream {
         self.all.iter().map(syn::Error::to_compile_error).chain([self.warnings]).collect()
     }
 
-    /// The code of an item, and behind it what is wrong with it.
+    /// Appends the errors and warnings to the generated `code`.
     pub(crate) fn put_behind(self, code: TokenStream) -> TokenStream {
         if self.all.is_empty() && self.warnings.is_empty() {
             code
@@ -149,7 +149,7 @@ impl Errors {
     }
 
     #[cfg(test)]
-    pub(crate) fn words(&self) -> Vec<String> {
+    pub(crate) fn messages(&self) -> Vec<String> {
         self.all.iter().map(ToString::to_string).chain(self.placed.clone()).collect()
     }
 }

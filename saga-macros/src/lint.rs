@@ -1,10 +1,10 @@
-//! The names of the warnings. A name shows in the first line of its warning, and `allow(..)` takes it.
+//! The names of the warnings. A name appears in the first line of its warning, and users pass it to `allow(..)`.
 
 use std::borrow::Cow;
 
 macro_rules! lints {
     ($($variant:ident $name:literal)*) => {
-        /// One kind of likely mistake. The book lists them.
+        /// A kind of likely mistake. The book lists all of them.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Lint {
             $($variant),*
@@ -62,15 +62,15 @@ pub(crate) struct Warning {
 }
 
 impl Lint {
-    pub(crate) fn named(name: &str) -> Option<Lint> {
+    pub(crate) fn from_name(name: &str) -> Option<Lint> {
         Lint::ALL.iter().copied().find(|lint| lint.name() == name)
     }
 
-    pub(crate) const fn says(self, text: &'static str) -> Warning {
+    pub(crate) const fn message(self, text: &'static str) -> Warning {
         Warning { lint: self, text: Cow::Borrowed(text) }
     }
 
-    pub(crate) fn with(self, text: String) -> Warning {
+    pub(crate) fn formatted(self, text: String) -> Warning {
         Warning { lint: self, text: Cow::Owned(text) }
     }
 }

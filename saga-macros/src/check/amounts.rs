@@ -49,7 +49,7 @@ fn link_error(link: &str) -> Option<&'static str> {
         Some(messages::BAD_LINK)
     } else if host.contains(['{', '}']) {
         // A response of the remote service must not be able to choose the host.
-        Some(messages::LINK_WITH_AN_OPEN_HOST)
+        Some(messages::LINK_WITH_VARIABLE_HOST)
     } else {
         let known = ["{key}", "{short_key}", "{uuid_key}", "{reference}"];
         known
@@ -75,8 +75,8 @@ mod tests {
             ("javascript:alert(1)", Some(messages::BAD_LINK)),
             ("https:///{key}", Some(messages::BAD_LINK)),
             ("https://bank.example/a\nb", Some(messages::BAD_LINK)),
-            ("https://bank.example{key}", Some(messages::LINK_WITH_AN_OPEN_HOST)),
-            ("https://{reference}@bank.example/", Some(messages::LINK_WITH_AN_OPEN_HOST)),
+            ("https://bank.example{key}", Some(messages::LINK_WITH_VARIABLE_HOST)),
+            ("https://{reference}@bank.example/", Some(messages::LINK_WITH_VARIABLE_HOST)),
             ("https://bank.example/{key", Some(messages::LINK_PLACEHOLDER)),
         ] {
             assert_eq!(link_error(link), error, "{link}");

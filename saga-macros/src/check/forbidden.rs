@@ -6,7 +6,7 @@
 //! receiver may be any type.
 
 use crate::errors::Errors;
-use crate::messages::{self, ORDER, Replayed, SURROUNDINGS, TIME};
+use crate::messages::{self, ENVIRONMENT, ORDER, Replayed, TIME};
 use crate::model::{all_names, names};
 use crate::source::{Imports, segments, substitute};
 use proc_macro2::{TokenStream, TokenTree};
@@ -90,8 +90,8 @@ impl Visit<'_> for Finder<'_> {
         if is_counter_update(call) {
             let receiver = &call.receiver;
             let method = &call.method;
-            let message = messages::forbidden(&quote::quote!(#receiver.#method(..)), &SURROUNDINGS);
-            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.with(message));
+            let message = messages::forbidden(&quote::quote!(#receiver.#method(..)), &ENVIRONMENT);
+            self.errors.warn(call.method.span(), crate::lint::Lint::Nondeterministic.formatted(message));
         }
         visit::visit_expr_method_call(self, call);
     }

@@ -142,14 +142,14 @@ fn reversibility(step: &StepModel, errors: &mut Errors) {
     // A `may_stay` step may consume evidence only if it is also `verifiable`.
     let keeps = settings.get("may_stay").filter(|_| settings.get("verifiable").is_none());
     if let (Some(class), Some(input)) = (settings.get("read_only").or(keeps), consumed) {
-        errors.at(&input.ty, messages::takes_over(class, &input.ty));
+        errors.at(&input.ty, messages::consumes_evidence(class, &input.ty));
     }
     if let (Some(input), [], Some(_)) = (consumed, declared.as_slice(), settings.get("verifiable"))
         && let Some([of]) = arguments(&input.ty, "Done").as_deref()
     {
         let krate = &step.krate;
         let can_be_undone = quote!(<#of as #krate::Step>::CONTRACT.is_compensable());
-        errors.warn_if(input.ty.span(), &can_be_undone, messages::takes_over_for_good(&input.ty));
+        errors.warn_if(input.ty.span(), &can_be_undone, messages::consumes_without_undo(&input.ty));
     }
     if let (Some(_), Some(verifiable)) = (settings.get("read_only"), settings.get("verifiable")) {
         errors.at(verifiable, messages::READ_ONLY_VERIFIABLE);
@@ -221,14 +221,14 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
                 && inside.get("settle").is_none()
                 && !inside.mentioned("settle")
             {
-                errors.warn(lookup.span(), messages::SETTLE_UNSAID);
+                errors.warn(lookup.span(), messages::SETTLE_MISSING);
             }
         }
         _ => {}
     }
     if settings.get("idempotent").is_some() && !step.sends_its_key() && settings.get("read_only").is_none() {
         if let Some(at) = step.context.as_ref().and_then(|context| varying::varying_name(&step.item.body, context)) {
-            errors.warn(at, messages::ANOTHER_WITH_EACH_ATTEMPT);
+            errors.warn(at, messages::VALUE_VARIES);
         }
         if let (Some(_), Some(at)) = (settings.get("compensable"), varying::old_value(&step.item.body)) {
             errors.warn(at, messages::OLD_VALUE);
@@ -248,8 +248,8 @@ fn idempotency(step: &StepModel, errors: &mut Errors) {
     match step.context.as_ref().map_or(Key::NotSent, |context| key_usage::analyse(&step.item.body, context)) {
         Key::Sent => {}
         Key::NotSent => errors.at(key, messages::key_unused(step.context.as_ref())),
-        Key::Discarded(at) => errors.warn(at, messages::KEY_THROWN_AWAY),
-        Key::VariesByAttempt(at) => errors.warn(at, messages::KEY_WITH_THE_ATTEMPT),
+        Key::Discarded(at) => errors.warn(at, messages::KEY_DISCARDED),
+        Key::VariesByAttempt(at) => errors.warn(at, messages::KEY_VARIES),
         Key::MissingOnAPath(at) => errors.warn(at, messages::KEY_ON_ONE_PATH),
     }
 }

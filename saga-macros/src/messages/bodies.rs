@@ -1,4 +1,4 @@
-//! The errors in the body of a saga, and what to write instead. No logic.
+//! Errors in the body of a saga.
 
 use proc_macro2::Ident;
 use quote::ToTokens;
@@ -94,45 +94,45 @@ pub(crate) fn await_in_macro(path: &syn::Path, handle: &str) -> String {
         }
         _ => "await it into a variable before the macro".to_owned(),
     };
-    format!("what `{name}!` awaits cannot be checked: {instead}")
+    format!("an `.await` inside `{name}!` cannot be checked: {instead}")
 }
 
 // ---- replay
 
-pub(crate) fn forbidden(path: &impl ToTokens, why: &Replayed) -> String {
+pub(crate) fn forbidden(path: &impl ToTokens, problem: &Replayed) -> String {
     let name = path.to_token_stream().to_string().replace(' ', "");
-    format!("`{name}` {}: {}", why.harm, why.instead)
+    format!("`{name}` {}: {}", problem.harm, problem.instead)
 }
 
-/// What is wrong with something in a body, and what to write instead.
+/// The problem that an API causes on replay, and its replacement.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Replayed {
     harm: &'static str,
     instead: &'static str,
 }
 
-const fn answers(instead: &'static str) -> Replayed {
-    Replayed { harm: "returns another value when the body is replayed", instead }
+const fn varies(instead: &'static str) -> Replayed {
+    Replayed { harm: "returns a different value when the body is replayed", instead }
 }
 
-const fn happens(instead: &'static str) -> Replayed {
+const fn repeats(instead: &'static str) -> Replayed {
     Replayed { harm: "runs again whenever the body is replayed", instead }
 }
 
-pub(crate) static TIME: Replayed = answers("use the journaled `now(cx).await`");
-pub(crate) static CHANCE: Replayed = answers("use the journaled `new_uuid(cx).await`");
-pub(crate) static SURROUNDINGS: Replayed = answers("pass the value as an input of the saga, or read it in a step");
+pub(crate) static TIME: Replayed = varies("use the journaled `now(cx).await`");
+pub(crate) static RANDOM: Replayed = varies("use the journaled `new_uuid(cx).await`");
+pub(crate) static ENVIRONMENT: Replayed = varies("pass the value as an input of the saga, or read it in a step");
 pub(crate) static ORDER: Replayed = Replayed {
-    harm: "iterates in another order when the body is replayed",
+    harm: "iterates in a different order when the body is replayed",
     instead: "use a `BTreeMap`, a `BTreeSet` or a `Vec`",
 };
-pub(crate) static PAUSE: Replayed = happens("use the journaled `sleep(cx, ..).await`");
+pub(crate) static PAUSE: Replayed = repeats("use the journaled `sleep(cx, ..).await`");
 pub(crate) static EXIT: Replayed = Replayed {
     harm: "ends the worker with all its runs, and does so again after a restart",
     instead: "return an error",
 };
-pub(crate) static WORK: Replayed = happens("move it into a step");
-pub(crate) static LIMIT: Replayed = happens(
+pub(crate) static WORK: Replayed = repeats("move it into a step");
+pub(crate) static LIMIT: Replayed = repeats(
     "declare `timeout = \"..\"` on a step, add `.within(..)` to a wait, or put a child and a `sleep` into `first!`",
 );
 

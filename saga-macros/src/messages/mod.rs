@@ -1,4 +1,4 @@
-//! All fixed texts of the macros: what is wrong, and what to write instead. No logic.
+//! The texts of all errors and warnings. Each states the problem, then a colon, then the fix.
 
 mod bodies;
 mod people;
@@ -73,7 +73,7 @@ pub(crate) fn unknown_lint(name: &Ident) -> String {
     let nearest =
         Lint::ALL.iter().map(|lint| lint.name()).min_by_key(|known| table::distance(&name.to_string(), known));
     format!(
-        "there is no warning `{name}`: each shows its name in its first line; did you mean `{}`?",
+        "there is no warning `{name}`: the name of a warning is in its first line; did you mean `{}`?",
         nearest.unwrap_or_default()
     )
 }
@@ -83,7 +83,7 @@ pub(crate) fn how_to_allow(text: &str, attribute: &str, lint: &str) -> String {
 }
 
 pub(crate) fn one_attribute(name: &str) -> String {
-    format!("there is one `#[{name}(..)]` for each function: put all properties into it")
+    format!("a function takes only one `#[{name}(..)]`: put all properties into it")
 }
 
 pub(crate) fn duplicate(name: &Ident) -> String {
@@ -91,11 +91,11 @@ pub(crate) fn duplicate(name: &Ident) -> String {
 }
 
 pub(crate) fn empty_text(name: &str) -> String {
-    format!("`{name}` is empty: name a person, a team or a rota that answers")
+    format!("`{name}` is empty: name the responsible person or team")
 }
 
 pub(crate) fn no_name(name: &str, longest: usize) -> String {
-    format!("`{name}` has at most {longest} bytes and no control characters: name a person, a team or a rota")
+    format!("`{name}` has at most {longest} bytes and no control characters: name a person or a team")
 }
 
 pub(crate) fn not_positive(name: &str) -> String {
@@ -106,7 +106,7 @@ pub(crate) fn bad_factor() -> String {
     "`factor` is a number from 1 to 1000: delays must not shrink".to_owned()
 }
 
-/// Why a text is not a duration.
+/// The reason why a string is not a valid duration.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum WrongDuration {
     Malformed,
@@ -133,7 +133,7 @@ pub(crate) fn name_too_long(longest: usize) -> String {
 }
 
 pub(crate) fn too_many_inputs(most: usize) -> String {
-    format!("there are at most {most} inputs: put what belongs together into a struct")
+    format!("at most {most} inputs are allowed: group related inputs in a struct")
 }
 
 // ---- steps
@@ -142,7 +142,7 @@ pub(crate) const NOT_A_FUNCTION: &str = "this attribute belongs on an `async fn`
 pub(crate) const STEP_NOT_ASYNC: &str = "a step is an `async fn`: write `async fn`";
 pub(crate) const STEP_GENERIC: &str =
     "a step has one journal name and one journaled form, so it cannot be generic: write one step per type";
-pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so it has no lifetimes of its own: write `&str` or `&T` without one";
+pub(crate) const STEP_LIFETIMES: &str = "the inputs of a step are read back from the journal, so it cannot have lifetime parameters: write `&str` or `&T` without one";
 pub(crate) const RECEIVER: &str =
     "a method cannot be a step: write a free function, and take what `self` holds from `cx.env()`";
 pub(crate) const SAGA_RECEIVER: &str =
@@ -156,20 +156,20 @@ pub(crate) const SAGA_ERROR_WITHOUT_A_TYPE: &str = "a saga's error is stored in 
 
 pub(crate) fn step_error_of_a_step(inner: &syn::Type) -> String {
     let inner = quote::ToTokens::to_token_stream(inner).to_string().replace(' ', "");
-    format!("`StepError` is what a saga gets when a step fails: a step returns its own error, so write `{inner}`")
+    format!("only the saga sees a `StepError`, and a step returns its own error: write `{inner}`")
 }
 
 pub(crate) fn borrowed_output(inner: &syn::Type) -> String {
     let inner = quote::ToTokens::to_token_stream(inner).to_string().replace(' ', "");
     let owned = if inner == "str" { "String" } else { &inner };
-    format!("an output is read back from the journal, so it is owned: write `{owned}`")
+    format!("an output is read back from the journal, so it must be owned: write `{owned}`")
 }
 
 pub(crate) const ENVIRONMENT_WITHOUT_A_SIZE: &str =
     "an environment must be `Sized`, and `dyn` is not: write `StepCx<Box<dyn ..>>`, and give the engine the box";
 pub(crate) const EVIDENCE_IN_AN_OUTPUT: &str =
     "evidence is valid only while the body runs, and an output is stored: return the data, from `.into_inner()`";
-pub(crate) const EVIDENCE_PERHAPS: &str = "evidence cannot be part of another type: take the output's data, as in `Option<u64>`, which the saga has from `.into_inner()`; or write \
+pub(crate) const EVIDENCE_PERHAPS: &str = "evidence cannot be part of another type: take the output's data, as in `Option<u64>`, which the saga gets from `.into_inner()`; or write \
      two steps, one with `Done<..>` and one without";
 pub(crate) const NOT_TRANSACTIONAL: &str = "a step that writes in the engine's transaction is `transactional`: declare that instead of `idempotent` or `not_idempotent`, and \
      take the transaction as the second parameter";
@@ -182,11 +182,11 @@ pub(crate) fn evidence_of_a_child(output: &syn::Type) -> String {
 pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
     let output = quote::ToTokens::to_token_stream(output).to_string().replace(' ', "");
     let mut function = String::new();
-    for (index, letter) in output.chars().enumerate() {
-        if index > 0 && letter.is_uppercase() {
+    for (index, character) in output.chars().enumerate() {
+        if index > 0 && character.is_uppercase() {
             function.push('_');
         }
-        function.extend(letter.to_lowercase());
+        function.extend(character.to_lowercase());
     }
     format!(
         "`Done<..>` is the evidence of a step and names its function, as in `Done<{function}>`; if `{output}` is a type of yours and its data is enough, \
@@ -195,14 +195,14 @@ pub(crate) fn evidence_of_a_type(output: &syn::Type) -> String {
 }
 
 pub(crate) fn requires_itself(step: &Ident) -> String {
-    format!("`{step}` requires itself, so it could never begin: name the step that has to be done before it")
+    format!("`{step}` requires itself, so it could never run: name the step that must complete before it")
 }
 
 pub(crate) const EVIDENCE_INSIDE: &str = "evidence cannot be part of another type: take it by itself, `&Done<step>`, or write `requires(step)` in the \
      declaration, and take the output's data";
 pub(crate) const STEP_WITHOUT_CONTEXT: &str =
     "the first parameter of a step is its context: write `cx: &StepCx<YourEnvironment>`";
-pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the transaction that it writes in: write `tx: &mut PgTransaction` or `tx: &mut SqliteTransaction`";
+pub(crate) const STEP_WITHOUT_TRANSACTION: &str = "the second parameter of a `transactional` step is the engine's transaction: write `tx: &mut PgTransaction` or `tx: &mut SqliteTransaction`";
 pub(crate) const TRANSACTIONAL_VERIFIABLE: &str = "whether a `transactional` step has completed is recorded in the journal, so there is nothing to look up: remove `verifiable`";
 pub(crate) const TRANSACTIONAL_UNKNOWN: &str =
     "whether a `transactional` step has completed is never unknown: remove `unknown`";
@@ -213,26 +213,27 @@ pub(crate) const PATTERN_PARAMETER: &str =
     "an input has a name in the journal: write a plain name here, and destructure it in the body";
 pub(crate) const CONDITIONAL_INPUT: &str = "`#[cfg]` on a parameter would give builds with different inputs for the same journal: take an `Option` in all of them";
 pub(crate) const MUTABLE_INPUT: &str = "an input is read back from the journal, so changes to it are lost: take it by value or by `&`, and return the change";
-pub(crate) const BORROWING_INPUT: &str =
-    "an input is read back from the journal, so it is owned or a plain reference: write `T`, `&T`, `&str` or `&[T]`";
+pub(crate) const BORROWING_INPUT: &str = "an input is read back from the journal, so it must be owned or a plain reference: write `T`, `&T`, `&str` or `&[T]`";
 
-pub(crate) const SECOND_CONTEXT: &str = "a step has one context: write `cx: &StepCx<Services>` with the engine's whole environment, and take from `cx.env()` what the step needs";
+pub(crate) const SECOND_CONTEXT: &str = "a step has one context: write `cx: &StepCx<Services>` with the engine's whole environment, and get each service from `cx.env()`";
 
 pub(crate) fn borrowed_without_an_owner(ty: &syn::Type, owner: &str) -> String {
     let ty = quote::ToTokens::to_token_stream(ty).to_string().replace(' ', "");
-    format!("an input is read back from the journal, and `{ty}` owns nothing: write `&{owner}`")
+    format!(
+        "an input is read back from the journal, and `{ty}` cannot be deserialized as an owned value: write `&{owner}`"
+    )
 }
 
 pub(crate) fn no_reversibility(name: &Ident) -> String {
     format!(
-        "`{name}` does not say what can be done about its effect: add `compensable(undo = ..)`, `irreversible` or `read_only`; or, if the \
+        "`{name}` does not declare whether its effect can be undone: add `compensable(undo = ..)`, `irreversible` or `read_only`; or, if the \
          effect may stay when the saga is refused, `verifiable(check = ..)` or `may_stay`"
     )
 }
 
 pub(crate) fn no_idempotency(name: &Ident) -> String {
     format!(
-        "`{name}` does not say whether it may be sent twice: add `idempotent`, `idempotent(key)`, `not_idempotent` or `transactional`"
+        "`{name}` does not declare whether it may be sent twice: add `idempotent`, `idempotent(key)`, `not_idempotent` or `transactional`"
     )
 }
 
@@ -240,7 +241,7 @@ pub(crate) fn contradiction(first: &Ident, other: &Ident) -> String {
     format!("`{other}` contradicts `{first}`: a step has exactly one of them")
 }
 
-pub(crate) fn takes_over(class: &Ident, evidence: &syn::Type) -> String {
+pub(crate) fn consumes_evidence(class: &Ident, evidence: &syn::Type) -> String {
     let evidence = quote::ToTokens::to_token_stream(evidence).to_string().replace(' ', "");
     format!(
         "this `{class}` step would consume `{evidence}`, and then nothing would undo that effect: take `&{evidence}`"
@@ -250,9 +251,9 @@ pub(crate) fn takes_over(class: &Ident, evidence: &syn::Type) -> String {
 pub(crate) const READ_ONLY_VERIFIABLE: &str =
     "a `read_only` step has no effect that could be looked up: remove one of them";
 pub(crate) const READ_ONLY_APPROVAL: &str =
-    "a `read_only` step has no effect that two people could have to agree about: remove `approval`";
+    "a `read_only` step has no effect that needs a second person's approval: remove `approval`";
 pub(crate) const READ_ONLY_UNKNOWN: &str =
-    "a `read_only` step has no effect that a person could decide about, so it is asked again: remove `unknown`";
+    "a `read_only` step has no effect to review, so it is simply retried: remove `unknown`";
 pub(crate) const NO_UNDO: &str = "`compensable` does not name its undo: write `compensable(undo = path_of_a_function)`";
 pub(crate) const NO_CHECK: &str =
     "`verifiable` does not name its check: write `verifiable(check = path_of_a_function)`";
@@ -261,16 +262,16 @@ pub(crate) const NEEDS_OUTPUT: &str = "this undo needs an output that is lost wi
 pub(crate) const NOT_IDEMPOTENT_UNVERIFIED: &str = "after a lost reply nobody can tell whether this step happened: add `verifiable(check = ..)`, or `unknown = review` so \
      that a person decides";
 
-pub(crate) const MAY_STAY_RETRIABLE: &str = "after a lost reply nobody can tell whether a `may_stay` step was sent, so `retriable` would ask a person \
-     each time: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
+pub(crate) const MAY_STAY_RETRIABLE: &str = "after a lost reply nobody can tell whether a `may_stay` step was sent, so `retriable` would open a \
+     review each time: remove `retriable`, and ignore a failure with `let _ = step(cx, ..).await;`";
 
 pub(crate) const REMEMBERED_WITHOUT_KEY: &str =
-    "`remembered` is about a key: write `idempotent(key, remembered = \"..\")`, and send `cx.key()`";
+    "`remembered` applies only to a key: write `idempotent(key, remembered = \"..\")`, and send `cx.key()`";
 
 pub(crate) fn key_unused(context: Option<&Ident>) -> String {
     let context = context.map_or_else(|| "cx".to_owned(), ToString::to_string);
     format!(
-        "`idempotent(key)` promises that the other side drops duplicates by the key, but the body never sends `{context}.key()`: \
+        "`idempotent(key)` promises that the remote service drops duplicates by the key, but the body never sends `{context}.key()`: \
          put it into the request, or declare `idempotent` or `not_idempotent`"
     )
 }
@@ -283,7 +284,7 @@ pub(crate) fn redacts_nothing(name: &Ident) -> String {
 
 pub(crate) const SAGA_NOT_ASYNC: &str = "a saga is an `async fn`: write `async fn`";
 pub(crate) const SAGA_GENERIC: &str =
-    "a saga has one journal name and one machine, so it cannot be generic: write one saga per type";
+    "a saga has one journal name and one definition, so it cannot be generic: write one saga per type";
 pub(crate) const SAGA_WITHOUT_HANDLE: &str = "the first parameter of a saga is its handle: write `cx: &mut Saga`";
 pub(crate) const SAGA_RESULT: &str = "a saga returns a `Result`: write `-> Result<Output, Error>` with both types";
 pub(crate) const SAGA_BORROWS: &str = "the parameters of a saga outlive the call that starts it: take this by value";
@@ -304,37 +305,37 @@ pub(crate) fn too_long(name: &Ident, states: usize) -> String {
 // ---- derives
 
 pub(crate) const FAILURE_FORM: &str = "write `#[failure(transient)]`, `#[failure(refused)]`, `#[failure(unknown)]` or `#[failure(inner)]`, optionally with `code = \"..\"`, `reference = field` and `retry_after = field`";
-pub(crate) const WAIT_NO_DURATION: &str = "how long to wait is a `Duration`, or an `Option<Duration>`: write `Duration::from_secs(..)` where the error is made";
+pub(crate) const WAIT_NO_DURATION: &str = "the field that `retry_after` names must be a `Duration` or an `Option<Duration>`: write `Duration::from_secs(..)` where the error is created";
 pub(crate) const WAIT_OF_REFUSED: &str =
     "a refusal is not retried, so `retry_after` has no effect here: declare it `transient`, or leave `retry_after` out";
 pub(crate) const FAILURE_UNION: &str = "a union cannot be a failure: use an enum or a struct";
 pub(crate) const TWO_CLASSES: &str =
-    "a failure proves exactly one thing: keep one of `transient`, `refused`, `unknown` and `inner`";
+    "a failure has exactly one class: keep one of `transient`, `refused`, `unknown` and `inner`";
 pub(crate) const NO_INNER_FAILURE: &str =
-    "`inner` stands for the class of the error in here: mark that field with `#[from]` or `#[source]`";
+    "`inner` uses the class of a wrapped error: mark that field with `#[from]` or `#[source]`";
 pub(crate) const SIGNAL_FORM: &str = "write `#[signal(name = \"..\")]`, `#[signal(answer = Type)]`, `#[signal(ask = \"editors\", remind = \"4h\")]`, `#[signal(matching = field)]`, or `#[signal(allow(skipped_field))]`";
 pub(crate) const MATCHING_NO_STRUCT: &str =
-    "a wait chooses by a field of a struct: put what differs between the variants into a struct with that field";
+    "`matching` needs a field of a struct: wrap the enum in a struct that has that field";
 pub(crate) const SIGNAL_GENERIC: &str = "a signal has one name and one journaled form, so it cannot be generic";
 pub(crate) const ENVIRONMENT_STRUCT: &str = "an environment is a struct: each field is the environment of some steps";
 pub(crate) const ENVIRONMENT_BORROWS: &str =
-    "an environment lives as long as its engine, so it cannot borrow: own what it holds, or share it in an `Arc`";
+    "an environment lives as long as its engine, so it cannot borrow: use owned fields, or share them in an `Arc`";
 pub(crate) const ENVIRONMENT_GENERIC: &str =
     "an environment cannot be generic here: implement `Provides<..>` for it by hand";
 
 pub(crate) fn unclassified(name: &proc_macro2::TokenStream) -> String {
     format!(
-        "`{name}` does not say what it proves about the effect: add `#[failure(transient)]` (not applied, try again), \
-         `#[failure(refused)]` (not applied, for good), `#[failure(unknown)]` (it may be there) or `#[failure(inner)]` (as the error in it says)"
+        "`{name}` does not declare what it proves about the effect: add `#[failure(transient)]` (not applied, try again), \
+         `#[failure(refused)]` (not applied, do not retry), `#[failure(unknown)]` (may have been applied) or `#[failure(inner)]` (the class of the wrapped error)"
     )
 }
 
 pub(crate) fn no_such_field(property: &syn::Path, member: &syn::Member) -> String {
     let (name, property) = (quote::ToTokens::to_token_stream(member), quote::ToTokens::to_token_stream(property));
     let holds = match property.to_string().as_str() {
-        "reference" => "the other side's identifier",
-        "retry_after" => "how long to wait before the next attempt",
-        _ => "what a wait can choose by",
+        "reference" => "the remote service's identifier",
+        "retry_after" => "the delay before the next attempt",
+        _ => "the value that a wait can match",
     };
     format!("there is no field `{name}` here: `{property}` names the field that holds {holds}")
 }
@@ -345,6 +346,6 @@ pub(crate) fn empty_attribute(name: &str) -> String {
 
 pub(crate) fn two_fields(ty: &proc_macro2::TokenStream) -> String {
     format!(
-        "two fields are a `{ty}`, and a step that needs one could get either: wrap one of them in a type of its own"
+        "two fields have the type `{ty}`, and a step that needs one could get either: wrap one of them in a newtype"
     )
 }

@@ -1,7 +1,7 @@
-//! What a name in a body was imported as: `use tokio::spawn;` makes `spawn(..)` a call of tokio's.
+//! Resolves imported names, so that `spawn(..)` after `use tokio::spawn;` is recognised as `tokio::spawn`.
 //!
-//! Decides by the `use` items of the saga's own file. A macro sees only the saga itself, so the file is read, once for all sagas in it, and looked at
-//! closely only if it imports something that a body may not use under another name than its own.
+//! Only the `use` items of the saga's own module count. Parsing the file is expensive, so a text search first decides
+//! whether it has a relevant import.
 
 use super::substitutes::substitute;
 use crate::messages::Replayed;
@@ -9,15 +9,15 @@ use std::collections::HashMap;
 use syn::visit::{self, Visit};
 use syn::{Ident, Item, ItemMod, UseTree};
 
-/// Names, each with the path that it was imported from.
+/// The full path of each imported name.
 type Names = HashMap<String, Vec<String>>;
 
-/// The imports around one saga that matter.
+/// The imports of a saga's module that may hide a forbidden path.
 #[derive(Default)]
 pub(crate) struct Imports(Names);
 
 impl Imports {
-    /// Those that the saga with this name sees.
+    /// Returns the imports that are in scope of the saga with this name.
     pub(crate) fn around(saga: &Ident) -> Imports {
         match super::around(saga).filter(|file| file.imports) {
             Some(file) => Imports::within(&file.text, saga),
@@ -26,12 +26,12 @@ impl Imports {
     }
 
     fn within(text: &str, saga: &Ident) -> Imports {
-        let mut names = around_each(text, saga).pop().unwrap_or_default();
-        names.retain(|name, path| matters(name, path));
+        let mut names = module_imports(text, saga).pop().unwrap_or_default();
+        names.retain(|name, path| is_relevant(name, path));
         Imports(names)
     }
 
-    /// What to write instead of a path whose first name was imported.
+    /// Resolves the first segment of `path`, and returns the replacement if the result is forbidden.
     pub(crate) fn substitute(&self, path: &[String]) -> Option<&'static Replayed> {
         let (first, rest) = path.split_first()?;
         let imported = self.0.get(first)?;
@@ -39,29 +39,29 @@ impl Imports {
     }
 }
 
-/// Whether the module of a function imports `name` from one of these crates.
+/// Returns whether the module of `function` imports `name` from one of `crates`.
 pub(crate) fn imported_from(function: &Ident, name: &str, crates: &[&str]) -> bool {
     let is_likely = |text: &str| crates.iter().any(|krate| text.contains(&format!("use {krate}::")));
     let modules =
-        super::around(function).filter(|file| is_likely(&file.text)).map(|file| around_each(&file.text, function));
-    let has_it =
+        super::around(function).filter(|file| is_likely(&file.text)).map(|file| module_imports(&file.text, function));
+    let imports_it =
         |names: &Names| names.get(name).and_then(|path| path.first()).is_some_and(|first| crates.contains(&&**first));
-    modules.is_some_and(|modules| !modules.is_empty() && modules.iter().all(has_it))
+    modules.is_some_and(|modules| !modules.is_empty() && modules.iter().all(imports_it))
 }
 
-/// The imports of each module of a file that has a function with this name.
-fn around_each(text: &str, function: &Ident) -> Vec<Names> {
+/// Returns the imports of each module of a file that contains a function with this name.
+fn module_imports(text: &str, function: &Ident) -> Vec<Names> {
     struct Finder<'a> {
         function: &'a Ident,
         found: Vec<Names>,
     }
     impl Finder<'_> {
-        fn look(&mut self, items: &[Item]) {
+        fn inspect(&mut self, items: &[Item]) {
             if items.iter().any(|item| matches!(item, Item::Fn(function) if function.sig.ident == *self.function)) {
                 let mut names = Names::new();
                 for item in items {
                     if let Item::Use(item) = item {
-                        imported(&item.tree, &mut Vec::new(), &mut names);
+                        collect(&item.tree, &mut Vec::new(), &mut names);
                     }
                 }
                 self.found.push(names);
@@ -71,30 +71,30 @@ fn around_each(text: &str, function: &Ident) -> Vec<Names> {
     impl Visit<'_> for Finder<'_> {
         fn visit_item_mod(&mut self, module: &ItemMod) {
             if let Some((_, items)) = &module.content {
-                self.look(items);
+                self.inspect(items);
             }
             visit::visit_item_mod(self, module);
         }
     }
     let mut finder = Finder { function, found: Vec::new() };
     if let Ok(file) = syn::parse_file(text) {
-        finder.look(&file.items);
+        finder.inspect(&file.items);
         finder.visit_file(&file);
     }
     finder.found
 }
 
-/// Whether a body could use this import without its own path giving it away.
-fn matters(name: &str, path: &[String]) -> bool {
+/// Returns whether an import renames its item or is forbidden, so that the path in a body would not reveal it.
+fn is_relevant(name: &str, path: &[String]) -> bool {
     let renamed = path.last().is_some_and(|last| last != name);
     renamed && path.len() > 1 || substitute(path).is_some()
 }
 
-fn imported(tree: &UseTree, path: &mut Vec<String>, names: &mut Names) {
+fn collect(tree: &UseTree, path: &mut Vec<String>, names: &mut Names) {
     match tree {
         UseTree::Path(part) => {
             path.push(part.ident.to_string());
-            imported(&part.tree, path, names);
+            collect(&part.tree, path, names);
             path.pop();
         }
         UseTree::Name(last) => {
@@ -103,30 +103,30 @@ fn imported(tree: &UseTree, path: &mut Vec<String>, names: &mut Names) {
         UseTree::Rename(last) => {
             names.insert(last.rename.to_string(), [path.as_slice(), &[last.ident.to_string()]].concat());
         }
-        UseTree::Group(group) => group.items.iter().for_each(|tree| imported(tree, path, names)),
+        UseTree::Group(group) => group.items.iter().for_each(|tree| collect(tree, path, names)),
         UseTree::Glob(_) => {}
     }
 }
 
-/// Whether a `use` item of a text may import something that matters. To read all of it would cost every build.
-pub(super) fn may_matter(text: &str) -> bool {
+/// Guesses by text search whether a file has a relevant import. Parsing every file would slow down every build.
+pub(super) fn may_have_relevant_imports(text: &str) -> bool {
     let mut rest = text;
     while let Some(start) = rest.find("use ") {
-        let begins = !rest[..start].ends_with(|before: char| before.is_alphanumeric() || before == '_');
+        let is_keyword = !rest[..start].ends_with(|before: char| before.is_alphanumeric() || before == '_');
         rest = &rest[start + "use ".len()..];
         let end = rest.find(';').unwrap_or(rest.len());
         let item = &rest[..end];
-        // A function of std, tokio and the like, or another name.
-        let from_outside =
+        // Relevant imports are renames, and functions of these crates.
+        let is_known_crate =
             ["std::", "tokio", "rand", "uuid", "chrono", "time"].iter().any(|krate| item.contains(krate));
-        if begins && (item.contains(" as ") || from_outside && has_function(item)) {
+        if is_keyword && (item.contains(" as ") || is_known_crate && has_function(item)) {
             return true;
         }
     }
     false
 }
 
-/// Whether a text such as `std::{fs, env::var}` ends one of its paths in small letters.
+/// Returns whether an import such as `std::{fs, env::var}` has a path that ends in a lowercase name.
 fn has_function(item: &str) -> bool {
     let leaves = item.split([',', '{', '}']).map(str::trim);
     leaves.filter_map(|path| path.rsplit("::").next()).any(|last| last.starts_with(char::is_lowercase))
@@ -143,26 +143,30 @@ mod tests {
         async fn order() {}
         mod other { use crate::mine::spawn; async fn refund() {} }";
 
-    fn found(saga: &str, path: &[&str]) -> bool {
-        assert!(may_matter(FILE));
+    fn is_forbidden(saga: &str, path: &[&str]) -> bool {
+        assert!(may_have_relevant_imports(FILE));
         let path: Vec<String> = path.iter().map(|name| (*name).to_owned()).collect();
         Imports::within(FILE, &format_ident!("{saga}")).substitute(&path).is_some()
     }
 
     #[test]
-    fn an_imported_name_is_what_it_was_imported_from() {
-        assert!(found("order", &["spawn"]) && found("order", &["var"]) && found("order", &["Clock", "now"]));
-        assert!(!found("order", &["Duration", "from_secs"]) && !found("order", &["id"]));
+    fn an_imported_name_resolves_to_its_path() {
+        assert!(
+            is_forbidden("order", &["spawn"])
+                && is_forbidden("order", &["var"])
+                && is_forbidden("order", &["Clock", "now"])
+        );
+        assert!(!is_forbidden("order", &["Duration", "from_secs"]) && !is_forbidden("order", &["id"]));
     }
 
     #[test]
     fn each_module_has_its_own_imports() {
-        assert!(!found("refund", &["spawn"]) && !found("refund", &["var"]));
+        assert!(!is_forbidden("refund", &["spawn"]) && !is_forbidden("refund", &["var"]));
     }
 
     #[test]
-    fn a_file_without_such_imports_is_not_read_closely() {
-        assert!(!may_matter("use std::sync::Arc;\nuse typed_sagas::{saga, step};\nfn because() {}"));
-        assert!(may_matter("use std::process::id;"));
+    fn a_file_without_relevant_imports_is_not_parsed() {
+        assert!(!may_have_relevant_imports("use std::sync::Arc;\nuse typed_sagas::{saga, step};\nfn because() {}"));
+        assert!(may_have_relevant_imports("use std::process::id;"));
     }
 }

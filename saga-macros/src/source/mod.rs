@@ -1,4 +1,5 @@
-//! The source file around an item. A macro sees only the item itself; what stands beside it is read from the file, once for all items in it.
+//! Access to the source file of an item. A macro receives only the item, so its imports and sibling functions are read
+//! from disk.
 
 mod imports;
 mod substitutes;
@@ -6,23 +7,23 @@ mod substitutes;
 pub(crate) use imports::{Imports, imported_from};
 pub(crate) use substitutes::{called, segments, substitute};
 
-use imports::may_matter;
+use imports::may_have_relevant_imports;
 use std::cell::RefCell;
 use std::path::PathBuf;
 use std::rc::Rc;
 use syn::{Ident, ItemFn};
 
-/// A source file.
+/// The contents of a source file.
 pub(crate) struct File {
     pub(crate) text: String,
-    /// Whether it imports anything that matters to a body, as far as a search for words can tell.
+    /// Whether a text search suggests that the file imports something that a body may not use.
     pub(crate) imports: bool,
 }
 
 #[cfg(test)]
 thread_local!(pub(crate) static TEST_FILE: RefCell<Option<Rc<File>>> = const { RefCell::new(None) });
 
-/// The file with this name in it. Outside of a compiler there is none, unless a test sets `TEST_FILE`.
+/// Returns the file that contains `item`. Outside the compiler there is none, unless a test sets `TEST_FILE`.
 pub(crate) fn around(item: &Ident) -> Option<Rc<File>> {
     #[cfg(test)]
     if let Some(file) = TEST_FILE.with_borrow(Clone::clone) {
@@ -32,7 +33,7 @@ pub(crate) fn around(item: &Ident) -> Option<Rc<File>> {
     path.and_then(read)
 }
 
-/// The file, from memory if an item of it was read before.
+/// Reads a file. The last one is cached, because the items of a file are expanded one after another.
 fn read(path: PathBuf) -> Option<Rc<File>> {
     thread_local!(static LAST: RefCell<Option<(PathBuf, Rc<File>)>> = const { RefCell::new(None) });
     LAST.with_borrow_mut(|last| {
@@ -42,26 +43,27 @@ fn read(path: PathBuf) -> Option<Rc<File>> {
             return Some(file.clone());
         }
         let text = std::fs::read_to_string(&path).ok()?;
-        let file = Rc::new(File { imports: may_matter(&text), text });
+        let file = Rc::new(File { imports: may_have_relevant_imports(&text), text });
         *last = Some((path, file.clone()));
         Some(file)
     })
 }
 
 impl File {
-    /// The only function with this name, if it can be found by a search for words and takes such a context. Others are not parsed.
+    /// Finds an `async fn` by text search, and parses only that function. Returns `None` unless it is the only one with
+    /// this name, and its first parameter contains `context`.
     pub(crate) fn function(&self, name: &Ident, context: &str) -> Option<ItemFn> {
-        let head = format!("async fn {name}(");
-        let start = self.text.find(&head)?;
+        let prefix = format!("async fn {name}(");
+        let start = self.text.find(&prefix)?;
         let rest = &self.text[start..];
-        let first = rest[head.len()..].split([',', ')']).next()?;
-        if !first.contains(context) || rest[head.len()..].contains(&head) {
+        let first = rest[prefix.len()..].split([',', ')']).next()?;
+        if !first.contains(context) || rest[prefix.len()..].contains(&prefix) {
             return None;
         }
         let mut depth = 0;
-        let end = rest.char_indices().find(|(_, letter)| {
-            depth += i32::from(*letter == '{') - i32::from(*letter == '}');
-            *letter == '}' && depth == 0
+        let end = rest.char_indices().find(|(_, character)| {
+            depth += i32::from(*character == '{') - i32::from(*character == '}');
+            *character == '}' && depth == 0
         });
         syn::parse_str(&rest[..=end?.0]).ok()
     }

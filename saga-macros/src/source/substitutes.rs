@@ -1,20 +1,20 @@
-//! Paths that a body may not use, because a replay would see something else, each with its substitute.
+//! The paths that a body may not use because they break replay, each with its replacement.
 
-use crate::messages::{CHANCE, EXIT, LIMIT, ORDER, PAUSE, Replayed, SURROUNDINGS, TIME, WORK};
+use crate::messages::{ENVIRONMENT, EXIT, LIMIT, ORDER, PAUSE, RANDOM, Replayed, TIME, WORK};
 use syn::{Expr, ExprCall, ExprPath, Type};
 
-/// The last name of the path, whatever stands before it, and what to write instead.
+/// Forbidden last segments, whatever precedes them.
 static FORBIDDEN_NAMES: &[(&str, &Replayed)] = &[
-    ("getrandom", &CHANCE),
-    ("thread_rng", &CHANCE),
-    ("from_entropy", &CHANCE),
-    ("from_os_rng", &CHANCE),
-    ("OsRng", &CHANCE),
+    ("getrandom", &RANDOM),
+    ("thread_rng", &RANDOM),
+    ("from_entropy", &RANDOM),
+    ("from_os_rng", &RANDOM),
+    ("OsRng", &RANDOM),
     ("HashMap", &ORDER),
     ("HashSet", &ORDER),
 ];
 
-/// The end of a longer path, and what to write instead. `*` stands for any function: a last segment in small letters.
+/// Forbidden path suffixes. `*` matches any function, that is, a segment that starts in lowercase.
 static FORBIDDEN: &[(&[&str], &Replayed)] = &[
     (&["SystemTime", "now"], &TIME),
     (&["SystemTime", "elapsed"], &TIME),
@@ -29,38 +29,38 @@ static FORBIDDEN: &[(&[&str], &Replayed)] = &[
     (&["UtcDateTime", "now"], &TIME),
     (&["Timestamp", "now"], &TIME),
     (&["Zoned", "now"], &TIME),
-    (&["Uuid", "new_v4"], &CHANCE),
-    (&["Uuid", "now_v7"], &CHANCE),
-    (&["Uuid", "now_v6"], &CHANCE),
-    (&["Uuid", "now_v1"], &CHANCE),
-    (&["Ulid", "new"], &CHANCE),
-    (&["rand", "*"], &CHANCE),
-    (&["fastrand", "*"], &CHANCE),
-    (&["fastrand", "Rng", "new"], &CHANCE),
-    (&["getrandom", "*"], &CHANCE),
-    (&["ThreadRng", "default"], &CHANCE),
-    (&["RandomState", "new"], &CHANCE),
-    (&["RandomState", "default"], &CHANCE),
+    (&["Uuid", "new_v4"], &RANDOM),
+    (&["Uuid", "now_v7"], &RANDOM),
+    (&["Uuid", "now_v6"], &RANDOM),
+    (&["Uuid", "now_v1"], &RANDOM),
+    (&["Ulid", "new"], &RANDOM),
+    (&["rand", "*"], &RANDOM),
+    (&["fastrand", "*"], &RANDOM),
+    (&["fastrand", "Rng", "new"], &RANDOM),
+    (&["getrandom", "*"], &RANDOM),
+    (&["ThreadRng", "default"], &RANDOM),
+    (&["RandomState", "new"], &RANDOM),
+    (&["RandomState", "default"], &RANDOM),
     (&["HashMap", "*"], &ORDER),
     (&["HashSet", "*"], &ORDER),
-    (&["env", "var"], &SURROUNDINGS),
-    (&["env", "var_os"], &SURROUNDINGS),
-    (&["env", "vars"], &SURROUNDINGS),
-    (&["env", "vars_os"], &SURROUNDINGS),
-    (&["env", "args"], &SURROUNDINGS),
-    (&["env", "args_os"], &SURROUNDINGS),
-    (&["env", "current_dir"], &SURROUNDINGS),
-    (&["env", "current_exe"], &SURROUNDINGS),
-    (&["env", "home_dir"], &SURROUNDINGS),
-    (&["env", "temp_dir"], &SURROUNDINGS),
-    (&["env", "set_var"], &SURROUNDINGS),
-    (&["env", "remove_var"], &SURROUNDINGS),
-    (&["io", "stdin"], &SURROUNDINGS),
-    (&["process", "id"], &SURROUNDINGS),
+    (&["env", "var"], &ENVIRONMENT),
+    (&["env", "var_os"], &ENVIRONMENT),
+    (&["env", "vars"], &ENVIRONMENT),
+    (&["env", "vars_os"], &ENVIRONMENT),
+    (&["env", "args"], &ENVIRONMENT),
+    (&["env", "args_os"], &ENVIRONMENT),
+    (&["env", "current_dir"], &ENVIRONMENT),
+    (&["env", "current_exe"], &ENVIRONMENT),
+    (&["env", "home_dir"], &ENVIRONMENT),
+    (&["env", "temp_dir"], &ENVIRONMENT),
+    (&["env", "set_var"], &ENVIRONMENT),
+    (&["env", "remove_var"], &ENVIRONMENT),
+    (&["io", "stdin"], &ENVIRONMENT),
+    (&["process", "id"], &ENVIRONMENT),
     (&["process", "exit"], &EXIT),
     (&["process", "abort"], &EXIT),
-    (&["thread", "current"], &SURROUNDINGS),
-    (&["thread", "available_parallelism"], &SURROUNDINGS),
+    (&["thread", "current"], &ENVIRONMENT),
+    (&["thread", "available_parallelism"], &ENVIRONMENT),
     (&["fs", "*"], &WORK),
     (&["File", "open"], &WORK),
     (&["File", "create"], &WORK),
@@ -80,7 +80,7 @@ static FORBIDDEN: &[(&[&str], &Replayed)] = &[
     (&["Command", "new"], &WORK),
 ];
 
-/// What to write instead, if this call is forbidden.
+/// Returns the replacement if this call is forbidden.
 pub(crate) fn called(call: &ExprCall) -> Option<&'static Replayed> {
     match &*call.func {
         Expr::Path(path) => substitute(&segments(path)),
@@ -88,7 +88,7 @@ pub(crate) fn called(call: &ExprCall) -> Option<&'static Replayed> {
     }
 }
 
-/// The names of a path; `<Instant>::now` and `<Instant as Clock>::now` are `Instant::now`.
+/// Returns the segments of a path. `<Instant>::now` and `<Instant as Clock>::now` become `Instant::now`.
 pub(crate) fn segments(path: &ExprPath) -> Vec<String> {
     let names = |path: &syn::Path| path.segments.iter().map(|segment| segment.ident.to_string()).collect::<Vec<_>>();
     match &path.qself {
@@ -104,21 +104,22 @@ pub(crate) fn segments(path: &ExprPath) -> Vec<String> {
     }
 }
 
+/// Returns the replacement if the path with these segments is forbidden.
 pub(crate) fn substitute(segments: &[String]) -> Option<&'static Replayed> {
     let last = segments.last()?;
     if let Some((_, substitute)) = FORBIDDEN_NAMES.iter().find(|(name, _)| name == last) {
         return Some(substitute);
     }
-    // Most paths are variables, and need not be compared with all that follows.
+    // Most paths are variables, which cannot match any suffix.
     if segments.len() == 1 {
         return None;
     }
     FORBIDDEN.iter().find_map(|(end, substitute)| {
         let rest = segments.len().checked_sub(end.len())?;
-        let is = |(wanted, given): (&&str, &String)| match *wanted {
+        let matches_segment = |(wanted, given): (&&str, &String)| match *wanted {
             "*" => given.starts_with(|first: char| first.is_lowercase() || first == '_'),
             wanted => wanted == given,
         };
-        end.iter().zip(&segments[rest..]).all(is).then_some(*substitute)
+        end.iter().zip(&segments[rest..]).all(matches_segment).then_some(*substitute)
     })
 }

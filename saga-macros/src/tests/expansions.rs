@@ -1,8 +1,8 @@
-//! The expansion of one small and one rich saga, as ordinary Rust that a person can read. `UPDATE_GOLDENS=1`, which `cargo xtask bless` sets, rewrites the goldens.
+//! Golden expansions of a small and a rich saga. `UPDATE_GOLDENS=1`, which `cargo xtask bless` sets, rewrites them.
 
 use std::path::Path;
 
-fn same_as_golden(name: &str) {
+fn assert_matches_golden(name: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("expansions");
     let source = std::fs::read_to_string(folder.join(format!("{name}.rs"))).unwrap();
     let file = syn::parse2(super::expand(&source)).unwrap();
@@ -19,13 +19,13 @@ fn same_as_golden(name: &str) {
 }
 
 #[test]
-fn a_small_saga_expands_to_what_is_written_down() {
-    same_as_golden("small");
+fn a_small_saga_matches_its_golden() {
+    assert_matches_golden("small");
 }
 
 #[test]
-fn a_rich_saga_expands_to_what_is_written_down() {
-    same_as_golden("rich");
+fn a_rich_saga_matches_its_golden() {
+    assert_matches_golden("rich");
 }
 
 #[test]

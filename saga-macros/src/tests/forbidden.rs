@@ -1,21 +1,21 @@
-//! What a body may not read, by every way in which it can be written; and what only looks like it.
+//! Detection of nondeterministic calls in a body, and of code that only resembles them.
 
 use crate::check::forbidden;
 use crate::errors::Errors;
 
-fn found(body: &str) -> Vec<String> {
+fn reported_paths(body: &str) -> Vec<String> {
     let mut errors = Errors::default();
     forbidden::check(
         &syn::parse_quote!(async fn order()),
         &syn::parse_str(&format!("{{ {body} }}")).unwrap(),
         &mut errors,
     );
-    let name = |words: String| words.split('`').nth(1).unwrap().to_owned();
-    errors.words().into_iter().map(name).collect()
+    let name = |message: String| message.split('`').nth(1).unwrap().to_owned();
+    errors.messages().into_iter().map(name).collect()
 }
 
 #[test]
-fn a_read_is_found_however_it_is_written() {
+fn a_forbidden_path_is_found_in_every_syntax() {
     for (body, path) in [
         ("let t = std::time::Instant::now();", "std::time::Instant::now"),
         ("let t = known.unwrap_or_else(SystemTime::now);", "SystemTime::now"),
@@ -42,7 +42,7 @@ fn a_read_is_found_however_it_is_written() {
         ("fastrand::shuffle(&mut ids);", "fastrand::shuffle"),
     ] {
         assert_eq!(
-            found(body).iter().map(|name| name.replace(' ', "")).collect::<Vec<_>>(),
+            reported_paths(body).iter().map(|name| name.replace(' ', "")).collect::<Vec<_>>(),
             [path.replace(' ', "")],
             "{body}"
         );
@@ -50,7 +50,7 @@ fn a_read_is_found_however_it_is_written() {
 }
 
 #[test]
-fn what_is_the_users_own_stays_legal() {
+fn similar_user_code_is_accepted() {
     for body in [
         "let t = clock.now();",
         "println!(\"{}\", clock.now());",
@@ -66,6 +66,6 @@ fn what_is_the_users_own_stays_legal() {
         "assert!(a > b && random < 3);",
         "let o = std::env::consts::OS;",
     ] {
-        assert_eq!(found(body), Vec::<String>::new(), "{body}");
+        assert_eq!(reported_paths(body), Vec::<String>::new(), "{body}");
     }
 }

@@ -1,4 +1,4 @@
-//! The verdicts on what a step does with its key.
+//! The lints on how a step, an undo or a check uses its idempotency key.
 
 use crate::source::{File, TEST_FILE};
 use std::rc::Rc;
@@ -110,7 +110,7 @@ fn a_truncated_key_is_found_in_a_step_of_any_class() {
 }
 
 #[test]
-fn a_cut_is_found_inside_any_macro() {
+fn truncation_is_found_inside_any_macro() {
     assert_steps(
         "truncated key",
         &[
@@ -125,7 +125,7 @@ fn a_cut_is_found_inside_any_macro() {
 }
 
 #[test]
-fn a_part_between_separators_is_a_cut() {
+fn a_part_between_separators_counts_as_truncation() {
     assert_steps(
         "truncated key",
         &[
@@ -143,7 +143,7 @@ fn a_part_between_separators_is_a_cut() {
 }
 
 #[test]
-fn a_cut_is_found_after_the_key_was_built_into_a_text() {
+fn truncating_a_string_that_contains_the_key_is_found() {
     assert_steps(
         "truncated key",
         &[
@@ -161,7 +161,7 @@ fn a_cut_is_found_after_the_key_was_built_into_a_text() {
 }
 
 #[test]
-fn every_way_to_cut_is_found() {
+fn every_kind_of_truncation_is_found() {
     assert_steps(
         "truncated key",
         &[
@@ -184,7 +184,7 @@ fn every_way_to_cut_is_found() {
 }
 
 #[test]
-fn the_whole_key_elsewhere_does_not_excuse_a_cut_idempotency_key() {
+fn truncation_is_reported_despite_a_whole_key_elsewhere() {
     assert_steps(
         "truncated key",
         &[
@@ -208,7 +208,7 @@ fn the_whole_key_elsewhere_does_not_excuse_a_cut_idempotency_key() {
 }
 
 #[test]
-fn a_cut_for_people_to_read_is_accepted() {
+fn a_truncated_key_in_a_description_is_accepted() {
     assert_steps(
         "accepted",
         &[
@@ -239,7 +239,7 @@ fn a_cut_for_people_to_read_is_accepted() {
 }
 
 #[test]
-fn what_is_not_the_key_may_be_cut() {
+fn other_values_may_be_truncated() {
     assert_steps(
         "accepted",
         &[
@@ -258,7 +258,7 @@ fn what_is_not_the_key_may_be_cut() {
 }
 
 #[test]
-fn a_cut_that_removes_nothing_is_accepted() {
+fn truncation_that_removes_nothing_is_accepted() {
     assert_steps(
         "accepted",
         &[
@@ -330,7 +330,7 @@ fn forms_that_may_agree_are_accepted() {
 }
 
 #[test]
-fn the_compiler_compares_a_constant_that_the_file_does_not_define_once() {
+fn an_unresolved_form_constant_is_compared_by_rustc() {
     for constant in ["FORM", "bank::SHORT", "TWICE"] {
         let expansion = with_undo(&format!("send(cx.key_in({constant})).await"), "find(cx.effect_key()).await");
         let expansion = expansion.replace(' ', "");
@@ -340,7 +340,7 @@ fn the_compiler_compares_a_constant_that_the_file_does_not_define_once() {
 }
 
 #[test]
-fn a_key_that_is_appended_to_a_text_is_sent_with_it() {
+fn a_key_appended_to_a_string_is_sent_with_it() {
     let body = r#"let mut id = String::from("o-"); id += cx.key(); cx.env().pay(&id).await?"#;
     assert_eq!(verdict("idempotent(key)", body), "accepted");
 }

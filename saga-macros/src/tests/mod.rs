@@ -1,10 +1,10 @@
-//! What cannot be seen from outside: the shape of expansions, half-typed items, and that every property has a misuse golden.
+//! Tests that need the internals of the macros: expansions, graphs, recovery from incomplete items, and lints.
 
 mod expansions;
 mod forbidden;
-mod half_typed;
+mod graphs;
+mod incomplete_items;
 mod keys;
-mod machines;
 mod table;
 
 use proc_macro2::TokenStream;

@@ -1,9 +1,9 @@
-//! Every property that a user can write has a case that misuses it, beside the compiler's words.
+//! Consistency of the property table, and its coverage by compile-fail cases.
 
 use crate::table::{PROPERTIES, Property};
 use std::path::Path;
 
-fn misused(property: &Property) -> bool {
+fn has_misuse_golden(property: &Property) -> bool {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/ui/fail");
     std::fs::read_dir(folder).unwrap().any(|entry| {
         let name = entry.unwrap().file_name().into_string().unwrap();
@@ -14,7 +14,11 @@ fn misused(property: &Property) -> bool {
 #[test]
 fn every_property_has_a_misuse_golden() {
     for property in PROPERTIES {
-        assert!(misused(property), "no tests/ui/fail/{0}_*.stderr: `{0}` has no misuse golden", property.name);
+        assert!(
+            has_misuse_golden(property),
+            "no tests/ui/fail/{0}_*.stderr: `{0}` has no misuse golden",
+            property.name
+        );
     }
 }
 

@@ -333,7 +333,7 @@ impl Visit<'_> for Finder<'_> {
         {
             self.check_unreachable_error(&binding.expr, &binding.pat);
             let matters = self.callees.has_an_effect_and_can_fail(path);
-            self.errors.warn_if(binding.pat.span(), &matters, messages::other_errors_pass(step));
+            self.errors.warn_if(binding.pat.span(), &matters, messages::other_errors_ignored(step));
         }
         visit::visit_expr_if(self, branch);
     }

@@ -28,7 +28,7 @@ impl Finder<'_> {
         let Some((step, call)) = step_called(wait, self.handle) else { return };
         if has_invariant_arguments(loop_expr, call, self.handle) {
             let only_polls = self.callees.only_reads(step);
-            self.errors.warn_if(step.span(), &only_polls, messages::ASKS_AT_ONCE);
+            self.errors.warn_if(step.span(), &only_polls, messages::POLLS_WITHOUT_DELAY);
         }
     }
 
@@ -60,14 +60,14 @@ impl Finder<'_> {
 
     fn warn_last_refused(&mut self, wait: &ExprAwait) {
         if let Some((_, saga)) = child_called(wait) {
-            self.errors.warn(saga.span(), messages::last_turn_refused(saga));
+            self.errors.warn(saga.span(), messages::last_iteration_refused(saga));
         }
         let Some((path, _)) = step_called(wait, self.handle) else { return };
         if let Some(step) = path.segments.last().map(|last| &last.ident) {
             self.errors.warn_if(
                 step.span(),
                 &self.callees.has_an_effect_and_can_fail(path),
-                messages::last_turn_refused(step),
+                messages::last_iteration_refused(step),
             );
         }
     }
@@ -124,10 +124,10 @@ impl Finder<'_> {
                         if matches!(yes.op, syn::UnOp::Deref(_))
                             && let Some(step) = self.tried_callee(&yes.expr) =>
                     {
-                        self.errors.warn(step.span(), messages::LAST_TURN_SAID_NO);
+                        self.errors.warn(step.span(), messages::LAST_ITERATION_REJECTED);
                     }
                     answer if let Some(part) = self.tried_callee(answer) => {
-                        self.errors.warn(part.span(), messages::LAST_TURN_SAID_NO)
+                        self.errors.warn(part.span(), messages::LAST_ITERATION_REJECTED)
                     }
                     _ => {}
                 }
@@ -156,10 +156,10 @@ impl Finder<'_> {
         let krate = self.callees.krate;
         if matches!(value, Expr::Await(wait) if matches!(&*wait.base, Expr::MethodCall(limit) if limit.method == "within"))
         {
-            self.errors.warn(at, messages::LAST_TURN_WAS_SILENT);
+            self.errors.warn(at, messages::LAST_ITERATION_TIMED_OUT);
         } else if let Some(part) = self.tried_callee(value).filter(|part| self.callees.is_part(part)) {
             let waits = quote::quote!(<#part as #krate::__private::Part>::SUMMARY.awaits_a_signal);
-            self.errors.warn_if(at, &waits, messages::LAST_TURN_WAS_SILENT);
+            self.errors.warn_if(at, &waits, messages::LAST_ITERATION_TIMED_OUT);
         }
     }
 
@@ -176,7 +176,7 @@ impl Finder<'_> {
             return;
         }
         if let Some(step) = path.segments.last().map(|last| &last.ident) {
-            self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::done_again(step));
+            self.errors.warn_if(step.span(), &self.callees.has_an_effect(path), messages::repeated_after_success(step));
         }
     }
 

@@ -47,7 +47,7 @@ impl Rejections<'_> {
         let (part, _) = step_called(wait, self.handle).filter(|(part, _)| self.callees.is_part(part))?;
         let (krate, name) = (self.callees.krate, &part.segments.last()?.ident);
         let passes = quote!(<#part as #krate::__private::Part>::IGNORES_A_REJECTION);
-        self.warn_before_effect(name.span(), &passes, messages::rejection_passes_a_part(name))
+        self.warn_before_effect(name.span(), &passes, messages::part_ignores_a_rejection(name))
     }
 
     /// Warns about `if let Some(Decision::Reject) = signal(..).within(..).await { return ..; }`, which treats a timeout
@@ -58,7 +58,7 @@ impl Rejections<'_> {
         let is_wanted = callees_of(self.handle, self.rest).is_empty()
             && matches!(end.expr.as_deref(), Some(Expr::Call(ok)) if ends_in(&ok.func, "Ok"));
         if choice.else_branch.is_none() && is_one_answer_of_several(pat) && !is_wanted {
-            self.errors.warn_if(pat.span(), is_answer, messages::SILENCE_PASSES);
+            self.errors.warn_if(pat.span(), is_answer, messages::TIMEOUT_IGNORED);
         }
     }
 
@@ -75,13 +75,13 @@ impl Rejections<'_> {
         let here = self.any_has_an_effect(&callees_of(self.handle, &[Stmt::Expr((*body).clone(), None)]));
         let passes = quote!(#is_answer && !(#here));
         if has_a_rejection {
-            return self.warn_before_effect(pat.span(), &passes, messages::NO_PASSES);
+            return self.warn_before_effect(pat.span(), &passes, messages::REJECTION_IGNORED);
         }
         // A reminder after a timeout is ordinary, unless something irreversible follows.
         let later = callees_of(self.handle, self.rest);
         let pivots = later.iter().map(|callee| self.callees.is_irreversible(callee));
         if !later.is_empty() {
-            self.errors.warn_if(pat.span(), &quote!(#passes && (#(#pivots)||*)), messages::NO_PASSES);
+            self.errors.warn_if(pat.span(), &quote!(#passes && (#(#pivots)||*)), messages::REJECTION_IGNORED);
         }
         None
     }

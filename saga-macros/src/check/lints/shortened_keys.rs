@@ -17,7 +17,7 @@ pub(in crate::check) fn find(sent: &Sent, needs_key: bool) -> Option<(Span, Warn
             Role::Metadata | Role::Description if !needs_key => true,
             _ => sent.whole().any(|whole| is_the_key(whole, used, cut.part.is_some())),
         };
-        (!is_harmless).then_some((cut.at, messages::KEY_IN_PART))
+        (!is_harmless).then_some((cut.at, messages::KEY_TRUNCATED))
     });
     truncated.or(sent.hashed.filter(|_| sent.whole().next().is_none()).map(|at| (at, messages::KEY_HASHED)))
 }

@@ -9,53 +9,53 @@ use quote::ToTokens;
 
 /// `compound` is the path of a part, or of a macro with its `!`.
 pub(crate) fn half_done(compound: &str, handle: &Ident) -> Warning {
-    HalfDone.with(format!(
+    HalfDone.formatted(format!(
         "`{compound}` can fail after some of its steps have completed, and the saga then continues with their effects \
          in place: wrap it in `undo_on_error!({handle}, {{ .. }}).await`, or return its error"
     ))
 }
 
-pub(crate) fn half_done_for_good(compound: &str) -> Warning {
-    HalfDone.with(format!(
+pub(crate) fn half_done_irreversibly(compound: &str) -> Warning {
+    HalfDone.formatted(format!(
         "`{compound}` can fail after a step that cannot be undone, and the saga then continues as if nothing had happened: \
          handle the refusal of each later step inside it, or declare those steps `retriable`"
     ))
 }
 
-pub(crate) const UNDONE_FOR_GOOD: Warning = OutlivesBranch.says(
-    "this block undoes an effect from before it, and its own later error does not bring that back: call `undo` after the \
+pub(crate) const UNDOES_AN_OUTER_EFFECT: Warning = OutlivesBranch.message(
+    "this block undoes an earlier effect, which is not restored if the block then fails: call `undo` after the \
      block has succeeded",
 );
 
-pub(crate) const WAITS_AFTER_A_REJECTION: Warning = EndlessBranch.says(
+pub(crate) const WAITS_AFTER_A_REJECTION: Warning = EndlessBranch.message(
     "after one branch has failed on its signal, `all!` still waits without a limit for the signals of the others: add \
      `fail fast`, or wait with `.within(..)`",
 );
 
-pub(crate) const NEVER_UNDOES: Warning = HalfDone.says(
-    "this block returns `Ok` also if a step is refused after another one has completed, so nothing is undone: return that \
+pub(crate) const NEVER_UNDOES: Warning = HalfDone.message(
+    "this block returns `Ok` even if a step is refused after another one has completed, so nothing is undone: return that \
      error from the block with `?`",
 );
 
-pub(crate) const NEVER_JOINS: Warning = EndlessBranch.says(
+pub(crate) const NEVER_JOINS: Warning = EndlessBranch.message(
     "one of these branches never returns `Ok`, and `join!` waits for all of them, so the calls after it never run: use \
      `first!`, which stops the other branches when one ends",
 );
 
-pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.says(
+pub(crate) const WAITS_AFTER_A_FAILURE: Warning = EndlessBranch.message(
     "if one branch of this `join!` fails, nothing is undone until the `.forever()` in another one gets its signal: wait \
      with `.within(..)`, or after the `join!`; use `first!` if only one branch has to end",
 );
 
 pub(crate) fn gives_up(handle: &Ident) -> Warning {
-    EffectLeftBehind.with(format!(
+    EffectLeftBehind.formatted(format!(
         "this gives up with `Ok`, and only an error undoes the steps before it, so their effects stay: return an error, or \
          write `undo({handle}, ..).await?` for them first"
     ))
 }
 
 pub(crate) fn declines_a_request(handle: &Ident) -> Warning {
-    EffectLeftBehind.with(format!(
+    EffectLeftBehind.formatted(format!(
         "this tells the caller that its request has failed, but the effects of the earlier steps for it stay: call the steps \
          in one `undo_on_error!({handle}, {{ .. }})`, and answer with its result"
     ))
@@ -63,76 +63,76 @@ pub(crate) fn declines_a_request(handle: &Ident) -> Warning {
 
 pub(crate) fn falls_back(callee: &impl ToTokens, handle: &Ident) -> Warning {
     let callee = written(callee);
-    EffectLeftBehind.with(format!(
+    EffectLeftBehind.formatted(format!(
         "the fallback for `{callee}` can also run when `{callee}` has completed, and both effects then stay: put the call \
          and its conditions into one `undo_on_error!({handle}, {{ .. }})` that returns an error for the fallback"
     ))
 }
 
-pub(crate) const TURN_REPEATED: Warning = RepeatedEffect.says(
+pub(crate) const TURN_REPEATED: Warning = RepeatedEffect.message(
     "this does not advance the counter as another `again` does, so the next turn repeats an effect of this one: advance \
      it here too, or handle this case in a loop within the turn",
 );
 
 pub(crate) fn moved_to_the_end(version: u32) -> Warning {
-    RepeatedEffect.with(format!(
+    RepeatedEffect.formatted(format!(
         "open runs of this earlier version make the calls inside `if !since(..)`, and also the new ones at the end of the \
          body: if those replace them, put the new calls inside `if since(cx, {version}).await`"
     ))
 }
 
-pub(crate) const SAME_MATCH_FOR_EACH_ITEM: Warning = SharedSignal.says(
+pub(crate) const SAME_MATCH_FOR_EACH_ITEM: Warning = SharedSignal.message(
     "this waits for a signal with the same value for all items, so a branch may take the signal of another: match a value \
      of the item, or write `.any()` if any will do",
 );
 
-pub(crate) const DETACHED_IN_EACH_TURN: Warning = RepeatedEffect.says(
-    "each turn starts this endless saga again, and the earlier ones go on: start it only in the first turn, or from the \
+pub(crate) const DETACHED_IN_EACH_TURN: Warning = RepeatedEffect.message(
+    "each turn starts this endless saga again, and the earlier runs continue: start it only in the first turn, or from the \
      program that starts this saga",
 );
 
 pub(crate) fn shared_signal(signal: &impl ToTokens) -> Warning {
     let signal = written(signal);
-    SharedSignal.with(format!(
+    SharedSignal.formatted(format!(
         "another branch also waits for `{signal}`, and either may take the other's signal: add \
          `#[signal(matching = field)]` to `{signal}` and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
     ))
 }
 
 pub(crate) fn shared_signal_in_a_part(part: &str) -> Warning {
-    SharedSignal.with(format!(
+    SharedSignal.formatted(format!(
         "`{part}` waits for a signal that another branch also waits for, and either may take the other's signal: add \
          `#[signal(matching = field)]` to the signal and `.matching(&value)` to each wait, or `.any()` if one is sent for each and any will do"
     ))
 }
 
-pub(crate) const LOST_SIGNAL: Warning = LostSignal.says(
+pub(crate) const LOST_SIGNAL: Warning = LostSignal.message(
     "if another branch wins while this one handles its signal, the work is undone and the signal is gone: end the \
      branch with the signal, and handle it after `first!`",
 );
 
 pub(crate) fn evidence_in_a_race(name: &Ident) -> Warning {
-    OutlivesBranch.with(messages::evidence_moved_into_a_race(name))
+    OutlivesBranch.formatted(messages::evidence_moved_into_a_race(name))
 }
 
 pub(crate) fn updated_in_a_branch(name: &Ident, is_race: bool) -> Warning {
-    OutlivesBranch.with(messages::written_in_a_branch(name, is_race))
+    OutlivesBranch.formatted(messages::written_in_a_branch(name, is_race))
 }
 
-pub(crate) const DETACHED_PIVOT: Warning = DetachedPivot.says(
+pub(crate) const DETACHED_PIVOT: Warning = DetachedPivot.message(
     "this saga can still be refused or time out after it has started this detached saga, whose effects then stay: start it \
      after the last call that can fail, or run it as a `child`",
 );
 
-pub(crate) const SPINS: Warning = BusyLoop.says(
-    "the next turn begins at once, and on a path to here nothing waits: add `sleep(cx, ..).await` before `again`",
+pub(crate) const SPINS: Warning = BusyLoop.message(
+    "the next turn starts immediately, and on a path to here nothing waits: add `sleep(cx, ..).await` before `again`",
 );
 
 pub(crate) const SINCE_ALWAYS_TRUE: Warning = SinceAlwaysTrue
-    .says("this saga continues no earlier version, so `since` is always true: add `continues = v1::name`, or remove the condition");
+    .message("this saga continues no earlier version, so `since` is always true: add `continues = v1::name`, or remove the condition");
 
 pub(crate) fn stale_since(version: u32) -> Warning {
-    SinceAlwaysTrue.with(format!(
+    SinceAlwaysTrue.formatted(format!(
         "this `since` is also true for the open runs of the previous version, so they would reach the new calls: write \
          `since(cx, {version})`"
     ))

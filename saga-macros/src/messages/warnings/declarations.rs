@@ -7,100 +7,101 @@ use proc_macro2::Ident;
 
 // ---- steps
 
-pub(crate) const MAP_KEY: Warning = MapKey.says(
+pub(crate) const MAP_KEY: Warning = MapKey.message(
     "the journal is JSON, where the key of a map is a string or a number, so the run would stop at the first entry: use \
      a `Vec` of pairs",
 );
-pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.says(
+pub(crate) const MONEY_MAY_STAY: Warning = MoneyMayStay.message(
     "this step moves money, and `may_stay` leaves it in place without telling anybody when the saga is undone: declare \
      it `compensable(undo = ..)` or `irreversible`",
 );
-pub(crate) const SETTLE_UNSAID: Warning = MissingSettle.says(
+pub(crate) const SETTLE_MISSING: Warning = MissingSettle.message(
     "after a lost reply the request may still arrive, so \"not found\" proves nothing for a while: add that time, \
-     `settle = \"30s\"`, or `settle = \"0s\"` if the check is certain at once",
+     `settle = \"30s\"`, or `settle = \"0s\"` if the check is reliable immediately",
 );
-pub(crate) const DELAY_OF_ONE_ATTEMPT: Warning = IneffectiveRetry.says(
+pub(crate) const DELAY_OF_ONE_ATTEMPT: Warning = IneffectiveRetry.message(
     "with `times = 1` there is no second attempt, so this delay never applies: remove it, or allow more attempts",
 );
 pub(crate) const BASE_ABOVE_DEFAULT_CAP: Warning =
-    IneffectiveRetry.says("a delay is never longer than `cap`, which is 30s by default: also set `cap = \"..\"`");
+    IneffectiveRetry.message("a delay is never longer than `cap`, which is 30s by default: also set `cap = \"..\"`");
 pub(crate) const NO_TIME_FOR_A_SECOND_ATTEMPT: Warning = IneffectiveRetry
-    .says("`within` ends before the first delay of `retry`, so there is never a second attempt: raise `within`, or lower `base`");
-pub(crate) const NOT_ROLLED_BACK: Warning = OutsideTransaction.says(
-    "this does not use the transaction, so it is not rolled back and may happen several times: make it a step of its \
-     own, or send it with `tx.publish(..)`",
+    .message("`within` ends before the first delay of `retry`, so there is never a second attempt: raise `within`, or lower `base`");
+pub(crate) const NOT_ROLLED_BACK: Warning = OutsideTransaction.message(
+    "this does not use the transaction, so it is not rolled back and may happen several times: make it a separate \
+     step, or send it with `tx.publish(..)`",
 );
-pub(crate) const TRANSACTION_ENDED: Warning = OutsideTransaction.says(
+pub(crate) const TRANSACTION_ENDED: Warning = OutsideTransaction.message(
     "the engine commits this transaction together with the journal entry, and ending it here would separate the two: \
      remove this statement",
 );
-pub(crate) const TRANSACTION_UNUSED: Warning = OutsideTransaction.says(
+pub(crate) const TRANSACTION_UNUSED: Warning = OutsideTransaction.message(
     "this step never uses its transaction, so its writes are not committed with the journal: write through it, or \
      declare `idempotent` instead of `transactional`",
 );
-pub(crate) const KEY_WITH_THE_ATTEMPT: Warning = MisusedKey.says(
-    "this key differs from attempt to attempt, so the other side cannot drop duplicates: send `cx.key()` unchanged",
+pub(crate) const KEY_VARIES: Warning = MisusedKey.message(
+    "this key differs from attempt to attempt, so the remote service cannot drop duplicates: send `cx.key()` unchanged",
 );
-pub(crate) const KEY_IN_PART: Warning = MisusedKey.says(
-    "a truncated key can be the same for several calls, or for a step and its undo, so the other side would drop one as \
+pub(crate) const KEY_TRUNCATED: Warning = MisusedKey.message(
+    "a truncated key can be the same for several calls, or for a step and its undo, so the remote service would drop one as \
      a duplicate: send a whole key, such as `cx.key_in(KeyForm::Short)` (32 characters) or `cx.key_in(KeyForm::Uuid)`; \
      an undo has `undo_key_in` and `effect_key_in`",
 );
-pub(crate) const KEY_HASHED: Warning = HashedKey.says(
+pub(crate) const KEY_HASHED: Warning = HashedKey.message(
     "reports, reconciliation and search cannot resolve a hashed key: send `cx.key_in(KeyForm::Short)` (32 characters) or \
      `cx.key_in(KeyForm::Uuid)`, but keep the hash while open runs have sent it",
 );
-pub(crate) const KEY_FORMS_DIFFER: Warning = MisusedKey.says(
-    "this names the effect by another form of its key than the step sends, so nothing is found: use the same `KeyForm` \
+pub(crate) const KEY_FORMS_DIFFER: Warning = MisusedKey.message(
+    "this names the effect by another form of its key than the one that the step sends, so nothing is found: use the same `KeyForm` \
      in `key_in` and `effect_key_in`",
 );
-pub(crate) const KEY_ON_ONE_PATH: Warning = MisusedKey.says(
-    "this path sends its request without the key, so the other side cannot drop duplicates of it: send `cx.key()` here too",
+pub(crate) const KEY_ON_ONE_PATH: Warning = MisusedKey.message(
+    "this path sends its request without the key, so the remote service cannot drop duplicates of it: send `cx.key()` here too",
 );
-pub(crate) const KEY_THROWN_AWAY: Warning = MisusedKey.says(
-    "`idempotent(key)` says that the other side drops duplicates by the key, but the key is not sent: put it into the \
+pub(crate) const KEY_DISCARDED: Warning = MisusedKey.message(
+    "`idempotent(key)` says that the remote service drops duplicates by the key, but the key is not sent: put it into the \
      request, or declare `idempotent` or `not_idempotent`",
 );
-pub(crate) const UNDO_WITH_ITS_OWN_KEY: Warning = MisusedKey.says(
+pub(crate) const UNDO_WITH_ITS_OWN_KEY: Warning = MisusedKey.message(
     "in an undo, `cx.key()` is not the key of the step, so this undoes nothing: take `cx: &UndoCx<..>`, and use `cx.effect_key()`",
 );
-pub(crate) const KEY_THAT_WAS_NOT_SENT: Warning = MisusedKey.says(
-    "this looks for `cx.effect_key()`, but the step never sends its key, so nothing is found: send `cx.key()` in the step",
+pub(crate) const KEY_THAT_WAS_NOT_SENT: Warning = MisusedKey.message(
+    "this looks up `cx.effect_key()`, but the step never sends its key, so nothing is found: send `cx.key()` in the step",
 );
-pub(crate) const KEY_IN_ANOTHER_FORM: Warning = MisusedKey.says(
-    "this looks for `cx.effect_key()` unchanged, but the step sends its key in another form: use the same form here",
+pub(crate) const KEY_IN_ANOTHER_FORM: Warning = MisusedKey.message(
+    "this looks up `cx.effect_key()` unchanged, but the step sends its key in another form: use the same form here",
 );
-pub(crate) const ANOTHER_WITH_EACH_ATTEMPT: Warning = VariesByAttempt.says(
+pub(crate) const VALUE_VARIES: Warning = VariesByAttempt.message(
     "this value differs from attempt to attempt, so the step is not `idempotent`: derive it from `cx.key()`, or pass it \
      in from the saga, which can use `new_uuid(cx).await`",
 );
-pub(crate) const OLD_VALUE: Warning = VariesByAttempt.says(
+pub(crate) const OLD_VALUE: Warning = VariesByAttempt.message(
     "after a lost reply this reads what the first attempt has written, so the undo would not get the old value: read \
      it in an earlier `read_only` step, and pass it in",
 );
 pub(crate) const CHECK_THAT_SENDS: Warning = CheckWithEffect
-    .says("this check does what the step does, so each lookup repeats the effect: only look the effect up");
+    .message("this check makes the same call as the step, so each lookup repeats the effect: only look the effect up");
 
 pub(crate) fn undo_with_the_key_of_the_step(own: &str) -> Warning {
-    MisusedKey.with(format!(
-        "this undo sends the key of the step's request, so the other side may drop it as a duplicate: send `cx.{own}`"
+    MisusedKey.formatted(format!(
+        "this undo sends the key of the step's request, so the remote service may drop it as a duplicate: send `cx.{own}`"
     ))
 }
 
 pub(crate) fn undo_without_the_transaction(transaction: &syn::Type) -> Warning {
     let transaction = written(transaction);
-    OutsideTransaction.with(format!(
+    OutsideTransaction.formatted(format!(
         "the undo of a `transactional` step also takes the transaction: add `tx: &mut {transaction}` after `cx`"
     ))
 }
 
 pub(crate) fn never_runs(method: &Ident) -> Warning {
-    MissingAwait.with(format!("`.{method}(..)` never runs: add `.await`"))
+    MissingAwait.formatted(format!("`.{method}(..)` never runs: add `.await`"))
 }
 
 // ---- derives
 
 pub(crate) const SIGNAL_FIELD_SKIPPED: Warning = SkippedField
-    .says("a signal is written to the journal and read back, so the saga never gets this field: remove the attribute, or the field");
-pub(crate) const OVERRIDDEN_CLASS: Warning = OverriddenClass
-    .says("the error in this variant has classes of its own, and this gives all of them the same one: write `#[failure(inner)]`");
+    .message("a signal is written to the journal and read back, so the saga never gets this field: remove the attribute, or the field");
+pub(crate) const OVERRIDDEN_CLASS: Warning = OverriddenClass.message(
+    "the error in this variant has its own classes, and this overrides all of them: write `#[failure(inner)]`",
+);

@@ -1,4 +1,4 @@
-//! The texts of all warnings: what is likely wrong, and what to write instead. No logic.
+//! The texts of all warnings, grouped by subject.
 
 mod answers;
 mod branches;
@@ -14,6 +14,7 @@ pub(crate) use repetition::*;
 
 use quote::ToTokens;
 
+/// Prints a path or a type without the spaces between its tokens.
 fn written(tokens: &impl ToTokens) -> String {
     tokens.to_token_stream().to_string().replace(' ', "")
 }

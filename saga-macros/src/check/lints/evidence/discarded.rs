@@ -114,7 +114,7 @@ impl Walk<'_> {
                 && stays
                 && step(shadowed) == step(inner)
             {
-                self.warn(name.ident.span(), inner, messages::hides_another(&name.ident, self.handle));
+                self.warn(name.ident.span(), inner, messages::evidence_shadowed(&name.ident, self.handle));
             }
         }
     }
@@ -146,7 +146,7 @@ impl Walk<'_> {
             && self.consumed_somewhere.contains(new)
             && !self.consumed_somewhere.contains(&old)
         {
-            self.warn(name.span(), old, messages::bound_over(name, self.handle));
+            self.warn(name.span(), old, messages::evidence_overwritten(name, self.handle));
         }
     }
 }

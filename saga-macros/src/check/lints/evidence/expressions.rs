@@ -119,7 +119,7 @@ impl Walk<'_> {
             && let Some(name) = step.segments.last().map(|last| &last.ident)
         {
             let matters = self.callees.has_an_effect(step);
-            self.errors.warn_if(argument.span(), &matters, messages::data_of_what_is_undone(name));
+            self.errors.warn_if(argument.span(), &matters, messages::output_of_undone_step(name));
         }
     }
 
@@ -142,7 +142,7 @@ impl Walk<'_> {
             && let Some(step) = self.calls[call].step.as_ref().and_then(|step| step.segments.last())
             && let Some(argument) = undo.args.last()
         {
-            let warning = messages::stands_on(&step.ident, argument, self.handle);
+            let warning = messages::depends_on_undone(&step.ident, argument, self.handle);
             self.warn(argument.span(), call, &warning);
         }
     }
@@ -338,7 +338,7 @@ impl Walk<'_> {
                     self.warn(
                         call.method.span(),
                         effect,
-                        messages::evidence_sorted_out(&name, &call.method, self.handle),
+                        messages::evidence_filtered_out(&name, &call.method, self.handle),
                     );
                 }
                 Value::default()
@@ -377,7 +377,7 @@ impl Walk<'_> {
         if let Some(lost) = lost.filter(|_| {
             (!value.evidence.is_empty() || is_none) && !mentions(right, &name.to_string()) && self.pass == Pass::First
         }) {
-            self.warn(name.span(), lost, messages::bound_over(name, self.handle));
+            self.warn(name.span(), lost, messages::evidence_overwritten(name, self.handle));
         }
     }
 }

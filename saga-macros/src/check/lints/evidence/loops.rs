@@ -121,7 +121,7 @@ impl Walk<'_> {
             && let (Some(name), Some(step)) = (self.calls[call].name.clone(), self.calls[call].step.clone())
             && let Some(last) = body.stmts.last()
         {
-            self.warn(last.span(), call, messages::ends_with_the_turn(&name, &step, self.handle));
+            self.warn(last.span(), call, messages::dropped_by_an_iteration(&name, &step, self.handle));
             self.state.live.remove(&call);
         }
     }

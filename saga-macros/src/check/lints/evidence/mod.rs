@@ -348,9 +348,9 @@ impl Walk<'_> {
         let known = held.as_ref().map(|(name, _)| name).or(self.calls[call].name.as_ref());
         let last = |step: &Path| step.segments.last().map(|last| last.ident.clone());
         let warning = match (refused.map(|by| &self.calls[by].step), &held, known) {
-            (None, _, _) if let Some(name) = self.state.ended_in.get(&call) => messages::left_on_one_way(name),
+            (None, _, _) if let Some(name) = self.state.ended_in.get(&call) => messages::left_on_one_path(name),
             (None, _, Some(name)) if let Some(method) = &self.calls[call].chosen_by => {
-                messages::one_of_them(name, method)
+                messages::rest_of_list_dropped(name, method)
             }
             (None, None, Some(name)) if self.calls[call].under_a_condition => messages::dropped_by_a_condition(name),
             (None, Some((name, true)), _) => messages::some_left_behind(name, self.handle),

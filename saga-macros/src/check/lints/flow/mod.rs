@@ -48,7 +48,7 @@ fn conditions(
         let (node, repeats) = (compound.node, compound.repeats);
         let is_half_done = quote!(__ORDER.is_half_done(#node, #repeats));
         emit(&compound.at, quote!(can_be_undone(#node) && #is_half_done), &messages::half_done(&compound.name, handle));
-        emit(&compound.at, quote!(stays(#node) && #is_half_done), &messages::half_done_for_good(&compound.name));
+        emit(&compound.at, quote!(stays(#node) && #is_half_done), &messages::half_done_irreversibly(&compound.name));
     }
     for join in graph.compounds.iter().filter(|compound| may_never_join(graph, compound.node)) {
         let node = join.node;
@@ -102,7 +102,7 @@ fn conditions(
             Kind::Block => {
                 emit(&node.at, quote!(never_undoes(#index)), &messages::NEVER_UNDOES);
                 if may_undo {
-                    emit(&node.at, quote!(undoes_an_outer_effect(#index)), &messages::UNDONE_FOR_GOOD);
+                    emit(&node.at, quote!(undoes_an_outer_effect(#index)), &messages::UNDOES_AN_OUTER_EFFECT);
                 }
                 continue;
             }
@@ -170,7 +170,7 @@ fn retried(
         return emit(at, is_retried, &messages::items_retried(at));
     }
     emit(at, quote!(can_be_undone(#index) && __ORDER.#is_retried), &messages::completed_and_retried(at, handle));
-    emit(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::retried_for_good(at));
+    emit(at, quote!(stays(#index) && __ORDER.#is_retried), &messages::irreversible_retried(at));
     // A search should leave one effect, whichever item it finds.
     if !site.repeats && failing.any(|head| graph.stateless_loops.contains(head)) {
         emit(at, quote!(is_kept_by_a_search(#index)), &messages::kept_by_a_search(at, handle));

@@ -95,7 +95,7 @@ fn overwritten_values(saga: &SagaModel, handle: &Ident, emit: &mut impl FnMut(&T
             let can_be_undone = found.replaces.then(|| quote!(&& __ORDER.can_be_undone(#index)));
             let warning = match found.replaces {
                 true => messages::replaced_in_a_loop(&node.at, &found.variable, handle),
-                false => messages::search_goes_on(&node.at, &found.variable),
+                false => messages::search_continues(&node.at, &found.variable),
             };
             // A retry has its own warning.
             let condition = quote!(is_retried_after_completion(#index, true) && !__ORDER.is_retried_after_completion(#index, false) #can_be_undone);
