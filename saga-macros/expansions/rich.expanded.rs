@@ -25,11 +25,11 @@ impl ::saga_core::Step for pay {
         requires: &[
             ::saga_core::definition::required({
                 #[allow(unused_imports)]
-                use ::saga_core::fallback::*;
+                use ::saga_core::__private::fallback::*;
                 {
                     #[allow(unused_imports)]
                     use inventory::reserve as __s0;
-                    <__s0 as ::saga_core::Site>::NODE
+                    <__s0 as ::saga_core::__private::Site>::NODE
                 }
             }),
         ],
@@ -39,13 +39,15 @@ impl ::saga_core::Step for pay {
     };
     const CONSUMES_EVIDENCE: bool = true;
     type Env = Bank;
-    type Lookup = ::saga_core::ProvidedEnvironment;
+    type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = Payment;
     type Error = BankError;
     const OUTLINE: &'static str = ::core::concat!(
         "ok!ri 003 0021 pay card lines slot total ", ::core::module_path!()
     );
-    fn act(__attempt: ::saga_core::Attempt<'_, Self>) -> ::saga_core::Attempt<'_, Self> {
+    fn act(
+        __attempt: ::saga_core::__private::Attempt<'_, Self>,
+    ) -> ::saga_core::__private::Attempt<'_, Self> {
         #[tracing::instrument]
         async fn pay(
             cx: &StepCx<Bank>,
@@ -59,35 +61,35 @@ impl ::saga_core::Step for pay {
         __attempt
             .run4(
                 pay,
-                ::saga_core::text("card"),
-                ::saga_core::items::<Line>("lines"),
-                ::saga_core::consumed("slot"),
-                ::saga_core::owned::<u64>("total"),
+                ::saga_core::__private::text("card"),
+                ::saga_core::__private::items::<Line>("lines"),
+                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::owned::<u64>("total"),
             )
             .undo_made4(
                 refund,
-                ::saga_core::text("card"),
-                ::saga_core::items::<Line>("lines"),
-                ::saga_core::consumed("slot"),
-                ::saga_core::owned::<u64>("total"),
+                ::saga_core::__private::text("card"),
+                ::saga_core::__private::items::<Line>("lines"),
+                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::owned::<u64>("total"),
             )
             .check4(
                 find_payment,
-                ::saga_core::text("card"),
-                ::saga_core::items::<Line>("lines"),
-                ::saga_core::consumed("slot"),
-                ::saga_core::owned::<u64>("total"),
+                ::saga_core::__private::text("card"),
+                ::saga_core::__private::items::<Line>("lines"),
+                ::saga_core::__private::consumed("slot"),
+                ::saga_core::__private::owned::<u64>("total"),
             )
     }
 }
 const _: () = ::saga_core::definition::can_be_required(
     {
         #[allow(unused_imports)]
-        use ::saga_core::fallback::*;
+        use ::saga_core::__private::fallback::*;
         {
             #[allow(unused_imports)]
             use inventory::reserve as __s0;
-            <__s0 as ::saga_core::Site>::NODE
+            <__s0 as ::saga_core::__private::Site>::NODE
         }
     },
     "inventory::reserve",
@@ -100,12 +102,12 @@ pub(crate) fn pay<'saga>(
     slot: Done<reserve>,
     total: u64,
 ) -> ::saga_core::Call<'saga, pay> {
-    ::saga_core::generated::call4(
+    ::saga_core::__private::generated::call4(
         __saga,
-        ::saga_core::text("card"),
-        ::saga_core::items::<Line>("lines"),
-        ::saga_core::consumed("slot"),
-        ::saga_core::owned::<u64>("total"),
+        ::saga_core::__private::text("card"),
+        ::saga_core::__private::items::<Line>("lines"),
+        ::saga_core::__private::consumed("slot"),
+        ::saga_core::__private::owned::<u64>("total"),
         card,
         lines,
         slot,
@@ -117,36 +119,36 @@ pub(crate) fn pay<'saga>(
 pub enum order {}
 /// Sells one order.
 pub fn order(order: Order, rush: bool) -> ::saga_core::Start<order> {
-    ::saga_core::generated::start2(
-        ::saga_core::owned::<Order>("order"),
-        ::saga_core::owned::<bool>("rush"),
+    ::saga_core::__private::generated::start2(
+        ::saga_core::__private::owned::<Order>("order"),
+        ::saga_core::__private::owned::<bool>("rush"),
         order,
         rush,
     )
 }
 const _: () = {
     #[allow(unused_imports)]
-    use ::saga_core::fallback::*;
+    use ::saga_core::__private::fallback::*;
     {
         impl ::saga_core::SagaType for order {
             const WAITS: &'static [::saga_core::definition::NodeKind] = &[
                 <__s3<Decision>>::NODE,
             ];
-            const SIGNALS: &'static [::saga_core::SignalShape] = &[
+            const SIGNALS: &'static [::saga_core::__private::SignalShape] = &[
                 <__s3<Decision>>::SHAPE,
             ];
             const SIGNATURE: &'static str = "\norder: Order\nrush: bool\n-> Receipt\n";
             type Output = Receipt;
             type Error = Refusal;
             const OUTLINE: &'static str = "....!\u{1f}order\u{1f}3\u{1f}604800000000\u{1f}^1s0:2e0b2b2s1:2s2:2w2e0s3:2s4:2o0\u{1f}1.2-3+4.6.5.'6.2-3+2-'7+'8.'9.'2-'10+11+2-\u{1f}for line in &order.lines\nrush && line.rare\nelse\nErr(refused)\nOk(payment)\nSome(Decision::Cancel) | None\nSome(Decision::Ship)\nelse\u{1f}sales";
-            const STEPS: ::saga_core::definition::outline::Chain<
+            const STEPS: ::saga_core::__private::outline::Chain<
                 ::saga_core::definition::NodeKind,
-            > = ::saga_core::nodes::<(__s0, __s1, __s2, __s4, __s5)>();
-            type Machine = ::saga_core::Machine<12, 17>;
+            > = ::saga_core::__private::nodes::<(__s0, __s1, __s2, __s4, __s5)>();
+            type Machine = ::saga_core::__private::Machine<12, 17>;
             fn body<'a>(
                 __saga: &'a mut ::saga_core::Saga,
-                __inputs: &::saga_core::InputReader<'_>,
-            ) -> ::saga_core::Begun<'a, Self> {
+                __inputs: &::saga_core::__private::InputReader<'_>,
+            ) -> ::saga_core::__private::Begun<'a, Self> {
                 async fn order(
                     cx: &mut Saga,
                     order: Order,
@@ -183,31 +185,31 @@ const _: () = {
                         .map(|_| Receipt::new(parcel.into_inner()))
                         .map_err(Refusal::from)
                 }
-                ::saga_core::generated::begin2(
+                ::saga_core::__private::generated::begin2(
                     __saga,
                     __inputs,
                     order,
-                    ::saga_core::owned::<Order>("order"),
-                    ::saga_core::owned::<bool>("rush"),
+                    ::saga_core::__private::owned::<Order>("order"),
+                    ::saga_core::__private::owned::<bool>("rush"),
                 )
             }
         }
         impl<P> ::saga_core::RunsOn<P> for order
         where
-            (__s0, __s1, __s2, __s4, __s5): ::saga_core::StepsOn<P>,
+            (__s0, __s1, __s2, __s4, __s5): ::saga_core::__private::StepsOn<P>,
         {
-            fn register(__table: &mut ::saga_core::StepTable<P>) {
+            fn register(__table: &mut ::saga_core::__private::StepTable<P>) {
                 <(
                     __s0,
                     __s1,
                     __s2,
                     __s4,
                     __s5,
-                ) as ::saga_core::StepsOn<P>>::register(__table);
+                ) as ::saga_core::__private::StepsOn<P>>::register(__table);
             }
         }
-        impl ::saga_core::Site for order {}
-        impl<P> ::saga_core::SiteOn<P> for order {}
+        impl ::saga_core::__private::Site for order {}
+        impl<P> ::saga_core::__private::SiteOn<P> for order {}
         #[allow(unused_macros)]
         macro_rules! reserve {
             () => {};
@@ -229,7 +231,7 @@ const _: () = {
             () => {};
         }
         #[allow(unreachable_patterns, unused_variables)]
-        const __ORDER: ::saga_core::Order = ::saga_core::Order::read::<
+        const __ORDER: ::saga_core::__private::Order = ::saga_core::__private::Order::read::<
             __Reading,
         >(
             match (1u8, 1u8, 1u8, 1u8, 1u8) {
@@ -245,15 +247,15 @@ const _: () = {
         };
         #[allow(unreachable_pub, missing_docs, missing_debug_implementations)]
         pub struct __Reading;
-        impl ::saga_core::Reading for __Reading {
+        impl ::saga_core::__private::Reading for __Reading {
             const OUTLINE: &'static str = "....!\u{1f}order\u{1f}3\u{1f}604800000000\u{1f}^1s0:2e0b2b2s1:2s2:2w2e0s3:2s4:2o0\u{1f}1.2-3+4.6.5.'6.2-3+2-'7+'8.'9.'2-'10+11+2-\u{1f}for line in &order.lines\nrush && line.rare\nelse\nErr(refused)\nOk(payment)\nSome(Decision::Cancel) | None\nSome(Decision::Ship)\nelse\u{1f}sales";
-            const STEPS: ::saga_core::definition::outline::Chain<
+            const STEPS: ::saga_core::__private::outline::Chain<
                 ::saga_core::definition::NodeKind,
             > = <order as ::saga_core::SagaType>::STEPS;
             const WAITS: &'static [::saga_core::definition::NodeKind] = &[
                 <__s3<Decision>>::NODE,
             ];
-            type Machine = ::saga_core::Machine<12, 17>;
+            type Machine = ::saga_core::__private::Machine<12, 17>;
         }
         const _: () = __ORDER.at(1usize, "reserve");
         const _: () = __ORDER.at(5usize, "check_stock");
@@ -306,8 +308,10 @@ const _: () = {
 const _: () = {
     const __IS: bool = {
         #[allow(unused_imports)]
-        use ::saga_core::generated::IsNot as _;
-        <::saga_core::generated::Is<<check_stock as ::saga_core::Step>::Output>>::BOOL
+        use ::saga_core::__private::generated::IsNot as _;
+        <::saga_core::__private::generated::Is<
+            <check_stock as ::saga_core::Step>::Output,
+        >>::BOOL
     };
     {
         struct __If<const IS: bool>;

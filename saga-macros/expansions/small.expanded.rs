@@ -2,13 +2,15 @@
 pub enum look {}
 impl ::saga_core::Step for look {
     type Env = Gateway;
-    type Lookup = ::saga_core::ProvidedEnvironment;
+    type Lookup = ::saga_core::__private::ProvidedEnvironment;
     type Output = bool;
     type Error = Refused;
     const OUTLINE: &'static str = ::core::concat!(
         "ri-sq 004 0000 look  ", ::core::module_path!()
     );
-    fn act(__attempt: ::saga_core::Attempt<'_, Self>) -> ::saga_core::Attempt<'_, Self> {
+    fn act(
+        __attempt: ::saga_core::__private::Attempt<'_, Self>,
+    ) -> ::saga_core::__private::Attempt<'_, Self> {
         async fn look(cx: &StepCx<Gateway>) -> Result<bool, Refused> {
             cx.env().look().await
         }
@@ -18,52 +20,52 @@ impl ::saga_core::Step for look {
 pub fn look<'saga>(
     __saga: &'saga mut ::saga_core::Saga,
 ) -> ::saga_core::Call<'saga, look> {
-    ::saga_core::generated::call0(__saga)
+    ::saga_core::__private::generated::call0(__saga)
 }
 #[allow(non_camel_case_types, missing_docs, unreachable_pub)]
 pub enum glance {}
 pub fn glance() -> ::saga_core::Start<glance> {
-    ::saga_core::generated::start0()
+    ::saga_core::__private::generated::start0()
 }
 const _: () = {
     #[allow(unused_imports)]
-    use ::saga_core::fallback::*;
+    use ::saga_core::__private::fallback::*;
     {
         impl ::saga_core::SagaType for glance {
             const SIGNATURE: &'static str = "\n-> bool\n";
             type Output = bool;
             type Error = StepError<Refused>;
             const OUTLINE: &'static str = "!\u{1f}glance\u{1f}1\u{1f}\u{1f}^1s0:2e0o0\u{1f}1.2-3+\u{1f}\u{1f}me";
-            const STEPS: ::saga_core::definition::outline::Chain<
+            const STEPS: ::saga_core::__private::outline::Chain<
                 ::saga_core::definition::NodeKind,
-            > = ::saga_core::nodes::<(__s0,)>();
-            type Machine = ::saga_core::Machine<4, 3>;
+            > = ::saga_core::__private::nodes::<(__s0,)>();
+            type Machine = ::saga_core::__private::Machine<4, 3>;
             fn body<'a>(
                 __saga: &'a mut ::saga_core::Saga,
-                __inputs: &::saga_core::InputReader<'_>,
-            ) -> ::saga_core::Begun<'a, Self> {
+                __inputs: &::saga_core::__private::InputReader<'_>,
+            ) -> ::saga_core::__private::Begun<'a, Self> {
                 async fn glance(cx: &mut Saga) -> Result<bool, StepError<Refused>> {
                     Ok(look(cx).await?.into_inner())
                 }
-                ::saga_core::generated::begin0(__saga, __inputs, glance)
+                ::saga_core::__private::generated::begin0(__saga, __inputs, glance)
             }
         }
         impl<P> ::saga_core::RunsOn<P> for glance
         where
-            (__s0,): ::saga_core::StepsOn<P>,
+            (__s0,): ::saga_core::__private::StepsOn<P>,
         {
-            fn register(__table: &mut ::saga_core::StepTable<P>) {
-                <(__s0,) as ::saga_core::StepsOn<P>>::register(__table);
+            fn register(__table: &mut ::saga_core::__private::StepTable<P>) {
+                <(__s0,) as ::saga_core::__private::StepsOn<P>>::register(__table);
             }
         }
-        impl ::saga_core::Site for glance {}
-        impl<P> ::saga_core::SiteOn<P> for glance {}
+        impl ::saga_core::__private::Site for glance {}
+        impl<P> ::saga_core::__private::SiteOn<P> for glance {}
         #[allow(unused_macros)]
         macro_rules! look {
             () => {};
         }
         #[allow(unreachable_patterns, unused_variables)]
-        const __ORDER: ::saga_core::Order = ::saga_core::Order::of::<
+        const __ORDER: ::saga_core::__private::Order = ::saga_core::__private::Order::of::<
             glance,
             (__s0,),
         >(

@@ -47,7 +47,7 @@ struct Finder<'a> {
     deadline: Option<u64>,
     /// The steps whose `timeout` has been compared with the deadline.
     compared: Vec<Path>,
-    /// The awaited call behind each variable that holds a result.
+    /// The `.await` that produced each variable that holds a result.
     results: HashMap<String, ExprAwait>,
     /// The variables that hold the value of a part, each with the condition under which that is an answer.
     answers: HashMap<String, TokenStream>,

@@ -222,7 +222,7 @@ impl Walk<'_> {
         // Any method call on an answer counts as checking it.
         receiver.evidence.retain(|call| self.calls[*call].signal.is_none());
         let is_any_of = |names: &[&str]| names.iter().any(|name| call.method == name);
-        let arguments_value = call.args.iter().map(|argument| self.value(argument)).fold(Value::default(), Value::and);
+        let passed = call.args.iter().map(|argument| self.value(argument)).fold(Value::default(), Value::and);
         let holder = match &*call.receiver {
             Expr::Path(path) => path.path.get_ident().map(ToString::to_string),
             _ => None,
@@ -281,8 +281,7 @@ impl Walk<'_> {
             return receiver;
         }
         if is_any_of(&["zip", "enumerate"]) {
-            let (first, second) =
-                if is_any_of(&["zip"]) { (receiver, arguments_value) } else { (Value::default(), receiver) };
+            let (first, second) = if is_any_of(&["zip"]) { (receiver, passed) } else { (Value::default(), receiver) };
             let is_list = first.is_list || second.is_list;
             return Value { parts: vec![first, second], is_list, ..Value::default() };
         }
@@ -290,17 +289,17 @@ impl Walk<'_> {
             return self.state.completed(&self.calls, receiver);
         }
         // Both steps may have completed, but only one result is returned.
-        if is_any_of(&["or"]) && !receiver.results.is_empty() && !arguments_value.results.is_empty() {
-            return Value { is_partial: true, ..self.state.completed(&self.calls, receiver.and(arguments_value)) };
+        if is_any_of(&["or"]) && !receiver.results.is_empty() && !passed.results.is_empty() {
+            return Value { is_partial: true, ..self.state.completed(&self.calls, receiver.and(passed)) };
         }
         if is_any_of(&["unwrap_or", "unwrap_or_else", "or", "or_else"])
             && !receiver.results.is_empty()
-            && let Some(effect) = self.state.first_live(&arguments_value)
+            && let Some(effect) = self.state.first_live(&passed)
         {
             if self.pass == Pass::First {
                 self.warn(call.method.span(), effect, messages::dropped_for_another(&call.method, self.handle));
             }
-            self.state.settle(&arguments_value);
+            self.state.settle(&passed);
             return self.state.completed(&self.calls, receiver);
         }
         if is_any_of(&["partition"]) && receiver.is_list {
@@ -318,7 +317,7 @@ impl Walk<'_> {
         }
         match holder {
             Some(name) if is_any_of(&["take", "replace"]) => {
-                self.state.names.insert(name, arguments_value);
+                self.state.names.insert(name, passed);
                 receiver
             }
             Some(name) if is_any_of(&["clear"]) => {
@@ -344,7 +343,7 @@ impl Walk<'_> {
                 Value::default()
             }
             Some(name) if is_any_of(&["push", "push_back", "insert", "extend"]) => {
-                self.state.names.insert(name, Value { is_list: true, ..receiver.and(arguments_value) });
+                self.state.names.insert(name, Value { is_list: true, ..receiver.and(passed) });
                 Value::default()
             }
             _ => {
@@ -353,7 +352,7 @@ impl Walk<'_> {
                 } else if receiver.is_mixed() && holder.is_none() {
                     self.state.settle(&receiver);
                 }
-                self.state.settle(&arguments_value);
+                self.state.settle(&passed);
                 Value::default()
             }
         }
