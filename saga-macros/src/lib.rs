@@ -1,8 +1,10 @@
-//! The macros of saga-core. Passes: `parse` -> `model` -> `check` -> `expand`; errors accumulate between them, and an item with
-//! mistakes is still emitted as far as it can be understood, so that neither its users nor an editor lose it.
+//! The procedural macros of `typed-sagas`. Use them through that crate, which documents them.
 //!
-//! Use them through `typed-sagas`, which documents them. `saga-core` re-exports them too. Each macro is here twice, because generated code names the
-//! crate through which the user has named the macro.
+//! The attribute macros run four passes: `parse`, `model`, `check` and `expand`. Errors accumulate across the passes.
+//! An item with errors is still emitted as far as possible, so that its callers and editors can resolve it.
+//!
+//! `saga-core` re-exports the macros too. Most therefore exist twice, because generated code must refer to the crate
+//! through which the user imported them.
 
 mod check;
 #[cfg(feature = "schedules")]
@@ -26,7 +28,7 @@ use library::Library;
 use proc_macro2::TokenStream;
 use table::Place;
 
-/// Declares a step: what its effect is, what can be done about it, and whether it may be sent twice.
+/// Declares a step and its contract: how its effect is undone or verified, and whether it is safe to retry.
 #[proc_macro_attribute]
 pub fn step(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     expand_step(Library::Core, properties.into(), item.into()).into()
@@ -46,7 +48,7 @@ fn expand_step(library: Library, properties: TokenStream, tokens: TokenStream) -
     })
 }
 
-/// Parses an attribute and its function, and has `code` do the other passes.
+/// Parses an attribute and its function, then calls `code` for the remaining passes.
 fn attribute(
     library: Library,
     (name, place): (&'static str, Place),
@@ -63,15 +65,15 @@ fn attribute(
         }
     };
     errors.under(&item.attributes.everywhere);
-    let further = parse::further_properties(&mut item, name, &mut errors);
-    let properties = if further.is_empty() { properties } else { quote::quote!(#further #properties) };
+    let extra = parse::take_repeated_attributes(&mut item, name, &mut errors);
+    let properties = if extra.is_empty() { properties } else { quote::quote!(#extra #properties) };
     let settings = parse::read(place, properties, &mut errors).with_library(library.name());
     errors.allow(name, settings.names("allow").into_iter().flatten());
     let code = code(item, settings, &mut errors);
     errors.put_behind(code)
 }
 
-/// Declares a saga: its version, who answers for it, and how long it may take. The body is read and checked as a machine.
+/// Declares a saga with its version, owner and deadline. The control flow of its body is checked at compile time.
 #[proc_macro_attribute]
 pub fn saga(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     expand_saga(Library::Core, properties.into(), item.into()).into()
@@ -91,7 +93,8 @@ fn expand_saga(library: Library, properties: TokenStream, tokens: TokenStream) -
     })
 }
 
-/// Declares a part: an `async fn` of steps and waits that several sagas share, and that is checked in each as if it stood there.
+/// Declares a part: an `async fn` of steps and waits that several sagas share. It is checked as if it were inlined in
+/// each.
 #[proc_macro_attribute]
 pub fn part(properties: proc_macro::TokenStream, item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     expand_part(Library::Core, properties.into(), item.into()).into()
@@ -111,8 +114,8 @@ fn expand_part(library: Library, properties: TokenStream, tokens: TokenStream) -
     })
 }
 
-/// Says what each variant of a step's error proves: `#[failure(transient)]`, `#[failure(refused)]` or `#[failure(unknown)]`,
-/// with an optional `code = ".."` and `reference = field` for operators.
+/// Classifies each variant of a step's error as `#[failure(transient)]`, `#[failure(refused)]` or
+/// `#[failure(unknown)]`, with an optional `code = ".."` and `reference = field` for operators.
 #[proc_macro_derive(Failure, attributes(failure))]
 pub fn failure(item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     derive::run(item.into(), Library::Core, derive::failure::expand).into()
@@ -124,7 +127,8 @@ pub fn typed_failure(item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     derive::run(item.into(), Library::Typed, derive::failure::expand).into()
 }
 
-/// Makes a type a message that a saga can wait for; `#[signal(name = "..")]` gives it another name than its type's.
+/// Makes a type a message that a saga can wait for. Its name is the type's name, unless `#[signal(name = "..")]` is
+/// given.
 #[proc_macro_derive(Signal, attributes(signal))]
 pub fn signal(item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     derive::run(item.into(), Library::Core, derive::signal::expand).into()
@@ -136,7 +140,7 @@ pub fn typed_signal(item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     derive::run(item.into(), Library::Typed, derive::signal::expand).into()
 }
 
-/// Makes each field of a struct an environment that steps can ask for by its type.
+/// Provides each field of a struct as an environment that steps can request by type.
 #[proc_macro_derive(Environment, attributes(environment))]
 pub fn environment(item: proc_macro::TokenStream) -> proc_macro::TokenStream {
     derive::run(item.into(), Library::Core, derive::environment::expand).into()
@@ -154,7 +158,7 @@ pub fn typed_main(arguments: proc_macro::TokenStream, item: proc_macro::TokenStr
     expand::expand_main(Library::Typed, arguments.into(), item.into()).into()
 }
 
-/// Checks the arguments of `cron!`, which passes its crate first.
+/// Validates the arguments of `cron!`, which passes its `$crate` as the first token.
 #[cfg(feature = "schedules")]
 #[proc_macro]
 pub fn checked_cron(input: proc_macro::TokenStream) -> proc_macro::TokenStream {

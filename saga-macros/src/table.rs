@@ -1,7 +1,7 @@
-//! The one table of which property is legal where, and what it takes. Every macro reads it, so that the same mistake has the
-//! same message everywhere.
+//! The table of properties: where each is allowed, and which value it takes. All macros share it, so the same mistake
+//! gets the same message everywhere.
 
-/// Where a property can stand.
+/// An attribute or nested group that contains properties.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Place {
     Step,
@@ -16,7 +16,7 @@ pub(crate) enum Place {
 }
 
 impl Place {
-    /// How a message names it.
+    /// Returns the name used in messages.
     pub(crate) fn words(self) -> &'static str {
         match self {
             Place::Step => "#[step(..)]",
@@ -32,12 +32,12 @@ impl Place {
     }
 }
 
-/// What follows a property's name.
+/// The syntax that follows a property's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Takes {
     Nothing,
     Duration,
-    /// A duration, or none at all.
+    /// A duration that may be zero.
     MaybeNoTime,
     Text,
     /// A whole number, at least 1.
@@ -51,11 +51,11 @@ pub(crate) enum Takes {
     Start,
     /// `(name: Type = expression, ..)`.
     Labels,
-    /// `= word`, this word only.
+    /// `= word`, with exactly this word.
     Word(&'static str),
-    /// `= "text"`, this text only; or properties of its own in parentheses.
+    /// `= "text"` with exactly this text, or nested properties in parentheses.
     QuotedOrInside(&'static str, Place),
-    /// Any text in quotes: a check judges it.
+    /// Any string literal. A later check validates it.
     Template,
     /// A whole number of up to 64 bits.
     Amount,
@@ -63,21 +63,21 @@ pub(crate) enum Takes {
     Expression,
     /// `(name)` or `(name = expression)`.
     Named,
-    /// Properties of its own in parentheses. For a retry policy also `= CONSTANT`.
+    /// Nested properties in parentheses. A retry policy also accepts `= CONSTANT`.
     Inside(Place),
-    /// Properties of its own in parentheses, or nothing.
+    /// Optional nested properties in parentheses.
     MaybeInside(Place),
     Paths,
     Names,
 }
 
-/// One row.
+/// A row of the table.
 #[derive(Debug)]
 pub(crate) struct Property {
     pub(crate) place: Place,
     pub(crate) name: &'static str,
     pub(crate) takes: Takes,
-    /// How it is written, for messages.
+    /// An example for error messages.
     pub(crate) example: &'static str,
 }
 
@@ -138,7 +138,7 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "owner", Takes::Text, "owner = \"editors\""),
     row(Place::Saga, "deadline", Takes::Duration, "deadline = \"7d\""),
     row(Place::Saga, "keeps", Takes::Paths, "keeps(charge)"),
-    row(Place::Saga, "after_undo", Takes::Start, "after_undo = |why| apologise(customer, why)"),
+    row(Place::Saga, "after_undo", Takes::Start, "after_undo = |reason| apologise(customer, reason)"),
     row(Place::Saga, "labels", Takes::Labels, "labels(customer: String = order.customer)"),
     row(Place::Saga, "alone", Takes::Named, "alone(account)`, `alone(account = order.account)"),
     row(Place::Saga, "continues", Takes::Path, "continues = v1::order"),
@@ -147,24 +147,24 @@ pub(crate) static PROPERTIES: &[Property] = &[
     row(Place::Saga, "crate", Takes::Path, "crate = path::to::typed_sagas"),
 ];
 
-/// The property of this name at this place.
+/// Looks up a property by place and name.
 pub(crate) fn find(place: Place, name: &str) -> Option<&'static Property> {
     PROPERTIES.iter().find(|property| property.place == place && property.name == name)
 }
 
-/// The names that are legal at this place.
+/// Returns the names of the properties that are allowed at `place`.
 pub(crate) fn names(place: Place) -> impl Iterator<Item = &'static str> {
     let offered = move |property: &&Property| property.place == place;
     PROPERTIES.iter().filter(offered).map(|property| property.name)
 }
 
-/// The property that a misspelled name stands for.
+/// Returns the property that a misspelled name probably refers to.
 pub(crate) fn meant(place: Place, name: &str) -> Option<&'static str> {
     let (distance, known) = names(place).map(|known| (distance(name, known), known)).min()?;
     (distance <= 2).then_some(known)
 }
 
-/// How many letters differ.
+/// Returns the Levenshtein distance between two strings.
 pub(crate) fn distance(left: &str, right: &str) -> usize {
     let right: Vec<char> = right.chars().collect();
     let mut row: Vec<usize> = (0..=right.len()).collect();

@@ -1,4 +1,4 @@
-//! `#[derive(Environment)]`: a struct whose fields are the environments of steps. Each field type is provided by its field.
+//! `#[derive(Environment)]`: implements `Provides` for the type of each field of a struct.
 
 use super::krate;
 use crate::errors::Errors;
@@ -17,8 +17,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     };
     if !input.generics.params.is_empty() {
         let borrows = input.generics.lifetimes().next().is_some();
-        let words = if borrows { messages::ENVIRONMENT_BORROWS } else { messages::ENVIRONMENT_GENERIC };
-        errors.at(&input.generics.params, words);
+        let message = if borrows { messages::ENVIRONMENT_BORROWS } else { messages::ENVIRONMENT_GENERIC };
+        errors.at(&input.generics.params, message);
         return quote!();
     }
     let mut provided: Vec<&Type> = Vec::new();
@@ -40,9 +40,9 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             }
         });
     }
-    let unit = provided.iter().any(|ty| matches!(ty, Type::Tuple(tuple) if tuple.elems.is_empty()));
-    if !unit {
-        // Steps without an environment run in every one.
+    let provides_unit = provided.iter().any(|ty| matches!(ty, Type::Tuple(tuple) if tuple.elems.is_empty()));
+    if !provides_unit {
+        // Steps without an environment must run in any environment.
         implementations.extend(quote! {
             impl #krate::Provides<()> for #name {
                 fn provide(&self) -> &() { &() }

@@ -1,4 +1,5 @@
-//! `#[derive(Failure)]`: what each variant of an error proves about the effect. A variant without a class does not compile.
+//! `#[derive(Failure)]`: classifies each variant of an error by what it proves about the effect. A variant without a
+//! class is a compile error.
 
 use super::{allowed, field, krate, members, text};
 use crate::check::is;
@@ -11,7 +12,7 @@ use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, format_ident, quote};
 use syn::{Attribute, Data, DeriveInput, Field, Fields, LitStr, Member, Type};
 
-/// What is declared on one variant, or on the struct.
+/// The `#[failure(..)]` settings of a variant or struct.
 #[derive(Default)]
 struct Declared {
     class: Option<Class>,
@@ -21,11 +22,11 @@ struct Declared {
     allows_its_class: bool,
 }
 
-/// What a failure proves.
+/// The source of a failure's class.
 enum Class {
-    /// Always this.
+    /// A class that the attribute names.
     Fixed(Ident),
-    /// What the error in this field proves.
+    /// The class of the error in this field.
     Inner(Member),
 }
 
@@ -36,7 +37,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     let (mut classes, mut codes, mut references, mut waits) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let mut allows = Vec::new();
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("failure")) {
-        // Mistakes in other entries are reported where those are read.
+        // Errors in other entries are reported when those entries are parsed.
         let _ = attribute.parse_nested_meta(|meta| match meta.path.is_ident("allow") {
             true => allowed(&meta).map(|names| allows.extend(names)),
             false if meta.input.peek(syn::Token![=]) => meta.value()?.parse::<syn::Expr>().map(drop),
@@ -44,9 +45,9 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         });
     }
     errors.allow("failure", &allows);
-    let mut one = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
+    let mut add_variant = |path: TokenStream, at: &dyn ToTokens, attributes: &[Attribute], fields: &Fields| {
         let declared = declared(attributes, fields, at, errors);
-        // Where the class is missing, which has been reported, nothing is proven.
+        // A missing class has been reported. `Unknown` is the fallback because it claims nothing.
         match declared.class.unwrap_or_else(|| Class::Fixed(format_ident!("Unknown"))) {
             Class::Fixed(class) => {
                 classes.push(quote!(#path { .. } => #krate::contract::Class::#class,));
@@ -84,24 +85,27 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
             references.push(quote!(#path { #member: reference, .. } => #value,));
         }
         if let Some(member) = declared.retry_after {
-            // A field that may have none is taken as it is.
+            // `Into` accepts both a `Duration` and an `Option<Duration>`.
             waits.push(quote!(#path { #member: wait, .. } => ::core::convert::Into::into(*wait),));
         }
     };
     match &input.data {
         Data::Enum(data) => {
-            // What is said of all variants holds for those that say nothing themselves.
-            let of_all: Vec<Attribute> =
+            // A class on the enum applies to the variants that have none.
+            let defaults: Vec<Attribute> =
                 input.attrs.iter().filter(|attribute| classifies(attribute)).cloned().collect();
             for variant in &data.variants {
                 let ident = &variant.ident;
-                let own = variant.attrs.iter().any(classifies) || of_all.is_empty();
-                let attributes =
-                    if own { variant.attrs.clone() } else { [variant.attrs.clone(), of_all.clone()].concat() };
-                one(quote!(Self::#ident), ident, &attributes, &variant.fields);
+                let has_own_class = variant.attrs.iter().any(classifies) || defaults.is_empty();
+                let attributes = if has_own_class {
+                    variant.attrs.clone()
+                } else {
+                    [variant.attrs.clone(), defaults.clone()].concat()
+                };
+                add_variant(quote!(Self::#ident), ident, &attributes, &variant.fields);
             }
         }
-        Data::Struct(data) => one(quote!(Self), name, &input.attrs, &data.fields),
+        Data::Struct(data) => add_variant(quote!(Self), name, &input.attrs, &data.fields),
         Data::Union(_) => {
             errors.at(name, messages::FAILURE_UNION);
             return quote!();
@@ -145,7 +149,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
 }
 
-/// Whether a type is a plain number.
+/// Returns whether the type is a primitive number.
 fn is_number(ty: &Type) -> bool {
     let Type::Path(path) = ty else { return false };
     let name = path.path.get_ident().map(ToString::to_string).unwrap_or_default();
@@ -185,9 +189,9 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
                 if meta.path.is_ident("retry_after") && is_number(&named.ty) {
                     return Err(syn::Error::new_spanned(&named.ty, messages::WAIT_NO_DURATION));
                 }
-                let of =
+                let slot =
                     if meta.path.is_ident("reference") { &mut declared.reference } else { &mut declared.retry_after };
-                *of = Some(member);
+                *slot = Some(member);
                 Ok(())
             } else if meta.path.is_ident("allow") {
                 declared.allows_its_class = allowed(&meta)?.iter().any(|name| name == Lint::OverriddenClass.name());
@@ -214,27 +218,27 @@ fn declared(attributes: &[Attribute], fields: &Fields, at: &dyn ToTokens, errors
     declared
 }
 
-/// Whether an attribute says what a failure proves.
+/// Returns whether the attribute declares a class.
 fn classifies(attribute: &Attribute) -> bool {
-    let words = |word: &str| crate::model::mentions(attribute.meta.to_token_stream(), word);
-    attribute.path().is_ident("failure") && ["transient", "refused", "unknown", "inner"].into_iter().any(words)
+    let has = |word: &str| crate::model::mentions(attribute.meta.to_token_stream(), word);
+    attribute.path().is_ident("failure") && ["transient", "refused", "unknown", "inner"].into_iter().any(has)
 }
 
-/// The field with the error that a variant wraps: its only one, or that which is marked as the source.
+/// Returns the field that holds a variant's inner error: the one marked as the source, or else the only one.
 fn inner(fields: &Fields) -> Option<Member> {
     let marked = |field: &Field| {
         ["from", "source"].iter().any(|name| is_marked(field, name))
             || field.ident.as_ref().is_some_and(|name| name == "source")
     };
-    let place = fields.iter().position(marked).or((fields.len() == 1).then_some(0))?;
-    members(fields).nth(place)
+    let index = fields.iter().position(marked).or((fields.len() == 1).then_some(0))?;
+    members(fields).nth(index)
 }
 
 fn is_marked(field: &Field, name: &str) -> bool {
     field.attrs.iter().any(|attribute| attribute.path().is_ident(name))
 }
 
-/// The type in a box, as a large error is kept.
+/// Returns the `T` of `Box<T>`. Large errors are often boxed.
 fn unboxed(ty: &Type) -> Option<Type> {
     arguments(ty, "Box")?.pop()
 }

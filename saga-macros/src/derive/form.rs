@@ -1,4 +1,4 @@
-//! What `#[derive(Signal)]` says for people: who is asked, and the doc comments that become the words of a form.
+//! The part of `#[derive(Signal)]` that describes a form: the team to ask, and the doc comments that become its labels.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -13,18 +13,18 @@ use syn::spanned::Spanned;
 use syn::visit::Visit;
 use syn::{Attribute, Data, DeriveInput, Expr, ExprLit, Fields, Ident, Lit, LitStr, Member, Meta};
 
-/// `ask`, `remind` and `approval`.
+/// The `ask`, `remind` and `approval` settings of a signal.
 #[derive(Default)]
-pub(super) struct Asking {
+pub(super) struct FormSettings {
     ask: Option<LitStr>,
     remind: Option<u64>,
     two_people: bool,
-    /// Where the first one stands that means nothing without `ask`.
+    /// The span of the first setting that requires `ask`.
     needs_ask: Option<Span>,
 }
 
-impl Asking {
-    /// Reads an entry of `#[signal(..)]`, and says whether it is one of these.
+impl FormSettings {
+    /// Parses an entry of `#[signal(..)]`. Returns `false` if it is not one of these settings.
     pub(super) fn read(&mut self, meta: &ParseNestedMeta<'_>) -> syn::Result<bool> {
         let (name, takes, example) = match meta.path.get_ident().map(Ident::to_string).as_deref() {
             Some("ask") => ("ask", Takes::Text, "ask = \"editors\""),
@@ -50,13 +50,13 @@ impl Asking {
     pub(super) fn check(&self, input: &DeriveInput, is_a_request: bool, errors: &mut Errors) {
         match (&self.ask, self.needs_ask) {
             (Some(team), _) if is_a_request => errors.at(team, messages::ASKED_REQUEST),
-            (Some(_), _) => Shapeless(errors).visit_derive_input(input),
+            (Some(_), _) => RejectUntraceable(errors).visit_derive_input(input),
             (None, Some(at)) if errors.is_empty() => errors.push(syn::Error::new(at, messages::ONLY_WITH_ASK)),
             _ => {}
         }
     }
 
-    /// The constant of `Signal` for all that.
+    /// Generates `Signal::FORM`.
     pub(super) fn form(&self, krate: &TokenStream, input: &DeriveInput, matching: Option<&Member>) -> TokenStream {
         let some = |value: Option<TokenStream>| {
             value.map_or_else(
@@ -65,11 +65,11 @@ impl Asking {
             )
         };
         let mut docs = vec![(String::new(), doc(&input.attrs))];
-        let mut chosen = None;
+        let mut matching_field = None;
         match &input.data {
             Data::Struct(data) => {
-                docs.extend(of_fields("", &data.fields));
-                chosen = matching
+                docs.extend(field_docs("", &data.fields));
+                matching_field = matching
                     .and_then(|member| super::field(&data.fields, member))
                     .and_then(|field| Some(name(field.ident.as_ref()?, &field.attrs)));
             }
@@ -77,7 +77,7 @@ impl Asking {
                 for variant in &data.variants {
                     let name = name(&variant.ident, &variant.attrs);
                     docs.push((name.clone(), doc(&variant.attrs)));
-                    docs.extend(of_fields(&format!("{name}."), &variant.fields));
+                    docs.extend(field_docs(&format!("{name}."), &variant.fields));
                 }
             }
             Data::Union(_) => {}
@@ -85,7 +85,7 @@ impl Asking {
         let docs = docs.iter().map(|(path, doc)| quote!((#path, #doc)));
         let (ask, two_people) = (some(self.ask.as_ref().map(ToTokens::to_token_stream)), self.two_people);
         let remind = some(self.remind.map(|micros| quote!(::core::time::Duration::from_micros(#micros))));
-        let matching = some(chosen.map(|name| quote!(#name)));
+        let matching = some(matching_field.map(|name| quote!(#name)));
         quote! {
             const FORM: #krate::__private::SignalForm =
                 #krate::__private::SignalForm { ask: #ask, remind: #remind, two_people: #two_people, matching: #matching, docs: &[#(#docs),*] };
@@ -93,29 +93,29 @@ impl Asking {
     }
 }
 
-fn of_fields(before: &str, fields: &Fields) -> Vec<(String, String)> {
+fn field_docs(prefix: &str, fields: &Fields) -> Vec<(String, String)> {
     let named = fields.iter().filter_map(|field| Some((name(field.ident.as_ref()?, &field.attrs), doc(&field.attrs))));
-    named.map(|(name, doc)| (format!("{before}{name}"), doc)).collect()
+    named.map(|(name, doc)| (format!("{prefix}{name}"), doc)).collect()
 }
 
-/// The name in the JSON, as far as `rename` says it.
+/// Returns the JSON name of a field or variant. Only `#[serde(rename = "..")]` is taken into account.
 fn name(name: &Ident, attributes: &[Attribute]) -> String {
     let serde = attributes.iter().filter(|attribute| attribute.path().is_ident("serde"));
     let entries = serde.filter_map(|attribute| {
         attribute.parse_args_with(syn::punctuated::Punctuated::<Meta, syn::Token![,]>::parse_terminated).ok()
     });
-    entries.flatten().find_map(|entry| text_of(&entry, "rename")).unwrap_or_else(|| name.unraw().to_string())
+    entries.flatten().find_map(|entry| string_value(&entry, "rename")).unwrap_or_else(|| name.unraw().to_string())
 }
 
-/// The first paragraph of a doc comment, on one line. What follows is for programmers.
+/// Returns the first paragraph of a doc comment, on one line. Later paragraphs are meant for programmers.
 fn doc(attributes: &[Attribute]) -> String {
-    let lines: Vec<String> = attributes.iter().filter_map(|attribute| text_of(&attribute.meta, "doc")).collect();
+    let lines: Vec<String> = attributes.iter().filter_map(|attribute| string_value(&attribute.meta, "doc")).collect();
     let paragraph =
         lines.iter().map(|line| line.trim()).skip_while(|line| line.is_empty()).take_while(|line| !line.is_empty());
     paragraph.flat_map(str::split_whitespace).collect::<Vec<&str>>().join(" ")
 }
 
-fn text_of(meta: &Meta, name: &str) -> Option<String> {
+fn string_value(meta: &Meta, name: &str) -> Option<String> {
     match meta {
         Meta::NameValue(entry) if let Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) = &entry.value => {
             entry.path.is_ident(name).then(|| text.value())
@@ -124,10 +124,10 @@ fn text_of(meta: &Meta, name: &str) -> Option<String> {
     }
 }
 
-/// Refuses what makes serde read a value in a way that has no shape.
-struct Shapeless<'a>(&'a mut Errors);
+/// Rejects the serde attributes whose shape cannot be traced, because no form can be built for them.
+struct RejectUntraceable<'a>(&'a mut Errors);
 
-impl Visit<'_> for Shapeless<'_> {
+impl Visit<'_> for RejectUntraceable<'_> {
     fn visit_attribute(&mut self, attribute: &Attribute) {
         let has = |word: &str| mentions(attribute.meta.to_token_stream(), word);
         if attribute.path().is_ident("serde") && ["untagged", "tag", "flatten"].into_iter().any(has) {

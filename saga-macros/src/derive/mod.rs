@@ -1,4 +1,4 @@
-//! The derives: `Failure`, `Signal`, `Environment`. Each is small enough to parse, check and expand in one file.
+//! The derive macros `Failure`, `Signal` and `Environment`. Each parses, checks and expands in a single pass.
 
 pub(crate) mod environment;
 pub(crate) mod failure;
@@ -12,7 +12,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
 use syn::{Attribute, DeriveInput, Field, Fields, Index, LitStr, Member, Path};
 
-/// Runs one derive: its code, and what is wrong.
+/// Runs a derive, and returns its code followed by its errors.
 pub(crate) fn run(
     tokens: TokenStream,
     library: Library,
@@ -30,12 +30,12 @@ pub(crate) fn run(
     }
 }
 
-/// The path of the library: its name, or that from `#[failure(crate = ..)]`, `#[signal(crate = ..)]` or `#[environment(crate = ..)]` on the type.
-fn krate(library: Library, own: &str, attributes: &[Attribute]) -> TokenStream {
+/// Returns the path of the library: the value of `crate = ..` in the derive's helper attribute, or else its name.
+fn krate(library: Library, helper: &str, attributes: &[Attribute]) -> TokenStream {
     let name = Ident::new(library.name(), Span::call_site());
     let mut krate = quote!(::#name);
-    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident(own)) {
-        // Other entries, and mistakes in them, are the business of the derive.
+    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident(helper)) {
+        // The derive itself parses the other entries and reports their errors.
         let _ = attribute.parse_nested_meta(|meta| {
             if meta.path.is_ident("crate") {
                 let path: Path = meta.value()?.parse()?;
@@ -51,14 +51,14 @@ fn krate(library: Library, own: &str, attributes: &[Attribute]) -> TokenStream {
     krate
 }
 
-/// The names in `allow(..)`.
+/// Parses the lint names in `allow(..)`.
 fn allowed(meta: &syn::meta::ParseNestedMeta<'_>) -> syn::Result<Vec<Ident>> {
     let names;
     syn::parenthesized!(names in meta.input);
     Ok(names.parse_terminated(<Ident as syn::parse::Parse>::parse, syn::Token![,])?.into_iter().collect())
 }
 
-/// `= "text"`, not empty.
+/// Parses `= "text"`, and rejects a blank string.
 fn text(meta: &syn::meta::ParseNestedMeta<'_>, name: &str) -> syn::Result<LitStr> {
     let text: LitStr = meta.value()?.parse()?;
     if text.value().trim().is_empty() {
@@ -74,7 +74,7 @@ fn members(fields: &Fields) -> impl Iterator<Item = Member> {
     })
 }
 
-/// The field that a member names.
+/// Returns the field with this name or index.
 fn field<'a>(fields: &'a Fields, member: &Member) -> Option<&'a Field> {
     members(fields).position(|known| known == *member).and_then(|index| fields.iter().nth(index))
 }

@@ -1,4 +1,4 @@
-//! `#[derive(Signal)]`: a message that a run can wait for, under the name of its type or the name given.
+//! `#[derive(Signal)]`: makes a type a message that a run can wait for.
 
 use super::{allowed, field, krate, text};
 use crate::errors::Errors;
@@ -19,22 +19,22 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
     let mut generics = input.generics.clone();
     if !generics.params.is_empty() {
-        // It has been reported: what uses it says nothing more.
+        // Generics have been reported. These bounds prevent follow-up errors where the signal is used.
         generics
             .make_where_clause()
             .predicates
             .push(parse_quote!(Self: #krate::Journaled + ::core::marker::Send + ::core::marker::Sync + 'static));
     }
     let (generics, types, clause) = generics.split_for_impl();
-    let mut chosen: Option<(Member, Type)> = None;
+    let mut matching_field: Option<(Member, Type)> = None;
     let mut answer: Option<Type> = None;
     let mut allows = Vec::new();
-    let mut asking = super::form::Asking::default();
-    let mut called = syn::ext::IdentExt::unraw(name).to_string();
+    let mut form_settings = super::form::FormSettings::default();
+    let mut signal_name = syn::ext::IdentExt::unraw(name).to_string();
     for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("signal")) {
         let parsed = attribute.parse_nested_meta(|meta| {
             if meta.path.is_ident("name") {
-                called = text(&meta, "name")?.value();
+                signal_name = text(&meta, "name")?.value();
                 Ok(())
             } else if meta.path.is_ident("matching") {
                 let member: Member = meta.value()?.parse()?;
@@ -45,7 +45,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 let field = field(fields, &member);
                 let field = field
                     .ok_or_else(|| syn::Error::new_spanned(&member, messages::no_such_field(&meta.path, &member)))?;
-                chosen = Some((member, field.ty.clone()));
+                matching_field = Some((member, field.ty.clone()));
                 Ok(())
             } else if meta.path.is_ident("answer") {
                 answer = Some(meta.value()?.parse()?);
@@ -54,7 +54,7 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
                 meta.value()?.parse::<syn::Path>().map(drop)
             } else if meta.path.is_ident("allow") {
                 allowed(&meta).map(|names| allows.extend(names))
-            } else if asking.read(&meta)? {
+            } else if form_settings.read(&meta)? {
                 Ok(())
             } else {
                 Err(meta.error(messages::SIGNAL_FORM))
@@ -65,23 +65,23 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
         }
     }
     errors.allow("signal", &allows);
-    asking.check(input, answer.is_some(), errors);
-    let form = asking.form(&krate, input, chosen.as_ref().map(|(member, _)| member));
-    let mut skipped = Skipped { errors };
+    form_settings.check(input, answer.is_some(), errors);
+    let form = form_settings.form(&krate, input, matching_field.as_ref().map(|(member, _)| member));
+    let mut skipped = SkippedFields { errors };
     skipped.visit_derive_input(input);
-    let chosen_by = chosen.as_ref().map(|(member, _)| {
+    let chosen_by = matching_field.as_ref().map(|(member, _)| {
         quote! {
             fn chosen_by(&self) -> ::core::option::Option<::std::string::String> {
                 ::core::option::Option::Some(#krate::__private::compared(&self.#member))
             }
         }
     });
-    let matching = chosen
+    let matching = matching_field
         .as_ref()
         .map(|(_, ty)| quote!(impl #generics #krate::Matching for #name #types #clause { type Field = #ty; }));
     let request =
         answer.map(|ty| quote!(impl #generics #krate::Request for #name #types #clause { type Answer = #ty; }));
-    let may_say_no = may_say_no(&input.data).then(|| {
+    let may_reject = may_reject(&input.data).then(|| {
         quote!(
             const MAY_SAY_NO: bool = true;
         )
@@ -89,8 +89,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     quote! {
         #request
         impl #generics #krate::Signal for #name #types #clause {
-            const NAME: &'static str = #called;
-            #may_say_no
+            const NAME: &'static str = #signal_name;
+            #may_reject
             #form
             #chosen_by
         }
@@ -98,8 +98,8 @@ pub(crate) fn expand(input: &DeriveInput, library: Library, errors: &mut Errors)
     }
 }
 
-/// Whether the signal may be a rejection: one of its variants names a failure, or a `bool` in it is a verdict.
-fn may_say_no(data: &Data) -> bool {
+/// Returns whether the signal may be a rejection: a variant names a failure, or a `bool` field is a verdict.
+fn may_reject(data: &Data) -> bool {
     match data {
         Data::Enum(data) => {
             data.variants.len() > 1 && data.variants.iter().any(|variant| names_a_failure(&variant.ident.to_string()))
@@ -111,17 +111,16 @@ fn may_say_no(data: &Data) -> bool {
     }
 }
 
-/// Warns of fields that a message loses on its way.
-struct Skipped<'a> {
+/// Warns about fields that serde skips, because their values never reach the run.
+struct SkippedFields<'a> {
     errors: &'a mut Errors,
 }
 
-impl Visit<'_> for Skipped<'_> {
+impl Visit<'_> for SkippedFields<'_> {
     fn visit_field(&mut self, field: &Field) {
         let skips = |attribute: &&syn::Attribute| {
-            let words = ["skip", "skip_serializing", "skip_deserializing"];
-            attribute.path().is_ident("serde")
-                && words.iter().any(|word| mentions(attribute.meta.to_token_stream(), word))
+            let keys = ["skip", "skip_serializing", "skip_deserializing"];
+            attribute.path().is_ident("serde") && keys.iter().any(|key| mentions(attribute.meta.to_token_stream(), key))
         };
         if let Some(attribute) = field.attrs.iter().find(skips) {
             self.errors.warn(attribute.span(), messages::SIGNAL_FIELD_SKIPPED);

@@ -1,5 +1,6 @@
-//! The expansion of a step or a saga whose signature is none. Its users stay silent, so that one mistake is reported once: all
-//! that it gives has the type of an error, and the compiler says nothing about what is done with such a thing.
+//! The fallback expansion of a step or saga with an invalid signature.
+//!
+//! Its associated types resolve to the compiler's error type, which suppresses follow-up errors wherever it is used.
 
 use super::inputs::journal_name;
 use crate::errors::Errors;
@@ -8,52 +9,52 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::FnArg;
 
-/// The code of a step that cannot be called. One mistake is reported in the place of its output; that makes it an error's type.
+/// Expands an invalid step. One of its errors is emitted inside the output type, which makes that the error type.
 pub(super) fn step(step: &StepModel, errors: &mut Errors) -> TokenStream {
     let (krate, item) = (&step.krate, &step.item);
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {
         let visibility = &item.visibility;
         return quote!(#visibility #item);
     }
-    let (marker, mistake) = (super::text::marker(item), errors.take().unwrap_or_default());
+    let (marker, error) = (super::text::marker(item), errors.take().unwrap_or_default());
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let contract = super::step::contract(step);
     let outline = super::text::code(&step.settings, &super::step::outline(step));
-    let wrong = quote!(<#name as #krate::Step>::Output);
-    let value = value(&item.visibility, name, everywhere, &wrong);
+    let error_type = quote!(<#name as #krate::Step>::Output);
+    let callee = callee(&item.visibility, name, everywhere, &error_type);
     quote! {
         #marker
         #(#everywhere)*
         impl #krate::Step for #name {
             #outline
             #contract
-            type Env = #wrong;
-            type Lookup = #wrong;
-            type Output = <[(); #mistake] as ::core::iter::Iterator>::Item;
-            type Error = #wrong;
+            type Env = #error_type;
+            type Lookup = #error_type;
+            type Output = <[(); #error] as ::core::iter::Iterator>::Item;
+            type Error = #error_type;
             fn act(_: #krate::__private::Attempt<'_, Self>) -> #krate::__private::Attempt<'_, Self> {
                 #[allow(dead_code)]
                 #item
                 loop {}
             }
         }
-        #value
+        #callee
     }
 }
 
-/// The code of a saga that cannot be started.
+/// Expands an invalid saga in the same way.
 pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
     let (krate, item) = (&saga.krate, &saga.item);
     if let Some(FnArg::Receiver(_)) = item.signature.inputs.first() {
         let visibility = &item.visibility;
         return quote!(#visibility #item);
     }
-    let (marker, mistake) = (super::text::marker(item), errors.take().unwrap_or_default());
+    let (marker, error) = (super::text::marker(item), errors.take().unwrap_or_default());
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
-    let wrong = quote!(<#name as #krate::SagaType>::Output);
-    let value = value(&item.visibility, name, everywhere, &wrong);
+    let error_type = quote!(<#name as #krate::SagaType>::Output);
+    let callee = callee(&item.visibility, name, everywhere, &error_type);
     let text = super::outline::text(["", &journal_name(name), "1", "", "", "", "", ""]);
     let site = super::text::code(&saga.settings, &super::saga::site(name));
     quote! {
@@ -64,8 +65,8 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
                 const OUTLINE: &'static str = #text;
                 const STEPS: #krate::__private::outline::Chain<#krate::definition::NodeKind> = #krate::__private::nodes::<()>();
                 type Machine = #krate::__private::Machine<0, 0>;
-                type Output = <[(); #mistake] as ::core::iter::Iterator>::Item;
-                type Error = #wrong;
+                type Output = <[(); #error] as ::core::iter::Iterator>::Item;
+                type Error = #error_type;
                 fn body<'a>(_: &'a mut #krate::Saga, _: &#krate::__private::InputReader<'_>) -> #krate::__private::Begun<'a, Self> {
                     #[allow(dead_code)]
                     #item
@@ -78,20 +79,21 @@ pub(super) fn saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
             impl<M> #krate::Awaits<M> for #name {}
             #site
         };
-        #value
+        #callee
     }
 }
 
-/// What is called: no function, because a call with other arguments than it has would be a mistake of its own.
-fn value(
+/// Generates the item that users call. It is a constant of the error type, because a function would also cause argument
+/// mismatch errors.
+fn callee(
     visibility: &syn::Visibility,
     name: &syn::Ident,
     everywhere: &[syn::Attribute],
-    wrong: &TokenStream,
+    error_type: &TokenStream,
 ) -> TokenStream {
     quote! {
         #(#everywhere)*
         #[allow(non_upper_case_globals, missing_docs, dead_code, unreachable_pub)]
-        #visibility const #name: #wrong = ::core::panic!();
+        #visibility const #name: #error_type = ::core::panic!();
     }
 }

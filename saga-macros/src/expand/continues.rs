@@ -1,4 +1,5 @@
-//! What `continues = ..` expands to, and what every saga says of itself for a later version. The machines are compared in `saga-core`.
+//! Expands `continues = ..`, and the signature that every saga exposes to later versions. The library compares the
+//! graphs.
 
 use super::inputs::journal_name;
 use crate::messages;
@@ -9,11 +10,11 @@ use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Path, Type};
 
-/// The items of `SagaType` for that.
+/// Generates `SagaType::SIGNATURE` and, with `continues`, `SagaType::continued`.
 pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
     let inputs: String =
-        saga.inputs.iter().map(|input| format!("\n{}: {}", journal_name(&input.name), written(&input.ty))).collect();
-    let (krate, signature) = (&saga.krate, format!("{inputs}\n-> {}\n", written(output)));
+        saga.inputs.iter().map(|input| format!("\n{}: {}", journal_name(&input.name), type_name(&input.ty))).collect();
+    let (krate, signature) = (&saga.krate, format!("{inputs}\n-> {}\n", type_name(output)));
     let continued = saga.settings.path("continues").map(|_| {
         quote! {
             fn continued() -> ::std::vec::Vec<&'static #krate::definition::Definition> {
@@ -24,8 +25,9 @@ pub(super) fn items(saga: &SagaModel, output: &Type) -> TokenStream {
     quote!(const SIGNATURE: &'static str = #signature; #continued)
 }
 
-/// The earlier version, and the assertion that its open runs can go on. The user's path stands once, and the assertion ends at its
-/// first fault, so that one mistake is one error.
+/// Generates the reference to the earlier version, and the assertion that its open runs can continue.
+///
+/// The user's path occurs only once and the assertion stops at its first failure, so one mistake causes one error.
 pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<TokenStream> {
     let (old, new) = (saga.settings.path("continues")?, &saga.item.signature.ident);
     let has = |at: Span, part: String, message: &str| {
@@ -36,15 +38,15 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
         let name = journal_name(&input.name);
         [
             has(input.name.span(), format!("\n{name}: "), &messages::input_is_new(&name)),
-            has(input.ty.span(), format!("\n{name}: {}\n", written(&input.ty)), &messages::input_changed(&name)),
+            has(input.ty.span(), format!("\n{name}: {}\n", type_name(&input.ty)), &messages::input_changed(&name)),
         ]
     });
-    let output = has(output.span(), format!("\n-> {}\n", written(output)), messages::OUTPUT_CHANGED);
+    let output = has(output.span(), format!("\n-> {}\n", type_name(output)), messages::OUTPUT_CHANGED);
     let at = old.segments.last()?.ident.span();
     let (krate, mut new) = (krate_span(&saga.krate, at), new.clone());
     new.set_span(new.span().located_at(at));
-    let machines = quote_spanned!(at=> <#new as #krate::SagaType>::DEFINITION.continues(__EARLIER.0););
-    let assertion = sound.then(|| quote!(const _: () = { #machines #(#inputs)* #output };));
+    let graphs = quote_spanned!(at=> <#new as #krate::SagaType>::DEFINITION.continues(__EARLIER.0););
+    let assertion = sound.then(|| quote!(const _: () = { #graphs #(#inputs)* #output };));
     let krate = &saga.krate;
     Some(quote! {
         type __Earlier = &'static #krate::definition::Definition;
@@ -59,8 +61,9 @@ pub(super) fn assertion(saga: &SagaModel, output: &Type, sound: bool) -> Option<
     })
 }
 
-/// A type as it is written, without the modules in its paths: two versions stand in two modules, and reach one type by different paths.
-fn written(ty: &Type) -> String {
+/// Formats a type without module prefixes, because two versions in different modules may name one type by different
+/// paths.
+fn type_name(ty: &Type) -> String {
     struct LastSegments;
     impl VisitMut for LastSegments {
         fn visit_path_mut(&mut self, path: &mut Path) {

@@ -1,4 +1,5 @@
-//! What an attribute computes from the inputs, outside of the function: the start that follows an undo, labels, the key of `alone`, and amounts.
+//! Expands the properties that are computed from the inputs, outside the function: `after_undo`, `labels`, `alone` and
+//! `worth`.
 
 use super::inputs;
 use crate::model::{Parameter, Passed, SagaModel, StepModel, krate_span};
@@ -7,8 +8,8 @@ use quote::{ToTokens, quote, quote_spanned};
 use syn::Path;
 use syn::spanned::Spanned;
 
-/// The constants of `SagaType` for that.
-pub(super) fn of(saga: &SagaModel) -> TokenStream {
+/// Generates the `SagaType` constants for these properties.
+pub(super) fn constants(saga: &SagaModel) -> TokenStream {
     [after_undo(saga), labels(saga), alone(saga)].into_iter().flatten().collect()
 }
 
@@ -26,7 +27,7 @@ fn alone(saga: &SagaModel) -> Option<TokenStream> {
     })
 }
 
-/// The constant of `Step` for what it declares besides its contract.
+/// Generates `Step::EXTRAS`, which holds the properties that are not part of the contract.
 pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     let (krate, settings) = (&step.krate, &step.settings);
     let worth = settings.inside("worth").and_then(|worth| worth.expression("amount").zip(worth.expression("currency")));
@@ -38,7 +39,7 @@ pub(super) fn extras(step: &StepModel) -> Option<TokenStream> {
     });
     let above =
         settings.inside("approval").and_then(|approval| approval.amount("above")).map(ToTokens::to_token_stream);
-    // With its type, so that the compiler does not explain a wrong one by `Some`.
+    // The type annotation keeps the generated `Some` out of the compiler's message for a wrong type.
     let limit = settings.path("limit").map(|limit| {
         let krate = krate_span(krate, limit.span());
         quote_spanned!(limit.span()=> { const __LIMIT: #krate::Limit = #limit; __LIMIT })
@@ -74,19 +75,19 @@ fn labels(saga: &SagaModel) -> Option<TokenStream> {
     })
 }
 
-/// A function of the saga's marker type for each label.
+/// Generates a function on the saga's marker type for each label.
 pub(super) fn label_functions(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, item) = (&saga.krate, &saga.item);
     let (marker, visibility) = (&item.signature.ident, &item.visibility);
     let functions = saga.settings.labels("labels")?.iter().map(|label| {
         let (function, name, ty) = (&label.name, inputs::journal_name(&label.name), &label.ty);
-        let doc = format!("The label `{name}`, to search by.");
+        let doc = format!("Returns the label `{name}`, for use in searches.");
         quote!(#[doc = #doc] #visibility const fn #function() -> #krate::Label<#ty> { #krate::Label::named(#name) })
     });
     Some(quote!(#[allow(dead_code, unreachable_pub)] impl #marker { #(#functions)* }))
 }
 
-/// Every name in an expression, of variables and of fields.
+/// Returns every identifier in an expression, including field names.
 pub(super) fn names_in(tokens: TokenStream) -> Vec<String> {
     let names = |tree| match tree {
         TokenTree::Ident(name) => vec![inputs::journal_name(&name)],
@@ -101,24 +102,24 @@ fn after_undo(saga: &SagaModel) -> Option<TokenStream> {
         &saga.krate,
         saga.settings.start("after_undo").filter(|next| !next.saga.is_ident(&saga.item.signature.ident))?,
     );
-    let why = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
+    let reason = next.parameter.as_ref().map_or_else(|| quote!(_), ToTokens::to_token_stream);
     let (inputs, path, arguments) = (read_inputs(krate, &saga.inputs), &next.saga, &next.call.args);
     let at = krate_span(krate, path.span());
     let call = quote_spanned!(path.span()=> <#path as #at::__private::generated::FollowsAnUndo<_, _>>::function(#path)(#arguments));
     Some(quote! {
         const AFTER_UNDO: ::core::option::Option<#krate::__private::AfterUndo> = ::core::option::Option::Some(|__inputs, __why| {
             #inputs
-            let #why = __why;
+            let #reason = __why;
             ::core::result::Result::Ok(#krate::Start::any(#call))
         });
     })
 }
 
-/// Binds each input to its name.
+/// Generates a `let` statement that deserializes each input.
 fn read_inputs(krate: &Path, parameters: &[Parameter]) -> TokenStream {
     let read = parameters.iter().map(|input| {
         let (name, form) = (&input.name, inputs::form(krate, input));
-        // The form of evidence does not name its step.
+        // The form of evidence does not name its step, so the type needs an annotation.
         let ty = matches!(input.passed, Passed::Evidence(_)).then_some(&input.ty).map(|ty| quote!(: #ty));
         quote!(#[allow(unused_variables)] let #name #ty = #krate::__private::Input::read(#form, __inputs)?;)
     });

@@ -1,4 +1,4 @@
-//! How inputs are written, read back and handed on. The same for steps and sagas.
+//! Generates the code that serializes, deserializes and forwards the inputs of steps and sagas.
 
 use crate::model::{Borrowed, Evidence, Parameter, Passed, krate_span};
 use proc_macro2::{Span, TokenStream};
@@ -6,19 +6,21 @@ use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Ident, Path, Type};
 
-/// A variable of generated code. Hygiene keeps it from the user's variables, but not from the user's function beside it, which may
-/// have any name.
+/// Returns the name of a generated variable. It has a prefix because hygiene separates it from the user's variables,
+/// but not from the user's function, which may have any name.
 pub(super) fn local(name: &str) -> Ident {
     Ident::new(&format!("__{name}"), Span::mixed_site())
 }
 
-/// The name of a parameter in the journal.
+/// Returns the name under which an identifier is journaled, without any `r#`.
 pub(super) fn journal_name(name: &Ident) -> String {
     syn::ext::IdentExt::unraw(name).to_string()
 }
 
-/// The form of an input: asks, at the user's type, for what it needs. With the same words wherever it stands: the compiler prints
-/// the same complaint once.
+/// Generates the *form* of an input: a value that describes how it is passed, and checks its trait bounds at the user's
+/// type.
+///
+/// The tokens are identical at each use, so that the compiler deduplicates the error.
 pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
     let name = journal_name(&input.name);
     let of = |form: &str, ty: &Type| {
@@ -36,23 +38,23 @@ pub(super) fn form(krate: &Path, input: &Parameter) -> TokenStream {
     }
 }
 
-/// All inputs in their forms, each with a comma behind it.
+/// Generates the forms of all inputs, each followed by a comma.
 pub(super) fn forms(krate: &Path, inputs: &[Parameter]) -> TokenStream {
     let forms = inputs.iter().map(|input| form(krate, input));
     quote!(#(#forms,)*)
 }
 
-/// A method that core has for each number of inputs.
+/// Returns the name of the library method for this number of inputs, such as `call2`.
 pub(super) fn numbered(method: &str, inputs: &[Parameter], span: Span) -> Ident {
     Ident::new(&format!("{method}{}", inputs.len()), span)
 }
 
-/// What clippy has to say of many arguments it says of the user's own function; of the caller it need not say it again.
-pub(super) fn many(inputs: &[Parameter]) -> Option<TokenStream> {
+/// Allows `too_many_arguments` on the generated function, because clippy already reports the user's function.
+pub(super) fn allow_many_arguments(inputs: &[Parameter]) -> Option<TokenStream> {
     (inputs.len() > 6).then(|| quote!(#[allow(clippy::too_many_arguments)]))
 }
 
-/// The names and the types of the caller's parameters: the user's, without `mut`.
+/// Returns the names and types of the generated function's parameters: the user's, without `mut`.
 pub(super) fn parameters(inputs: &[Parameter]) -> (Vec<&Ident>, Vec<&Type>) {
     inputs.iter().map(|input| (&input.name, &input.ty)).unzip()
 }

@@ -1,4 +1,4 @@
-//! `#[main]`: a program that is an `async fn`. Decides that its body runs on a runtime which the library starts.
+//! `#[main]`: runs an `async fn` on a runtime that the library starts.
 
 use crate::errors::Errors;
 use crate::library::Library;

@@ -1,4 +1,4 @@
-//! The last pass: from what the user meant to code. Decides the shape of the expansion; reports nothing.
+//! The last pass: generates code from the model. It finds no new errors in steps and sagas.
 
 mod broken;
 mod continues;
@@ -19,12 +19,12 @@ use crate::errors::Errors;
 use crate::model::{SagaModel, StepModel};
 use proc_macro2::TokenStream;
 
-/// The code of a saga.
+/// Expands a saga, even one with errors.
 pub(crate) fn expand_saga(saga: &SagaModel, errors: &mut Errors) -> TokenStream {
     saga::expand(saga, errors).unwrap_or_else(|| broken::saga(saga, errors))
 }
 
-/// The code of a step. Also for one with mistakes, as far as it can be understood: its users must not fail because of it.
+/// Expands a step. A step with errors is expanded as far as possible, so that its callers get no follow-up errors.
 pub(crate) fn expand_step(step: &StepModel, errors: &mut Errors) -> TokenStream {
     step::expand(step).unwrap_or_else(|| broken::step(step, errors))
 }

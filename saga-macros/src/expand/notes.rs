@@ -1,4 +1,4 @@
-//! What the macro knows of a body beyond its machine, as `saga_core::__private::notes` has it.
+//! Generates `saga_core::__private::notes`: facts about a body that its graph does not contain.
 
 use super::inputs::journal_name;
 use crate::model::{CallInputs, Extent, Graph, Inputs, Kind, SagaModel, Site, Source, alias};
@@ -6,8 +6,8 @@ use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 use syn::spanned::Spanned;
 
-/// The notes, as the text of an array's elements.
-pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
+/// Returns the notes as source text for the elements of an array.
+pub(super) fn elements(saga: &SagaModel, graph: &Graph) -> String {
     let mut notes = Vec::new();
     for (from, node) in graph.nodes.iter().enumerate() {
         for (edge, settle) in node.next.iter().flat_map(|edge| edge.settles.iter().map(move |settle| (edge, settle))) {
@@ -50,9 +50,9 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
     notes.iter().map(|note| format!("::saga_core::__private::notes::Note::{note}, ")).collect()
 }
 
-/// The constants of a reading that has these notes.
+/// Generates the constants `NOTES` and `NOTES_OF_PARTS` of a reading.
 pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
-    let (krate, own) = (&saga.krate, of(saga, graph));
+    let (krate, own) = (&saga.krate, elements(saga, graph));
     let of_parts = graph.nodes.iter().enumerate().filter_map(|(node, kind)| match &kind.kind {
         Kind::Site(Site { undone: Some(path), .. }) if saga.parts().contains(&graph.paths[*path]) => {
             let part = alias(*path, graph.paths[*path].span());
@@ -82,7 +82,7 @@ pub(super) fn constants(saga: &SagaModel, graph: &Graph) -> TokenStream {
     quote!(#own #of_parts)
 }
 
-/// The constant `SINCE` of a saga or a part, if it has any such calls.
+/// Generates the constant `SINCE` if the body calls `since` or a part.
 pub(super) fn since(saga: &SagaModel) -> Option<TokenStream> {
     let (krate, graph) = (&saga.krate, &saga.graph);
     let (own, parts) = (graph.since.iter().map(|(version, _)| version), graph.parts());

@@ -1,9 +1,10 @@
-//! The short form of a saga, as `saga_core::__private::outline` reads it, and what can be told of its steps without their contracts.
+//! Encodes a saga's name, settings and graph as the compact `OUTLINE` string that `saga_core::__private::outline`
+//! parses.
 
 use super::inputs::journal_name;
 use crate::model::{Graph, Kind, On, Returned, SagaModel};
 
-/// The awaited steps, each once: indices into the paths of the graph.
+/// Returns the path indices of the distinct awaited steps.
 pub(super) fn steps(graph: &Graph) -> Vec<usize> {
     let mut steps = Vec::new();
     for node in &graph.nodes {
@@ -17,8 +18,8 @@ pub(super) fn steps(graph: &Graph) -> Vec<usize> {
     steps
 }
 
-/// The whole short form of a saga with this machine.
-pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
+/// Encodes a saga with the given graph.
+pub(super) fn encode(saga: &SagaModel, graph: &Graph) -> String {
     let name = journal_name(&saga.item.signature.ident);
     let version = saga.settings.number("version").copied().unwrap_or(1);
     let deadline = saga.settings.micros("deadline").map(u64::to_string).unwrap_or_default();
@@ -26,7 +27,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
     let steps = steps(if graph.is_incomplete { graph } else { &saga.graph });
     let last: String = steps.iter().map(|step| if comes_last(graph, *step) { '!' } else { '.' }).collect();
     let (mut states, mut transitions) = (String::new(), String::new());
-    let (mut words, mut labels) = (Vec::new(), Vec::new());
+    let (mut texts, mut labels) = (Vec::new(), Vec::new());
     for node in &graph.nodes {
         match &node.kind {
             Kind::Start => states.push('^'),
@@ -40,7 +41,7 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
             }
             Kind::Branch(label) => {
                 states.push('b');
-                words.push(one_line(label));
+                texts.push(one_line(label));
             }
             Kind::Fork => states.push('f'),
             Kind::Again { .. } => states.push('a'),
@@ -67,31 +68,31 @@ pub(super) fn of(saga: &SagaModel, graph: &Graph) -> String {
             }
         }
     }
-    words.extend(labels);
-    text([&last, &name, &version.to_string(), &deadline, &states, &transitions, &words.join("\n"), &owner])
+    texts.extend(labels);
+    text([&last, &name, &version.to_string(), &deadline, &states, &transitions, &texts.join("\n"), &owner])
 }
 
-/// The fields as one text. Only the last one may have the separator in it.
+/// Joins the fields. Only the last one may contain the separator.
 pub(super) fn text(fields: [&str; 8]) -> String {
     fields.join("\x1f")
 }
 
-fn one_line(words: &str) -> String {
-    words.replace(['\n', '\x1f'], " ")
+fn one_line(label: &str) -> String {
+    label.replace(['\n', '\x1f'], " ")
 }
 
-/// Whether nothing can fail behind a step: there, a pivot breaks no rule.
+/// Returns whether nothing can fail after the step. A pivot in that position breaks no rule.
 fn comes_last(graph: &Graph, step: usize) -> bool {
-    let places = graph.nodes.iter().filter(|node| matches!(&node.kind, Kind::Site(site) if site.path == step));
-    let mut ahead: Vec<usize> =
-        places.flat_map(|node| &node.next).filter(|edge| edge.on != On::Refused).map(|edge| edge.to).collect();
+    let calls = graph.nodes.iter().filter(|node| matches!(&node.kind, Kind::Site(site) if site.path == step));
+    let mut pending: Vec<usize> =
+        calls.flat_map(|node| &node.next).filter(|edge| edge.on != On::Refused).map(|edge| edge.to).collect();
     let mut seen = vec![false; graph.nodes.len()];
-    while let Some(node) = ahead.pop() {
+    while let Some(node) = pending.pop() {
         if std::mem::replace(&mut seen[node], true) {
             continue;
         }
         match graph.nodes[node].kind {
-            Kind::Branch(_) => ahead.extend(graph.nodes[node].next.iter().map(|edge| edge.to)),
+            Kind::Branch(_) => pending.extend(graph.nodes[node].next.iter().map(|edge| edge.to)),
             Kind::Return(Returned::Ok) => {}
             _ => return false,
         }

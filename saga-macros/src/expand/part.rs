@@ -1,7 +1,7 @@
-//! The expansion of `#[part]`: the user's function as it is, and a marker type that has its machine.
+//! Expands `#[part]` to the user's function and a marker type that holds its graph.
 
 use super::saga::{
-    anything, assertions, fallback, imports, order, reading, registers, shapes, signals_of_parts, steps,
+    assertions, fallback, imports, order, placeholder_macros, reading, registration, shapes, signals_of_parts, steps,
 };
 use super::{notes, outline, text};
 use crate::check::is;
@@ -17,7 +17,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     if !part.callable {
         return function;
     }
-    // A part with a mistake stays a part, so that its callers have no errors of their own.
+    // An invalid part still implements `Part`, so that its callers get no follow-up errors.
     let (is_sound, incomplete) = (errors.is_empty() && part.body.is_some(), Graph::incomplete());
     let (graph, precise) = if is_sound { (&part.graph, part.checked()) } else { (&incomplete, &incomplete) };
     let (marker, fallback, imports) = (text::marker(item), fallback(part), imports(graph));
@@ -32,7 +32,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     let facts = is_sound.then(|| [notes::since(part).unwrap_or_default(), facts(part)]).into_iter().flatten();
     let order =
         if assertions.is_empty() && warnings.is_none() { String::new() } else { order(part, "read::<__Reading>") };
-    let besides = text::code(&part.settings, &[registers(graph), anything(graph), order].concat());
+    let remainder = text::code(&part.settings, &[registration(graph), placeholder_macros(graph), order].concat());
     let (shapes, of_parts) = (shapes(graph), signals_of_parts(krate, graph));
     quote! {
         #function
@@ -50,7 +50,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
             impl #krate::__private::Site for #name {
                 const NODE: #krate::definition::NodeKind = #krate::definition::NodeKind::NotJournaled("part");
             }
-            impl<P> #krate::__private::SiteOn<P> for #name #besides
+            impl<P> #krate::__private::SiteOn<P> for #name #remainder
             #imports
             #(#readings)*
             #(#assertions)*
@@ -59,7 +59,7 @@ pub(crate) fn expand(part: &SagaModel, errors: &Errors) -> TokenStream {
     }
 }
 
-/// What the warnings in its callers ask about its result.
+/// Generates the constants that the lints in a part's callers evaluate.
 fn facts(part: &SagaModel) -> TokenStream {
     let (krate, rejections) = (&part.krate, &part.facts.ignores_a_rejection);
     let ReturnType::Type(_, result) = &part.item.signature.output else { return TokenStream::new() };
@@ -80,7 +80,8 @@ fn facts(part: &SagaModel) -> TokenStream {
     quote!(#evidence #whole #answer #rejection #wait)
 }
 
-/// A `bool`, an `Option` and a signal are answers, and so is any value of a part that only waits.
+/// Generates the condition under which the output is an answer: it is a `bool`, an `Option` or a signal, or the part
+/// only waits.
 fn is_answer(krate: &syn::Path, output: &Type) -> Option<TokenStream> {
     let tokens = output.to_token_stream();
     match output {

@@ -1,5 +1,5 @@
-//! The expansion of `#[saga]`: a marker type, the caller, the machine as a constant, the user's body, and one assertion at
-//! every place where the order rules may find a fault.
+//! Expands `#[saga]` to a marker type, the function that users call, the graph as a constant, the user's body, and an
+//! assertion wherever an order rule may be violated.
 
 use super::{continues, hooks, inputs, notes, outline, text};
 use crate::errors::Errors;
@@ -9,11 +9,12 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{AngleBracketedGenericArguments, Path, Type};
 
-/// How many names `saga_core::__private::fallback` has; `saga_core::__private::fallback::more` has those behind them.
+/// The number of aliases in `saga_core::__private::fallback`. Further ones are in `fallback::more`.
 const FALLBACKS: usize = 8;
 
-/// The code of a saga, unless its signature is none. Its order is checked only if the macro itself found no mistake, so that one mistake is
-/// reported once.
+/// Expands a saga, or returns `None` if its signature is invalid.
+///
+/// The order rules are checked only if the macro found no error, so that one mistake is reported once.
 pub(super) fn expand(saga: &SagaModel, errors: &Errors) -> Option<TokenStream> {
     let (output, error) = saga.result.as_ref().filter(|_| saga.callable)?;
     let forms = inputs::forms(&saga.krate, &saga.inputs);
@@ -29,11 +30,11 @@ fn caller(saga: &SagaModel, forms: &TokenStream) -> TokenStream {
     let everywhere = &item.attributes.everywhere;
     let shown = &item.attributes.shown;
     let (names, types) = inputs::parameters(&saga.inputs);
-    let many = inputs::many(&saga.inputs);
+    let allow_many_arguments = inputs::allow_many_arguments(&saga.inputs);
     let start = inputs::numbered("start", &saga.inputs, Span::call_site());
     quote! {
         #(#everywhere)* #(#shown)*
-        #many
+        #allow_many_arguments
         #visibility fn #name(#(#names: #types),*) -> #krate::Start<#name> {
             #krate::__private::generated::#start(#forms #(#names),*)
         }
@@ -46,7 +47,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let name = &item.signature.ident;
     let everywhere = &item.attributes.everywhere;
     let fallback = fallback(saga);
-    let (hooks, labels) = (hooks::of(saga), hooks::label_functions(saga));
+    let (hooks, labels) = (hooks::constants(saga), hooks::label_functions(saga));
     let parts = (!graph.parts().is_empty()).then(|| {
         let signals = signals_of_parts(krate, graph);
         quote! {
@@ -59,10 +60,10 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let (waits, shapes) = (waits(krate, graph, "RECORDED"), shapes(graph));
     let shapes = (!shapes.is_empty())
         .then(|| quote!(const SIGNALS: &'static [#krate::__private::SignalShape] = &[#(#shapes),*];));
-    // At the saga's name: a body that cannot move to another thread is reported there.
+    // Use the span of the saga's name, so that a body that is not `Send` is reported there.
     let span = Span::call_site().located_at(name.span());
     let (begun, begin) = (spanned(krate, span), inputs::numbered("begin", &saga.inputs, span));
-    // In an endless saga, the body's own name has to mean the function that makes a start.
+    // Inside an endless saga, its own name must refer to the function that returns a `Start`.
     let inner = if graph.is_endless() { Ident::new("__turn", name.span()) } else { name.clone() };
     let function = item.named(&inner);
     let begin = quote_spanned!(span=> #begun::__private::generated::#begin(__saga, __inputs, #inner, #forms));
@@ -74,8 +75,10 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     let order = if assertions.is_empty() && warnings.is_none() { String::new() } else { order(saga, &of) };
     let reading = (is_always_walked && !order.is_empty())
         .then(|| reading(saga, checked, "__Reading", "PRECISE", &quote!(<#name as #krate::SagaType>::STEPS)));
-    let besides = text::code(&saga.settings, &[registers(graph), site(name), anything(graph), order].concat());
-    // What a mistake keeps from being read is not missed on top. The signals of parts are checked where they are sent.
+    let remainder =
+        text::code(&saga.settings, &[registration(graph), site(name), placeholder_macros(graph), order].concat());
+    // An invalid saga accepts every signal, to avoid follow-up errors. The signals of parts are checked when they are
+    // sent.
     let awaits = match sound && parts.is_none() {
         true => awaits(krate, name, graph),
         false => quote!(impl<M> #krate::Awaits<M> for #name {} impl<M> #krate::Answers<M> for #name {}),
@@ -101,7 +104,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
                     #begin
                 }
             }
-            impl<P> #krate::RunsOn<P> for #name #besides
+            impl<P> #krate::RunsOn<P> for #name #remainder
             #awaits
             #shows
             #labels
@@ -114,7 +117,7 @@ fn implementation(saga: &SagaModel, forms: &TokenStream, output: &Type, error: &
     }
 }
 
-/// Whether the body has something that the shortcuts of `Order::of` do not know.
+/// Returns whether the body uses a feature that the fast paths of `Order::of` do not support.
 fn is_always_walked(saga: &SagaModel) -> bool {
     saga.precise.is_some()
         || saga.graph.is_endless()
@@ -128,7 +131,7 @@ pub(super) fn fallback(saga: &SagaModel) -> TokenStream {
     text::code(&saga.settings, &format!("#[allow(unused_imports)] use ::saga_core::__private::fallback::{{*{more}}};"))
 }
 
-/// The signals of each part, as a list.
+/// Generates, for each part, an expression that lists its signals.
 pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> {
     let of = |path: usize| {
         let alias = alias(path, graph.paths[path].span());
@@ -137,9 +140,9 @@ pub(super) fn signals_of_parts(krate: &Path, graph: &Graph) -> Vec<TokenStream> 
     graph.parts().into_iter().map(of).collect()
 }
 
-/// The machine in short, and the head of the function that begins the body.
+/// Returns the source of `OUTLINE`, `STEPS`, `Machine` and the signature of `SagaType::body`.
 fn declared(saga: &SagaModel, steps: &str) -> String {
-    let outline = outline::of(saga, &saga.graph);
+    let outline = outline::encode(saga, &saga.graph);
     let machine = machine(&saga.graph);
     format!(
         "const OUTLINE: &'static str = {outline:?};
@@ -149,8 +152,9 @@ fn declared(saga: &SagaModel, steps: &str) -> String {
     )
 }
 
-/// What follows on `impl RunsOn for` the saga, whose name the compiler shows where an engine cannot run it.
-pub(super) fn registers(graph: &Graph) -> String {
+/// Returns the source that follows `impl RunsOn for Name`. The header is generated separately, so that errors point at
+/// the saga's name.
+pub(super) fn registration(graph: &Graph) -> String {
     let steps = steps(&[outline::steps(graph), graph.parts()].concat());
     format!(
         "where {steps}: ::saga_core::__private::StepsOn<P> {{
@@ -161,15 +165,17 @@ pub(super) fn registers(graph: &Graph) -> String {
     )
 }
 
-/// What stands where another body awaits this saga like a step: a fault of that body, with words of ours.
+/// Returns the impls that produce our own error message when another body awaits this saga like a step.
 pub(super) fn site(name: &Ident) -> String {
     format!(
         "impl ::saga_core::__private::Site for {name} {{}} impl<P> ::saga_core::__private::SiteOn<P> for {name} {{}} "
     )
 }
 
-/// What the assertions ask. A function's name is a new variable in this pattern and matches; the fallback of that name is a constant, and does
-/// not.
+/// Returns the source of the constant `__ORDER`, which the assertions evaluate.
+///
+/// The `match` tests whether every awaited name resolves. A function's name binds a new variable and matches. An
+/// unresolved name refers to its fallback constant, which does not.
 pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     let names = saga.graph.paths.iter().enumerate().filter(|(_, path)| path.get_ident().is_some());
     let (numbers, names): (String, String) = names.map(|(index, _)| ("1u8, ", format!("__s{index}, "))).unzip();
@@ -180,10 +186,10 @@ pub(super) fn order(saga: &SagaModel, of: &str) -> String {
     )
 }
 
-/// A type of this `name` for one reading of the body. `of_parts` names the reading of its parts.
+/// Generates a type called `name` that holds one reading of the body. `of_parts` selects the reading of its parts.
 pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &str, steps: &TokenStream) -> TokenStream {
     let (krate, name) = (&saga.krate, format_ident!("{name}"));
-    let outline = outline::of(saga, graph);
+    let outline = outline::encode(saga, graph);
     let machine = text::code(&saga.settings, &machine(graph));
     let waits = waits(krate, graph, of_parts);
     let notes = (of_parts == "PRECISE").then(|| notes::constants(saga, graph));
@@ -200,19 +206,21 @@ pub(super) fn reading(saga: &SagaModel, graph: &Graph, name: &str, of_parts: &st
     }
 }
 
-/// The type that reads a machine with so many states and transitions.
+/// Returns the source of the `Machine` type for this number of nodes and edges.
 fn machine(graph: &Graph) -> String {
     let transitions: usize = graph.nodes.iter().map(|node| node.next.len()).sum();
     let machine = format!("::saga_core::__private::Machine<{}, {transitions}>", graph.nodes.len());
     if graph.parts().is_empty() { machine } else { format!("::saga_core::__private::WithParts<{machine}>") }
 }
 
-/// Every awaited path as a type, under a fixed name. Where a path is only a function, it brings no type, and the fallback of
-/// the same name stands in: that turns "not a step" into a fault of the machine, with words of ours.
+/// Imports every awaited path under its alias.
+///
+/// A plain function imports no type, so the fallback type of the same name is used. This turns "not a step" into a
+/// fault of the graph, with our own message.
 pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
     let named = |(index, path): (usize, &Path)| {
         let alias = alias(index, path.span());
-        // Imports, unlike types, look at crate names too; a glob import of our `uuid` would be ambiguous with that crate.
+        // Unlike types, imports also resolve to crates. Our glob-imported `uuid` would be ambiguous with that crate.
         let is_type = path.is_ident("uuid");
         (
             is_type.then(|| quote!(#[allow(non_camel_case_types)] type #alias = #path;)),
@@ -223,14 +231,15 @@ pub(super) fn imports(graph: &Graph) -> Option<TokenStream> {
     (!graph.paths.is_empty()).then(|| quote!(#(#types)* #[allow(unused_imports)] use {#(#imported)*};))
 }
 
-/// An empty macro of each path's own name is why an import of nothing is no error: rustc reports that name where it is called, and
-/// once is enough. They stand behind the user's body, which does not see them.
-pub(super) fn anything(graph: &Graph) -> String {
+/// Defines an empty macro for each awaited name, so that importing an unresolved name is not an error.
+///
+/// rustc already reports the name at the call. The macros come after the user's body, which therefore cannot see them.
+pub(super) fn placeholder_macros(graph: &Graph) -> String {
     let names = graph.paths.iter().filter_map(Path::get_ident).filter(|name| *name != "uuid");
     names.map(|name| format!("#[allow(unused_macros)] macro_rules! {name} {{ () => {{}} }} ")).collect()
 }
 
-/// The awaited steps as one type: as many as core has tuples for, and then more.
+/// Returns the awaited steps as one type: a tuple, chained with `More` beyond the largest that the library supports.
 pub(super) fn steps(steps: &[usize]) -> String {
     const TUPLE: usize = 12;
     let names: String = steps.iter().take(TUPLE).map(|path| format!("__s{path}, ")).collect();
@@ -240,7 +249,8 @@ pub(super) fn steps(steps: &[usize]) -> String {
     }
 }
 
-/// What is awaited besides, in the order of the text: each place by itself, because one may have an end and the next none.
+/// Generates `WAITS`: the awaited calls other than steps, in source order. Each call has its own entry, because their
+/// time limits may differ.
 fn waits(krate: &Path, graph: &Graph, of_parts: &str) -> Option<TokenStream> {
     let places = graph.nodes.iter().filter_map(|node| match &node.kind {
         Kind::Site(site) if site.is_part => {
@@ -266,7 +276,7 @@ fn awaited(graph: &Graph, site: &Site) -> TokenStream {
     }
 }
 
-/// The places that wait for a signal, one for each type.
+/// Returns the first wait for each signal type.
 fn signals(graph: &Graph) -> Vec<(&Site, &AngleBracketedGenericArguments)> {
     let mut signals: Vec<(&Site, &AngleBracketedGenericArguments)> = Vec::new();
     for node in &graph.nodes {
@@ -280,7 +290,7 @@ fn signals(graph: &Graph) -> Vec<(&Site, &AngleBracketedGenericArguments)> {
     signals
 }
 
-/// What a signal has to look like, for programs that send one.
+/// Generates the shape of each signal, for programs that send signals.
 pub(super) fn shapes(graph: &Graph) -> Vec<TokenStream> {
     let shape = |(site, generics): (&Site, _)| {
         let alias = alias(site.path, graph.paths[site.path].span());
@@ -295,18 +305,19 @@ fn awaits(krate: &Path, name: &Ident, graph: &Graph) -> TokenStream {
     quote!(#(impl #krate::Awaits<#arguments> for #name {})* #(impl #krate::Answers<#requests> for #name {})*)
 }
 
-/// One assertion per place that can be at fault, each at the user's own tokens, so that each is reported by itself.
+/// Generates an assertion for each node that can violate a rule, spanned at the user's tokens so that each is reported
+/// separately.
 pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<TokenStream> {
     let places = graph.nodes.iter().enumerate();
-    let leaves = places
+    let checked_nodes = places
         .filter(|(_, node)| !node.at.is_empty() && !matches!(node.kind, Kind::Return(Returned::Ok) | Kind::Block));
-    // One call may have several nodes. They share a constant, which ends at its first error.
+    // One call may have several nodes. They share a constant, whose evaluation stops at the first error.
     let mut constants: Vec<(String, Vec<TokenStream>)> = Vec::new();
-    for (index, node) in leaves {
-        let words = node.at.to_string().replace(' ', "");
+    for (index, node) in checked_nodes {
+        let source = node.at.to_string().replace(' ', "");
         let check = match node.kind {
             Kind::Again { .. } => check(&node.at, "turn_ends", quote!(#index)),
-            _ => check(&node.at, method, quote!(#index, #words)),
+            _ => check(&node.at, method, quote!(#index, #source)),
         };
         let place = if saga.precise.is_some() { place_of(&node.at) } else { String::new() };
         match constants.iter_mut().find(|(known, _)| !place.is_empty() && *known == place) {
@@ -314,7 +325,7 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
             None => constants.push((place, vec![check])),
         }
     }
-    let leaves = constants.into_iter().map(|(_, checks)| match &checks[..] {
+    let node_assertions = constants.into_iter().map(|(_, checks)| match &checks[..] {
         [check] => quote_spanned!(check.span()=> const _: () = #check;),
         _ => quote!(const _: () = { #(#checks;)* };),
     });
@@ -323,12 +334,12 @@ pub(super) fn assertions(saga: &SagaModel, graph: &Graph, method: &str) -> Vec<T
         let names = hooks::names_in(value.clone());
         assertion(&value, "label_of", quote!(&[#(#names),*]))
     });
-    leaves.chain(signals_apart(graph)).chain(labels).collect()
+    node_assertions.chain(distinct_signal_names(graph)).chain(labels).collect()
 }
 
-/// One assertion per further type of signal: its name is none of the earlier ones. Types that are written differently are
-/// different: `Awaits` is implemented for each.
-fn signals_apart(graph: &Graph) -> Vec<TokenStream> {
+/// Asserts for each signal type that no earlier one has the same name. Types that are spelled differently are distinct,
+/// because `Awaits` is implemented for each.
+fn distinct_signal_names(graph: &Graph) -> Vec<TokenStream> {
     let mut seen: Vec<(usize, &AngleBracketedGenericArguments)> = Vec::new();
     let mut assertions = Vec::new();
     for (index, node) in graph.nodes.iter().enumerate() {
@@ -350,7 +361,7 @@ fn assertion(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStr
     quote_spanned!(check.span()=> const _: () = #check;)
 }
 
-/// The expression reaches from the user's first token to the last, and so does the message.
+/// Generates a call on `__ORDER` that spans the user's first to last token, so that the error underlines them all.
 fn check(at: &TokenStream, method: &str, arguments: TokenStream) -> TokenStream {
     let mut trees = at.clone().into_iter();
     let first = trees.next().map_or_else(Span::call_site, |tree| tree.span());

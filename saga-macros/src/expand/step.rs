@@ -1,4 +1,4 @@
-//! The expansion of `#[step]`: a marker type, its contract and its functions, and the caller.
+//! Expands `#[step]` to a marker type, its `Step` impl, and the function that sagas call.
 
 use super::{hooks, inputs, text};
 use crate::model::{Borrowed, Evidence, Parameter, Passed, StepModel, arguments, krate_span, path_inside};
@@ -9,7 +9,7 @@ use quote::{ToTokens, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{FnArg, Path, Type};
 
-/// The code of a step, unless its signature is none.
+/// Expands a step, or returns `None` if its signature is invalid.
 pub(super) fn expand(step: &StepModel) -> Option<TokenStream> {
     let (output, error) = step.result.as_ref().filter(|_| step.callable)?;
     let forms = inputs::forms(&step.krate, &step.inputs);
@@ -25,19 +25,19 @@ fn caller(step: &StepModel, forms: &TokenStream) -> TokenStream {
     let everywhere = &item.attributes.everywhere;
     let shown = &item.attributes.shown;
     let (names, types) = inputs::parameters(&step.inputs);
-    let many = inputs::many(&step.inputs);
+    let allow_many_arguments = inputs::allow_many_arguments(&step.inputs);
     let saga = inputs::local("saga");
     let call = inputs::numbered("call", &step.inputs, Span::call_site());
     quote! {
         #(#everywhere)* #(#shown)*
-        #many
+        #allow_many_arguments
         #visibility fn #name<'saga>(#saga: &'saga mut #krate::Saga, #(#names: #types),*) -> #krate::Call<'saga, #name> {
             #krate::__private::generated::#call(#saga, #forms #(#names),*)
         }
     }
 }
 
-/// The head of the function that offers the step's functions.
+/// The signature of `Step::act`, whose body passes the step's functions to the attempt.
 const ACT: &str =
     "fn act(__attempt: ::saga_core::__private::Attempt<'_, Self>) -> ::saga_core::__private::Attempt<'_, Self>";
 
@@ -75,14 +75,14 @@ fn implementation(step: &StepModel, forms: &TokenStream, output: &Type, error: &
     }
 }
 
-/// Offers the effect.
+/// Generates the call that passes the step's own function to the attempt.
 fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
     let name = &step.item.signature.ident;
     let span = name.span();
     match &step.transaction {
         Some(transaction) => {
             let method = inputs::numbered("work", &step.inputs, span);
-            let work = worked(step, transaction, &quote!(#name), None);
+            let work = transactional_closure(step, transaction, &quote!(#name), None);
             quote!(.#method(#work, #forms))
         }
         None => {
@@ -92,7 +92,7 @@ fn run(step: &StepModel, forms: &TokenStream) -> TokenStream {
     }
 }
 
-/// Offers the undo. The call is all at the user's path, so that a wrong shape shows there.
+/// Generates the call that passes the undo. It has the span of the user's path, so a wrong signature is reported there.
 fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let path = path_inside(&step.settings, "compensable", "undo")?;
     let needs_output = step.settings.inside("compensable").is_some_and(|inside| inside.get("needs").is_some())
@@ -102,7 +102,7 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     Some(match &step.transaction {
         Some(transaction) => {
             let method = method(&format!("{made}_work"));
-            let work = worked(step, transaction, &quote!(#path), Some(inputs::local("made")));
+            let work = transactional_closure(step, transaction, &quote!(#path), Some(inputs::local("made")));
             quote!(.#method(#work, #forms))
         }
         None => {
@@ -113,14 +113,15 @@ fn undo(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     })
 }
 
-/// Whether an undo in the same file takes `Made<'_, T>` or an `Option`, although its step makes sure that there is an output: it gets that.
+/// Returns whether an undo in the same file takes `Made<'_, T>` or an `Option`. It receives that type even with
+/// `needs = output`.
 fn takes_made(undo: &Path) -> bool {
     let function = undo.get_ident().and_then(|name| source::around(name)?.function(name, "Cx"));
     let last = function.and_then(|function| function.sig.inputs.last().cloned());
     matches!(last, Some(FnArg::Typed(made)) if ["Made", "Option"].iter().any(|name| arguments(&made.ty, name).is_some()))
 }
 
-/// Offers the check, likewise.
+/// Generates the call that passes the check, spanned like the undo.
 fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     let path = path_inside(&step.settings, "verifiable", "check")?;
     let method = inputs::numbered("check", &step.inputs, path.span());
@@ -128,14 +129,17 @@ fn check(step: &StepModel, forms: &TokenStream) -> Option<TokenStream> {
     Some(quote!(.#method(#function, #forms)))
 }
 
-/// The user's function; called in a closure where its author would rather take a `&str` for the step's `&String`, as clippy asks for. Elsewhere the
-/// closure is left out, because each costs the compiler. For an undo, `made` is what it is given by reference of the output.
+/// Refers to the user's undo or check function. For an undo, `made` holds the output type if that is passed by
+/// reference.
+///
+/// If deref coercion may be needed, as when clippy asks for `&str` instead of `&String`, the function is wrapped in a
+/// closure. Otherwise it is not, because closures cost compile time.
 fn function(step: &StepModel, path: &Path, made: Option<Option<&Type>>) -> TokenStream {
     let borrowed = step.inputs.iter().filter_map(|input| match &input.passed {
         Passed::Borrowed(Borrowed::Whole(ty)) => Some(ty),
         _ => None,
     });
-    if !borrowed.chain(made.flatten()).any(has_a_plainer_form) {
+    if !borrowed.chain(made.flatten()).any(has_deref_target) {
         return quote!(#path);
     }
     let (cx, others) = (inputs::local("cx"), variables(step, made.map(|_| inputs::local("made"))));
@@ -143,29 +147,35 @@ fn function(step: &StepModel, path: &Path, made: Option<Option<&Type>>) -> Token
     quote!(|#cx #others| #call)
 }
 
-/// What a closure is given after the context, each with a comma before it: the inputs, and what was made.
+/// Generates the closure parameters after the context, each preceded by a comma: the inputs, then the output.
 fn variables(step: &StepModel, made: Option<Ident>) -> TokenStream {
     let inputs = (0..step.inputs.len()).map(|index| inputs::local(&format!("input{index}")));
     let variables = inputs.chain(made);
     quote!(#(, #variables)*)
 }
 
-fn has_a_plainer_form(ty: &Type) -> bool {
+fn has_deref_target(ty: &Type) -> bool {
     const OWNERS: [&str; 7] = ["String", "Vec", "Box", "PathBuf", "OsString", "Cow", "Arc"];
     let Type::Path(path) = ty else { return false };
     path.path.segments.last().is_some_and(|last| OWNERS.iter().any(|owner| last.ident == owner))
 }
 
-/// What calls a function in a transaction, and gives the transaction back with the answer. A store that is none is missed at the
-/// user's type of the transaction.
-fn worked(step: &StepModel, transaction: &Type, function: &TokenStream, made: Option<Ident>) -> TokenStream {
+/// Generates a closure that calls `function` in a transaction, and returns the transaction with the result.
+///
+/// An unsupported transaction type is reported at the user's type.
+fn transactional_closure(
+    step: &StepModel,
+    transaction: &Type,
+    function: &TokenStream,
+    made: Option<Ident>,
+) -> TokenStream {
     let span = transaction.span();
     let krate = krate_span(&step.krate, span);
     let [cx, tx] = ["cx", "tx"].map(inputs::local);
     let given = Ident::new(&cx.to_string(), cx.span().located_at(span));
     let begun = quote_spanned!(span=> #krate::__private::begin::<_, #transaction>(#given).await);
     let others = variables(step, made.clone());
-    // All at the user's path, so that a wrong shape shows there.
+    // Use the span of the user's path, so that a wrong signature is reported there.
     let at = function.clone().into_iter().next().map_or_else(Span::call_site, |tree| tree.span());
     let needs_output = step.settings.inside("compensable").is_some_and(|inside| inside.get("needs").is_some());
     let arguments = match made {
@@ -198,7 +208,7 @@ fn spanned_call(function: &TokenStream, arguments: &TokenStream, span: Span) -> 
     quote_spanned!(span=> #function(#arguments))
 }
 
-/// What is declared besides the short form.
+/// Generates `Step::CONTRACT` if the step declares more than `OUTLINE` encodes.
 pub(super) fn contract(step: &StepModel) -> Option<TokenStream> {
     let krate = &step.krate;
     let contract = &{
@@ -284,7 +294,7 @@ fn windows(settings: &Settings) -> [Option<u64>; 2] {
         .map(|(group, property)| settings.inside(group)?.micros(property).copied())
 }
 
-/// What every step declares, in the short form that `saga_core::contract` reads.
+/// Returns the source of `Step::OUTLINE`, the compact encoding of the basic contract that `saga_core::contract` parses.
 pub(super) fn outline(step: &StepModel) -> String {
     let settings = &step.settings;
     let classes = [reversibility(settings), idempotency(settings)];
@@ -295,14 +305,14 @@ pub(super) fn outline(step: &StepModel) -> String {
         None => '-',
     };
     let name = inputs::journal_name(&step.item.signature.ident);
-    let classes: String = classes.into_iter().chain([requires]).chain(letters(&name)).collect();
+    let classes: String = classes.into_iter().chain([requires]).chain(name_hash(&name)).collect();
     let inputs: Vec<String> = step.inputs.iter().map(|input| inputs::journal_name(&input.name)).collect();
     let inputs = inputs.join(" ");
     let outline = format!("{classes} {:03} {:04} {name} {inputs} ", name.len(), inputs.len());
     format!("const OUTLINE: &'static str = ::core::concat!({outline:?}, ::core::module_path!());")
 }
 
-/// What a path stands for; with the same fallback as in a saga, so that what is only a function is "not a step".
+/// Generates the `NodeKind` of a path. As in a saga, a plain function falls back to "not a step".
 fn node(krate: &Path, path: &Path) -> TokenStream {
     quote_spanned! {path.span()=> {
         #[allow(unused_imports)]
@@ -315,14 +325,16 @@ fn node(krate: &Path, path: &Path) -> TokenStream {
     }}
 }
 
-/// One assertion per required path, named policy and limit, apart from the contract: a contract that fails to evaluate would be reported by its users too.
+/// Generates an assertion for each required step, named retry policy and limit.
+///
+/// They are separate from the contract, because a contract that fails to evaluate would also be reported at each use.
 fn assertions(step: &StepModel) -> TokenStream {
     let everywhere = &step.item.attributes.everywhere;
     let assertion = |path: &Path| {
         let krate = krate_span(&step.krate, path.span());
         let node = node(&krate, path);
-        let words = path.to_token_stream().to_string().replace(' ', "");
-        quote_spanned!(path.span()=> #(#everywhere)* const _: () = #krate::definition::can_be_required(#node, #words);)
+        let source = path.to_token_stream().to_string().replace(' ', "");
+        quote_spanned!(path.span()=> #(#everywhere)* const _: () = #krate::definition::can_be_required(#node, #source);)
     };
     let places = [Some(&step.settings), step.settings.inside("compensable"), step.settings.inside("verifiable")];
     let policies = places.into_iter().filter_map(|settings| settings?.path("retry")).map(|policy| {
@@ -331,7 +343,7 @@ fn assertions(step: &StepModel) -> TokenStream {
     });
     let limit = step.settings.path("limit").map(|limit| {
         let krate = krate_span(&step.krate, limit.span());
-        // Through the step, so that a path that is no limit is reported once.
+        // Read the limit through the step, so that a path of the wrong type is reported only once.
         let name = &step.item.signature.ident;
         quote_spanned! {limit.span()=>
             #(#everywhere)*
@@ -345,13 +357,14 @@ fn assertions(step: &StepModel) -> TokenStream {
     step.requires().into_iter().map(assertion).chain(policies).chain(limit).collect()
 }
 
-/// Two letters that most other names have otherwise.
-fn letters(name: &str) -> [char; 2] {
+/// Returns a two-letter hash of the name.
+fn name_hash(name: &str) -> [char; 2] {
     let digest = name.bytes().fold(7u32, |digest, byte| digest.wrapping_mul(31).wrapping_add(byte.into()));
     [digest, digest / 26].map(|part| char::from(b'a' + (part % 26) as u8))
 }
 
-/// The letter of the declared class. Where a mistake left none, the one that asks for least, so that the saga is not blamed on top.
+/// Encodes the reversibility class. If an error left none, uses the least demanding one, to avoid follow-up errors in
+/// sagas.
 fn reversibility(settings: &Settings) -> char {
     match settings.inside("compensable") {
         Some(inside) if inside.get("needs").is_some() => 'o',
@@ -386,7 +399,7 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Path
         retry.micros("cap").map(|cap| micros(*cap)).map(|cap| quote!(cap: #cap,)),
         retry.switch("jitter").map(|jitter| quote!(jitter: #jitter,)),
     ];
-    // Where everything is said, a default for the rest would make clippy warn at the user's step.
+    // If all fields are given, `..default` would make clippy warn at the user's step.
     let rest = fields.iter().any(Option::is_none).then(|| {
         let default = default();
         quote!(..#default)
@@ -394,7 +407,7 @@ fn retry(settings: &Settings, default: impl Fn() -> TokenStream, contract: &Path
     Some(quote!(#contract::Retry { #(#fields)* #rest }))
 }
 
-/// A duration.
+/// Generates a `Duration` expression.
 pub(super) fn micros(micros: u64) -> impl ToTokens {
     quote!(::core::time::Duration::from_micros(#micros))
 }

@@ -1,41 +1,41 @@
-//! Code that needs no span of the user's: written as a text, which the compiler's own lexer reads.
+//! Turns source text into tokens, for generated code that needs no user spans.
 //!
-//! Decides how a text becomes tokens, and nothing about what it says. Users build this macro unoptimised, and there each token of a
-//! `quote!` costs their `cargo check` some thousand instructions; the compiler's lexer is always optimised.
+//! This is faster than `quote!`. Proc macros are usually built without optimization, so each quoted token costs
+//! thousands of instructions in every `cargo check`, whereas the compiler's lexer is always optimized.
 
 use crate::parse::{FunctionItem, Settings};
 use proc_macro2::{Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 
-/// The code of a text, in which the library is `::saga_core`, whatever its user calls it.
+/// Tokenizes `text`, replacing `::saga_core` with the user's path to the library.
 pub(super) fn code(settings: &Settings, text: &str) -> TokenStream {
     match (settings.path("crate"), settings.library()) {
-        (Some(path), _) => renamed(read(text), &path.to_token_stream()),
-        (None, "saga_core") => read(text),
-        (None, name) => read(&text.replace("::saga_core::", &format!("::{name}::"))),
+        (Some(path), _) => replace_library_path(lex(text), &path.to_token_stream()),
+        (None, "saga_core") => lex(text),
+        (None, name) => lex(&text.replace("::saga_core::", &format!("::{name}::"))),
     }
 }
 
-/// The type that has the name of a function.
+/// Generates the marker type, an empty enum with the function's name.
 pub(super) fn marker(item: &FunctionItem) -> TokenStream {
     let FunctionItem { visibility, signature, attributes, .. } = item;
     let (everywhere, shown, name) = (&attributes.everywhere, &attributes.shown, &signature.ident);
-    let names = read("#[allow(non_camel_case_types, missing_docs, unreachable_pub)]");
+    let names = lex("#[allow(non_camel_case_types, missing_docs, unreachable_pub)]");
     quote!(#(#everywhere)* #(#shown)* #names #visibility enum #name {})
 }
 
-fn read(text: &str) -> TokenStream {
-    // Not by proc_macro2, which first reads the text itself. Outside of a compiler, in our own tests, only it can.
+fn lex(text: &str) -> TokenStream {
+    // Bypass proc_macro2, which would lex the text twice. It is needed only in unit tests, where there is no compiler.
     let code = match proc_macro::is_available() {
         true => text.parse().map(|code: proc_macro::TokenStream| code.into()).map_err(|error| error.to_string()),
         false => text.parse().map_err(|error: proc_macro2::LexError| error.to_string()),
     };
-    // All texts are ours and can be read. If one could not, its user should at least be told.
+    // The text is generated, so this should never fail. If it does, report it instead of panicking.
     code.unwrap_or_else(|error| quote!(::core::compile_error!(#error);))
 }
 
-/// With the user's own path in place of `::saga_core`.
-fn renamed(code: TokenStream, path: &TokenStream) -> TokenStream {
+/// Replaces `::saga_core` with `path`.
+fn replace_library_path(code: TokenStream, path: &TokenStream) -> TokenStream {
     let mut trees: Vec<TokenTree> = Vec::new();
     for tree in code {
         match tree {
@@ -44,7 +44,7 @@ fn renamed(code: TokenStream, path: &TokenStream) -> TokenStream {
                 trees.extend(path.clone());
             }
             TokenTree::Group(group) => {
-                trees.push(Group::new(group.delimiter(), renamed(group.stream(), path)).into());
+                trees.push(Group::new(group.delimiter(), replace_library_path(group.stream(), path)).into());
             }
             other => trees.push(other),
         }

@@ -1,11 +1,11 @@
-//! Names that a body binds: more than once (those are not followed), and to something that could be called in a step's place.
+//! Finds the names that a body binds, and rejects bindings that could shadow a step.
 //!
-//! Decides only that. The machine names its steps outside of the body, so a function that is bound inside it would be run
-//! unchecked under a name that was checked.
+//! The generated definition resolves step names outside the body. A function bound inside the body would therefore run
+//! unchecked, under the name of a checked step.
 
 use super::branches::Branches;
 use super::calls::is_handle;
-use super::placed::Placed;
+use super::inline_errors::InlineErrors;
 use crate::errors::Errors;
 use crate::messages;
 use std::collections::{HashMap, HashSet};
@@ -15,7 +15,7 @@ use syn::{
     PatIdent, UseName, UsePath, UseRename, UseTree,
 };
 
-/// The names that macros may bind again.
+/// Returns the names that macros in the body may rebind.
 pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
     struct Macros(Vec<String>);
     impl Visit<'_> for Macros {
@@ -28,8 +28,8 @@ pub(super) fn bound_by_macros(body: &Block) -> Vec<String> {
     macros.0
 }
 
-/// The same, except for the blocks of the macros with branches, which the walk reads.
-pub(super) fn bound_out_of_sight(body: &Block, handle: &str) -> Vec<String> {
+/// Like [`bound_by_macros`], but looks inside the blocks of branching macros, because the walk reads those.
+pub(super) fn bound_by_opaque_macros(body: &Block, handle: &str) -> Vec<String> {
     struct Macros<'a>(&'a str, Vec<String>);
     impl Visit<'_> for Macros<'_> {
         fn visit_macro(&mut self, mac: &Macro) {
@@ -47,20 +47,21 @@ pub(super) fn bound_out_of_sight(body: &Block, handle: &str) -> Vec<String> {
     macros.1
 }
 
-/// The names bound more than once, or handed to a macro that may bind them again. What one `let` of a block binds anew after another
-/// is followed: the later one counts from there on.
+/// Returns the names that are bound more than once, or passed to a macro that may rebind them.
+///
+/// Shadowing by plain `let` statements within one block is not included, because the walk can track it.
 pub(super) fn bound_twice(body: &Block) -> Vec<String> {
     #[derive(Default)]
     struct Finder {
-        /// In which block each name is bound by a plain `let`; none where it is bound in another way.
+        /// For each name, the block whose plain `let` binds it, or `None` if it is bound in another way.
         bound: HashMap<String, Option<usize>>,
         twice: Vec<String>,
         blocks: usize,
-        /// The block around this place.
-        inside: Option<usize>,
+        /// The innermost enclosing block.
+        current_block: Option<usize>,
     }
     impl Finder {
-        fn binds(&mut self, name: &Ident, block: Option<usize>) {
+        fn bind(&mut self, name: &Ident, block: Option<usize>) {
             let name = name.to_string();
             match self.bound.insert(name.clone(), block) {
                 Some(before) if block.is_none() || before != block => self.twice.push(name),
@@ -71,13 +72,13 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
     impl Visit<'_> for Finder {
         fn visit_block(&mut self, block: &Block) {
             self.blocks += 1;
-            let around = self.inside.replace(self.blocks);
+            let outer = self.current_block.replace(self.blocks);
             visit::visit_block(self, block);
-            self.inside = around;
+            self.current_block = outer;
         }
         fn visit_local(&mut self, local: &Local) {
             match &local.pat {
-                Pat::Ident(pat) if pat.subpat.is_none() => self.binds(&pat.ident, self.inside),
+                Pat::Ident(pat) if pat.subpat.is_none() => self.bind(&pat.ident, self.current_block),
                 pat => self.visit_pat(pat),
             }
             if let Some(init) = &local.init {
@@ -85,7 +86,7 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
             }
         }
         fn visit_pat_ident(&mut self, pat: &PatIdent) {
-            self.binds(&pat.ident, None);
+            self.bind(&pat.ident, None);
             visit::visit_pat_ident(self, pat);
         }
         fn visit_macro(&mut self, mac: &Macro) {
@@ -97,23 +98,23 @@ pub(super) fn bound_twice(body: &Block) -> Vec<String> {
     finder.twice
 }
 
-/// The names that a pattern binds.
+/// Returns the names that a pattern binds.
 pub(crate) fn names(pat: &Pat) -> Vec<String> {
     let mut names = Names::default();
     names.visit_pat(pat);
     names.0
 }
 
-/// The names of all variables in a body.
+/// Returns the names of all variables that a body binds.
 pub(crate) fn all_names(body: &Block) -> Vec<String> {
     let mut names = Names::default();
     names.visit_block(body);
     names.0
 }
 
-/// The words that follow a `mut`.
-pub(super) fn changeable(words: &[String]) -> Vec<String> {
-    words.windows(2).filter(|pair| pair[0] == "mut").map(|pair| pair[1].clone()).collect()
+/// Returns the identifiers that follow a `mut`.
+pub(super) fn mutable_names(idents: &[String]) -> Vec<String> {
+    idents.windows(2).filter(|pair| pair[0] == "mut").map(|pair| pair[1].clone()).collect()
 }
 
 #[derive(Default)]
@@ -126,7 +127,7 @@ impl Visit<'_> for Names {
     }
 }
 
-/// The names of items that a block declares or imports: they count in all of it.
+/// Returns the names of the items that a block declares or imports. They are in scope in the whole block.
 pub(super) fn declared(body: &Block) -> HashSet<String> {
     #[derive(Default)]
     struct Finder(HashSet<String>);
@@ -153,18 +154,20 @@ pub(super) fn declared(body: &Block) -> HashSet<String> {
     finder.0
 }
 
-/// Reports calls with the handle of what a variable holds, and imports of everything from a module: the machine would check one step, and the
-/// body call another. Types begin with a capital letter; what is imported from them are no functions.
-pub(super) fn refuse(body: &Block, handle: &str, errors: &mut Errors, placed: &mut Placed) {
+/// Rejects calls of a local variable with the saga handle, and glob imports from a module. Either could make the body
+/// call a different step from the one that was checked.
+///
+/// Glob imports from a type, recognized by its capital letter, are allowed because they import no functions.
+pub(super) fn reject_shadowed_steps(body: &Block, handle: &str, errors: &mut Errors, inline_errors: &mut InlineErrors) {
     struct Finder<'a> {
         handle: &'a str,
         errors: &'a mut Errors,
-        placed: &'a mut Placed,
-        /// The variables that can be seen here, the innermost last.
+        inline_errors: &'a mut InlineErrors,
+        /// The variables in scope, innermost last.
         variables: Vec<String>,
     }
     impl Finder<'_> {
-        fn within(&mut self, visit: impl FnOnce(&mut Self)) {
+        fn scoped(&mut self, visit: impl FnOnce(&mut Self)) {
             let outside = self.variables.len();
             visit(self);
             self.variables.truncate(outside);
@@ -172,32 +175,32 @@ pub(super) fn refuse(body: &Block, handle: &str, errors: &mut Errors, placed: &m
     }
     impl Visit<'_> for Finder<'_> {
         fn visit_block(&mut self, block: &Block) {
-            self.within(|finder| visit::visit_block(finder, block));
+            self.scoped(|finder| visit::visit_block(finder, block));
         }
         fn visit_arm(&mut self, arm: &Arm) {
-            self.within(|finder| visit::visit_arm(finder, arm));
+            self.scoped(|finder| visit::visit_arm(finder, arm));
         }
         fn visit_expr_closure(&mut self, closure: &ExprClosure) {
-            self.within(|finder| visit::visit_expr_closure(finder, closure));
+            self.scoped(|finder| visit::visit_expr_closure(finder, closure));
         }
-        // What a condition binds can be seen in its block, and not behind it.
-        fn visit_expr_if(&mut self, choice: &ExprIf) {
-            self.within(|finder| {
-                finder.visit_expr(&choice.cond);
-                finder.visit_block(&choice.then_branch);
+        // A condition's bindings are in scope only in the `then` block.
+        fn visit_expr_if(&mut self, if_expr: &ExprIf) {
+            self.scoped(|finder| {
+                finder.visit_expr(&if_expr.cond);
+                finder.visit_block(&if_expr.then_branch);
             });
-            if let Some((_, otherwise)) = &choice.else_branch {
-                self.visit_expr(otherwise);
+            if let Some((_, else_branch)) = &if_expr.else_branch {
+                self.visit_expr(else_branch);
             }
         }
-        fn visit_expr_while(&mut self, looped: &ExprWhile) {
-            self.within(|finder| visit::visit_expr_while(finder, looped));
+        fn visit_expr_while(&mut self, loop_expr: &ExprWhile) {
+            self.scoped(|finder| visit::visit_expr_while(finder, loop_expr));
         }
-        fn visit_expr_for_loop(&mut self, looped: &ExprForLoop) {
-            self.visit_expr(&looped.expr);
-            self.within(|finder| {
-                finder.visit_pat(&looped.pat);
-                finder.visit_block(&looped.body);
+        fn visit_expr_for_loop(&mut self, loop_expr: &ExprForLoop) {
+            self.visit_expr(&loop_expr.expr);
+            self.scoped(|finder| {
+                finder.visit_pat(&loop_expr.pat);
+                finder.visit_block(&loop_expr.body);
             });
         }
         fn visit_expr_let(&mut self, bound: &ExprLet) {
@@ -220,7 +223,7 @@ pub(super) fn refuse(body: &Block, handle: &str, errors: &mut Errors, placed: &m
                 && is_handle(call.args.first(), self.handle)
                 && self.variables.iter().any(|variable| name == variable)
             {
-                self.placed.instead_of(call, name, messages::hidden_by_a_variable(name));
+                self.inline_errors.instead_of(call, name, messages::hidden_by_a_variable(name));
             }
             visit::visit_expr_call(self, call);
         }
@@ -236,7 +239,7 @@ pub(super) fn refuse(body: &Block, handle: &str, errors: &mut Errors, placed: &m
             if let Some(Ok(branches)) = Branches::of(mac, self.handle) {
                 match &branches {
                     Branches::Join(blocks) => blocks.iter().for_each(|block| self.visit_block(block)),
-                    Branches::All { item, branch, .. } => self.within(|finder| {
+                    Branches::All { item, branch, .. } => self.scoped(|finder| {
                         finder.visit_pat(item);
                         finder.visit_block(branch);
                     }),
@@ -244,5 +247,5 @@ pub(super) fn refuse(body: &Block, handle: &str, errors: &mut Errors, placed: &m
             }
         }
     }
-    Finder { handle, errors, placed, variables: Vec::new() }.visit_block(body);
+    Finder { handle, errors, inline_errors, variables: Vec::new() }.visit_block(body);
 }

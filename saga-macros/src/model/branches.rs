@@ -1,7 +1,7 @@
-//! Branches of a body that go on side by side: `join!`, `all!` and `first!`, awaited.
+//! Parses the branching macros: `join!`, `all!`, `first!` and `undo_on_error!`.
 //!
-//! Decides how they are read from the tokens, and where each leads. A branch is a body of its own: `?` and `return` leave the branch,
-//! and no jump leads out of it. What is no such macro with the handle in front is left to others.
+//! Each branch behaves like a function body: `?` and `return` leave the branch, and no other jump can. Other macros
+//! with these names, which do not take the saga handle, are ignored.
 
 use proc_macro2::{Delimiter, TokenTree};
 use quote::quote;
@@ -9,40 +9,40 @@ use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::{Block, Expr, ExprLit, Ident, Lit, Macro, Pat, Token};
 
-/// What stands between the parentheses.
+/// The parsed arguments of a branching macro.
 pub(crate) enum Branches {
-    /// `join!(cx, { .. }, { .. })`, the same of `first!`, or the one block of `undo_on_error!`.
+    /// `join!(cx, { .. }, { .. })`, `first!(cx, { .. }, { .. })`, or the single block of `undo_on_error!`.
     Join(Vec<Block>),
     /// `all!(cx, item in items, at most 4 => { .. })`, or `first!(cx, item in items => { .. })`.
     All { item: Box<Pat>, items: Box<Expr>, most: Option<Box<Expr>>, fails_fast: bool, branch: Block },
 }
 
-/// Whether the invocation is of `first!`.
+/// Returns whether the macro is `first!`.
 pub(crate) fn is_first(mac: &Macro) -> bool {
     mac.path.segments.last().is_some_and(|last| last.ident == "first")
 }
 
-/// Whether the invocation is of `undo_on_error!`.
+/// Returns whether the macro is `undo_on_error!`.
 pub(crate) fn is_block(mac: &Macro) -> bool {
     mac.path.segments.last().is_some_and(|last| last.ident == "undo_on_error")
 }
 
-/// Whether one of its blocks has a syntax error. The compiler reports that in its own words, where it is.
-pub(super) fn is_half_typed(mac: &Macro) -> bool {
+/// Returns whether one of the macro's blocks has a syntax error. Reporting it is left to the compiler.
+pub(super) fn has_syntax_error(mac: &Macro) -> bool {
     let is_broken = |tree: TokenTree| {
         matches!(&tree, TokenTree::Group(block) if block.delimiter() == Delimiter::Brace)
             && syn::parse2::<Block>(tree.into()).is_err()
     };
     // Other braces, such as those of a pattern, do not come after `,` or `=>`.
     let trees: Vec<TokenTree> = mac.tokens.clone().into_iter().collect();
-    trees.windows(2).any(|two| matches!(&two[0], TokenTree::Punct(_)) && is_broken(two[1].clone()))
+    trees.windows(2).any(|pair| matches!(&pair[0], TokenTree::Punct(_)) && is_broken(pair[1].clone()))
 }
 
 impl Branches {
-    /// The branches of an invocation with this handle; an error if it is one, but cannot be understood.
+    /// Parses the invocation. Returns `None` if it is not a branching macro, and an error if it is a malformed one.
     pub(crate) fn of(mac: &Macro, handle: &str) -> Option<syn::Result<Branches>> {
         let name = mac.path.segments.last()?.ident.to_string();
-        let read: fn(ParseStream<'_>) -> syn::Result<Branches> = match name.as_str() {
+        let parse: fn(ParseStream<'_>) -> syn::Result<Branches> = match name.as_str() {
             "join" => join,
             "all" => all,
             "first" => first,
@@ -50,7 +50,7 @@ impl Branches {
             _ => return None,
         };
         let mut tokens = mac.tokens.clone().into_iter();
-        let ours = match (tokens.next()?, tokens.next()) {
+        let is_ours = match (tokens.next()?, tokens.next()) {
             (TokenTree::Ident(name), _) if name == handle => true,
             // The handle was forgotten.
             (TokenTree::Group(block), _) if block.delimiter() == Delimiter::Brace => true,
@@ -60,17 +60,16 @@ impl Branches {
         let parser = |input: ParseStream<'_>| {
             input.parse::<Ident>()?;
             input.parse::<Token![,]>()?;
-            read(input)
+            parse(input)
         };
-        ours.then(|| parser.parse2(mac.tokens.clone()))
+        is_ours.then(|| parser.parse2(mac.tokens.clone()))
     }
 
-    /// Whether one branch of this invocation can decide for all, so that the others lose.
+    /// Returns whether the branches race: one of them can decide the outcome, and the others then lose.
     pub(crate) fn race(&self, mac: &Macro) -> bool {
         is_first(mac) || matches!(self, Branches::All { fails_fast: true, .. })
     }
 
-    /// All that is written in them.
     pub(crate) fn blocks(&self) -> &[Block] {
         match self {
             Branches::Join(blocks) => blocks,
@@ -85,7 +84,7 @@ impl Branches {
         }
     }
 
-    /// Replaces the arguments of the invocation that these were read from.
+    /// Writes the branches back into the invocation that they were parsed from.
     pub(crate) fn write_into(&self, mac: &mut Macro) {
         let handle = mac.tokens.clone().into_iter().next();
         mac.tokens = match self {
@@ -104,7 +103,7 @@ fn join(input: ParseStream<'_>) -> syn::Result<Branches> {
     if (2..=8).contains(&blocks.len()) {
         Ok(Branches::Join(blocks.into_iter().collect()))
     } else {
-        Err(input.error("two to eight branches"))
+        Err(input.error("expected two to eight branches"))
     }
 }
 
@@ -120,33 +119,33 @@ fn first(input: ParseStream<'_>) -> syn::Result<Branches> {
     }
     match all(input)? {
         each @ Branches::All { most: None, fails_fast: false, .. } => Ok(each),
-        _ => Err(input.error("`=>`")),
+        _ => Err(input.error("expected `=>`")),
     }
 }
 
-/// Takes a comma and these two words, if they come next.
-fn says(input: ParseStream<'_>, words: [&str; 2]) -> syn::Result<bool> {
-    let read = |input: ParseStream<'_>| -> syn::Result<bool> {
+/// Consumes a comma and the two keywords if they come next, and returns whether they did.
+fn parse_option(input: ParseStream<'_>, keywords: [&str; 2]) -> syn::Result<bool> {
+    let parse = |input: ParseStream<'_>| -> syn::Result<bool> {
         input.parse::<Token![,]>()?;
-        Ok(input.parse::<Ident>()? == words[0] && input.parse::<Ident>()? == words[1])
+        Ok(input.parse::<Ident>()? == keywords[0] && input.parse::<Ident>()? == keywords[1])
     };
-    if read(&input.fork()).unwrap_or(false) { read(input) } else { Ok(false) }
+    if parse(&input.fork()).unwrap_or(false) { parse(input) } else { Ok(false) }
 }
 
 fn all(input: ParseStream<'_>) -> syn::Result<Branches> {
     let item = Box::new(Pat::parse_single(input)?);
     input.parse::<Token![in]>()?;
     let items = input.parse()?;
-    let most = if says(input, ["at", "most"])? {
+    let most = if parse_option(input, ["at", "most"])? {
         let most: Box<Expr> = input.parse()?;
         if matches!(&*most, Expr::Lit(ExprLit { lit: Lit::Int(number), .. }) if number.base10_digits() == "0") {
-            return Err(input.error("at most none"));
+            return Err(input.error("expected a limit of at least 1"));
         }
         Some(most)
     } else {
         None
     };
-    let fails_fast = says(input, ["fail", "fast"])?;
+    let fails_fast = parse_option(input, ["fail", "fast"])?;
     input.parse::<Token![=>]>()?;
     Ok(Branches::All { item, items, most, fails_fast, branch: input.parse()? })
 }

@@ -1,14 +1,15 @@
-//! What an awaited call looks like: its function, the handle in front, and whether its value is a `Result`.
+//! Syntactic tests on awaited calls: the callee, the saga handle argument, and whether the value is a `Result`.
 
 use super::tokens::mentions;
 use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall};
 
-/// Waits whose value is no `Result`. A user's step of the same name is treated with more caution than it needs, no less.
+/// The built-in calls that do not return a `Result`. A user's step with one of these names is only checked more
+/// conservatively.
 pub(super) const WAITS: &[&str] =
     &["signal", "sleep", "sleep_until", "now", "new_uuid", "since", "show_state", "answer_request"];
 
-/// The function that is called and awaited right here, if it is named by a path.
+/// Returns the callee and the call if the awaited expression is a direct call of a path.
 pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
     match &*wait.base {
         Expr::Call(call) => match &*call.func {
@@ -19,14 +20,14 @@ pub(crate) fn called(wait: &ExprAwait) -> Option<(&syn::Path, &ExprCall)> {
     }
 }
 
-/// The saga in `child(cx, saga(..)).await`.
+/// Returns the path and name of the saga in `child(cx, saga(..)).await`.
 pub(crate) fn child_called(wait: &ExprAwait) -> Option<(&syn::Path, &syn::Ident)> {
     let (name, call) = called(wait)?;
-    let saga = saga_of(call).filter(|_| name.segments.last().is_some_and(|last| last.ident == "child"))?;
+    let saga = started_saga(call).filter(|_| name.segments.last().is_some_and(|last| last.ident == "child"))?;
     Some((saga, &saga.segments.last()?.ident))
 }
 
-/// The step, or `undo`, whose `Result` an awaited call gives. A wait gives something else.
+/// Returns the callee's name if the awaited call returns a `Result`, as steps and `undo` do and waits do not.
 pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<&'a syn::Ident> {
     let (step, call) = called(wait)?;
     let syn::PathSegment { ident: step, arguments } = step.segments.last()?;
@@ -34,23 +35,23 @@ pub(crate) fn answers_with_a_result<'a>(wait: &'a ExprAwait, handle: &syn::Ident
     (!is_wait && matches!(call.args.first(), Some(Expr::Path(first)) if first.path.is_ident(handle))).then_some(step)
 }
 
-/// Whether it is `request::<M>`. A step may have that name, but no type parameter.
+/// Returns whether the callee is `request::<M>`. A step may have that name, but cannot have a type parameter.
 pub(crate) fn is_request(name: &syn::Ident, arguments: &syn::PathArguments) -> bool {
     name == "request" && !arguments.is_none()
 }
 
-/// Whether a call of this name starts a run for which the body does not wait.
+/// Returns whether the call starts a run without waiting for it.
 pub(crate) fn starts_a_run(name: &syn::Ident, call: &ExprCall) -> bool {
-    name == "again" && saga_of(call).is_some() || name == "start_detached"
+    name == "again" && started_saga(call).is_some() || name == "start_detached"
 }
 
-/// The step that is called and awaited right here.
+/// Like [`called`], but only for calls of steps.
 pub(crate) fn step_called<'a>(wait: &'a ExprAwait, handle: &syn::Ident) -> Option<(&'a syn::Path, &'a ExprCall)> {
     let step = answers_with_a_result(wait, handle)?;
     called(wait).filter(|_| step != "undo" && step != "child")
 }
 
-/// Whether a closure uses the handle, as in `try_join_all(ids.iter().map(|id| reserve(cx, *id)))`.
+/// Returns whether a closure uses the handle, as in `try_join_all(ids.iter().map(|id| reserve(cx, *id)))`.
 pub(super) fn has_closure_with(expr: &Expr, handle: &str) -> bool {
     struct Finder<'a>(&'a str, bool);
     impl syn::visit::Visit<'_> for Finder<'_> {
@@ -63,15 +64,15 @@ pub(super) fn has_closure_with(expr: &Expr, handle: &str) -> bool {
     finder.1
 }
 
-/// Whether a function belongs to a type, as `Flow::new` does, or is a variant: it is no step.
-pub(super) fn makes_a_value(function: &Expr) -> bool {
+/// Returns whether the callee is an associated function, such as `Flow::new`, or a variant. Neither can be a step.
+pub(super) fn is_constructor(function: &Expr) -> bool {
     let Expr::Path(path) = plain(function) else { return false };
     let is_type = |name: &syn::Ident| name.to_string().starts_with(char::is_uppercase);
     path.path.segments.iter().rev().take(2).any(|segment| is_type(&segment.ident))
 }
 
-/// The saga that is called in the second argument of `child(cx, saga(..))`.
-pub(super) fn saga_of(call: &ExprCall) -> Option<&syn::Path> {
+/// Returns the path of the saga in `child(cx, saga(..))`.
+pub(super) fn started_saga(call: &ExprCall) -> Option<&syn::Path> {
     let Some(Expr::Call(start)) = call.args.get(1).map(plain) else { return None };
     match plain(&start.func) {
         Expr::Path(saga) if saga.qself.is_none() && call.args.len() == 2 => Some(&saga.path),
@@ -79,7 +80,7 @@ pub(super) fn saga_of(call: &ExprCall) -> Option<&syn::Path> {
     }
 }
 
-/// Without parentheses and invisible groups.
+/// Strips parentheses and invisible groups.
 pub(super) fn plain(expr: &Expr) -> &Expr {
     match expr {
         Expr::Paren(inner) => plain(&inner.expr),
@@ -88,10 +89,10 @@ pub(super) fn plain(expr: &Expr) -> &Expr {
     }
 }
 
-/// What a chain of methods is called on.
-pub(super) fn base_of(expr: &Expr) -> &Expr {
+/// Returns the first receiver of a method chain.
+pub(super) fn chain_root(expr: &Expr) -> &Expr {
     match plain(expr) {
-        Expr::MethodCall(call) => base_of(&call.receiver),
+        Expr::MethodCall(call) => chain_root(&call.receiver),
         base => base,
     }
 }
@@ -103,7 +104,7 @@ pub(super) fn takes_handle(expr: &Expr, handle: &str) -> bool {
 pub(super) fn is_handle(argument: Option<&Expr>, handle: &str) -> bool {
     match argument.map(plain) {
         Some(Expr::Path(path)) => path.path.is_ident(handle),
-        // `&mut *cx`, as it is written where a reborrow must be spelled out.
+        // An explicit reborrow: `&mut *cx`.
         Some(Expr::Reference(reference)) => match plain(&reference.expr) {
             Expr::Unary(unary) if matches!(unary.op, syn::UnOp::Deref(_)) => is_handle(Some(&unary.expr), handle),
             _ => false,
@@ -112,7 +113,7 @@ pub(super) fn is_handle(argument: Option<&Expr>, handle: &str) -> bool {
     }
 }
 
-/// `Some(true)` for `Ok`, `Some(false)` for `Err`.
+/// Returns `Some(true)` for the path `Ok`, and `Some(false)` for `Err`.
 pub(super) fn result_variant(function: &Expr) -> Option<bool> {
     let Expr::Path(path) = plain(function) else { return None };
     let mut last = path.path.segments.iter().rev();
@@ -129,7 +130,7 @@ pub(super) fn result_variant(function: &Expr) -> Option<bool> {
     }
 }
 
-/// The number in `since(cx, 2).await`.
+/// Returns the version in `since(cx, 2).await`.
 pub(super) fn since_number(condition: &Expr) -> Option<u32> {
     let Expr::Await(wait) = plain(condition) else { return None };
     let (_, call) = called(wait).filter(|(path, _)| path.segments.last().is_some_and(|last| last.ident == "since"))?;
@@ -139,7 +140,7 @@ pub(super) fn since_number(condition: &Expr) -> Option<u32> {
     }
 }
 
-/// Whether the method returns the same value in another form.
+/// Returns whether the method only converts or copies its receiver.
 pub(super) fn is_conversion(call: &syn::ExprMethodCall) -> bool {
     ["as_ref", "as_str", "clone", "into", "to_owned", "to_string", "to_vec"].iter().any(|name| call.method == name)
 }

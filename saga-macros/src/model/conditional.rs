@@ -1,5 +1,7 @@
-//! `#[cfg]` inside a body. Decides what is conditional, whatever form it has, and refuses it where it holds something awaited:
-//! two builds would have two machines for one journal. What is conditional and awaits nothing may be there or not.
+//! Finds `#[cfg]` attributes in a body.
+//!
+//! Conditional code that awaits is rejected, because two builds would then have different graphs for the same journal.
+//! The walk treats other conditional code as optional.
 
 use super::jumps;
 use super::tokens::mentions;
@@ -8,7 +10,7 @@ use crate::messages;
 use syn::visit::{self, Visit};
 use syn::{Arm, Attribute, Block, Expr, FieldValue, Meta, Pat, Stmt};
 
-/// The `#[cfg]` among attributes, also as what `#[cfg_attr(..)]` may become.
+/// Returns the first `#[cfg]`, or `#[cfg_attr(..)]` that may expand to one.
 pub(super) fn cfg(attributes: &[Attribute]) -> Option<&Attribute> {
     attributes.iter().find(|attribute| match &attribute.meta {
         meta if meta.path().is_ident("cfg") => true,
@@ -17,7 +19,7 @@ pub(super) fn cfg(attributes: &[Attribute]) -> Option<&Attribute> {
     })
 }
 
-/// The `#[cfg]` of a statement.
+/// Returns the `#[cfg]` of a statement.
 pub(super) fn of_statement(statement: &Stmt) -> Option<&Attribute> {
     match statement {
         Stmt::Local(local) => cfg(&local.attrs),
@@ -27,9 +29,10 @@ pub(super) fn of_statement(statement: &Stmt) -> Option<&Attribute> {
     }
 }
 
-/// The `#[cfg]` of an expression. Before `a = b`, `a + b` and `a as b` it belongs to the whole, but is parsed as that of `a`.
+/// Returns the `#[cfg]` of an expression. In `a = b`, `a + b` and `a as b` it applies to the whole expression, but syn
+/// attaches it to `a`.
 pub(super) fn of_expr(expr: &Expr) -> Option<&Attribute> {
-    let mut own = Own { entered: false, found: None };
+    let mut own = OwnAttributes { entered: false, found: None };
     own.visit_expr(expr);
     own.found.or_else(|| match expr {
         Expr::Assign(assign) => of_expr(&assign.left),
@@ -39,13 +42,13 @@ pub(super) fn of_expr(expr: &Expr) -> Option<&Attribute> {
     })
 }
 
-/// The attributes of one expression and nothing below it. A visitor, because it knows every form of expression.
-struct Own<'a> {
+/// Visits the attributes of one expression, but not of its children. A visitor avoids matching on every `Expr` variant.
+struct OwnAttributes<'a> {
     entered: bool,
     found: Option<&'a Attribute>,
 }
 
-impl<'a> Visit<'a> for Own<'a> {
+impl<'a> Visit<'a> for OwnAttributes<'a> {
     fn visit_attribute(&mut self, attribute: &'a Attribute) {
         self.found = self.found.or(cfg(std::slice::from_ref(attribute)));
     }
@@ -60,16 +63,16 @@ impl<'a> Visit<'a> for Own<'a> {
     fn visit_pat(&mut self, _: &'a Pat) {}
 }
 
-/// Reports every `#[cfg]` on something that awaits.
-pub(super) fn refuse(body: &Block, errors: &mut Errors) {
+/// Rejects every `#[cfg]` on code that awaits.
+pub(super) fn reject_awaits(body: &Block, errors: &mut Errors) {
     Conditions(errors).visit_block(body);
 }
 
 struct Conditions<'a>(&'a mut Errors);
 
 impl Conditions<'_> {
-    /// Whether it goes on below: what stands under a condition that was reported is not reported again.
-    fn reports(&mut self, condition: Option<&Attribute>, awaits: impl FnOnce() -> bool) -> bool {
+    /// Reports the condition if its code awaits. Returns whether it did, so that the caller skips nested conditions.
+    fn report(&mut self, condition: Option<&Attribute>, awaits: impl FnOnce() -> bool) -> bool {
         match condition {
             Some(condition) if awaits() => {
                 self.0.at(condition, messages::CONDITIONAL_STEP);
@@ -82,22 +85,22 @@ impl Conditions<'_> {
 
 impl<'a> Visit<'a> for Conditions<'_> {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
-        if !self.reports(of_statement(statement), || jumps::awaits_in(statement)) {
+        if !self.report(of_statement(statement), || jumps::awaits_in(statement)) {
             visit::visit_stmt(self, statement);
         }
     }
     fn visit_expr(&mut self, expr: &'a Expr) {
-        if !self.reports(of_expr(expr), || jumps::awaits_in_expr(expr)) {
+        if !self.report(of_expr(expr), || jumps::awaits_in_expr(expr)) {
             visit::visit_expr(self, expr);
         }
     }
     fn visit_arm(&mut self, arm: &'a Arm) {
-        if !self.reports(cfg(&arm.attrs), || jumps::awaits_in_arm(arm)) {
+        if !self.report(cfg(&arm.attrs), || jumps::awaits_in_arm(arm)) {
             visit::visit_arm(self, arm);
         }
     }
     fn visit_field_value(&mut self, field: &'a FieldValue) {
-        if !self.reports(cfg(&field.attrs), || jumps::awaits_in_expr(&field.expr)) {
+        if !self.report(cfg(&field.attrs), || jumps::awaits_in_expr(&field.expr)) {
             visit::visit_field_value(self, field);
         }
     }

@@ -1,6 +1,6 @@
-//! Tells from the name of a variant or a field, or from a text, whether it reports a failure.
+//! Heuristics that guess whether a variant name, field name or string describes a failure.
 
-/// The beginnings of the words that name a failure.
+/// Prefixes of words that describe a failure.
 const FAILURES: &[&str] = &[
     "abandon",
     "abort",
@@ -23,29 +23,29 @@ const FAILURES: &[&str] = &[
     "withdraw",
 ];
 
-/// Whole words that do so.
+/// Whole words and phrases that describe a failure.
 const NEGATIONS: &[&str] = &["no", "not", "gave up", "out of", "sold out"];
 
-/// The beginnings of the names of a `bool` that gives a verdict.
+/// Prefixes of words that mark a `bool` as a verdict.
 const VERDICTS: &[&str] =
     &["accept", "agree", "allow", "approv", "confirm", "grant", "ok", "paid", "pass", "succe", "valid"];
 
 pub(crate) fn names_a_failure(name: &str) -> bool {
     let words = words(name);
     let text = format!(" {} ", words.join(" "));
-    begins_with_one_of(&words, FAILURES) || NEGATIONS.iter().any(|negation| text.contains(&format!(" {negation} ")))
+    any_has_prefix(&words, FAILURES) || NEGATIONS.iter().any(|negation| text.contains(&format!(" {negation} ")))
 }
 
-/// Whether a `bool` with this name says yes or no to something.
+/// Returns whether a `bool` with this name probably holds a verdict, such as `approved`.
 pub(crate) fn names_a_verdict(name: &str) -> bool {
-    begins_with_one_of(&words(name), VERDICTS) || names_a_failure(name)
+    any_has_prefix(&words(name), VERDICTS) || names_a_failure(name)
 }
 
-fn begins_with_one_of(words: &[String], beginnings: &[&str]) -> bool {
-    words.iter().any(|word| beginnings.iter().any(|beginning| word.starts_with(beginning)))
+fn any_has_prefix(words: &[String], prefixes: &[&str]) -> bool {
+    words.iter().any(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
 }
 
-/// The words of a name or a text, in lower case.
+/// Splits a name or string into lower-case words.
 fn words(text: &str) -> Vec<String> {
     let (mut words, mut was_lower) = (vec![String::new()], false);
     for character in text.chars() {

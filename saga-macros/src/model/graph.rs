@@ -1,44 +1,44 @@
-//! The machine under construction: nodes, transitions, and the loose ends from which the walk goes on.
+//! The control-flow graph of a body, and the unconnected edges that the walk carries while it builds the graph.
 
 use super::hashes::CallInputs;
 use proc_macro2::{Span, TokenStream};
 use std::ops::Range;
 use syn::{AngleBracketedGenericArguments, Path};
 
-/// A machine read from a body. Node 0 is the start.
+/// The control-flow graph of a body. Node 0 is the start.
 #[derive(Default)]
 pub(crate) struct Graph {
     pub(crate) nodes: Vec<GraphNode>,
     /// The distinct awaited paths, without generic arguments.
     pub(crate) paths: Vec<Path>,
-    /// The type that the body shows as its state.
+    /// The type argument of `show_state`, if the body calls it.
     pub(crate) state: Option<AngleBracketedGenericArguments>,
-    /// The parts and branches that it calls, the inner ones first.
+    /// The calls of parts and branching macros, innermost first.
     pub(crate) compounds: Vec<Compound>,
     pub(crate) forks: Vec<Fork>,
-    /// The head of each `for` loop, and where the flow stands when its items have run out.
+    /// The head of each `for` loop, with the exit taken when its items run out.
     pub(crate) loop_ends: Vec<(usize, Exit)>,
-    /// The heads of the `for` loops over a list that use no `mut` variable, and so add nothing up.
+    /// The heads of the `for` loops over a list that use no `mut` variable, and so accumulate nothing.
     pub(crate) stateless_loops: Vec<usize>,
-    /// The places at which it may report a failure without an error, and the calls of parts whose result is returned.
+    /// The places that may report a failure without an error, and the calls of parts whose result is returned.
     pub(crate) giving_up: Vec<GivingUp>,
     /// The calls whose evidence a part returns.
     pub(crate) returned: Vec<usize>,
     /// Each `undo` of a parameter of the part, and the step in that parameter's type.
     pub(crate) undone_parameters: Vec<(usize, syn::Type)>,
-    /// The number of each call of `since`, and its place.
+    /// The version and span of each call of `since`.
     pub(crate) since: Vec<(u32, Span)>,
-    /// The number of each `if !since(..)` without an `else`.
+    /// The version of each `if !since(..)` without an `else`, which removes code.
     pub(crate) removing: Vec<u32>,
-    /// The inputs of the calls that may repeat another one, by their nodes.
+    /// The node and inputs of each call that may duplicate another.
     pub(crate) inputs: Vec<(usize, CallInputs)>,
-    /// Whether it stands in for a body that has a mistake.
+    /// Whether this is the placeholder for a body with errors.
     pub(crate) is_incomplete: bool,
 }
 
-/// The call of a part, or of a macro with branches: it can fail and leave effects.
+/// A call of a part or a branching macro. Unlike a step, it can fail and leave effects behind.
 pub(crate) struct Compound {
-    /// The call, or the fork.
+    /// The node of the call or fork.
     pub(crate) node: usize,
     pub(crate) at: TokenStream,
     pub(crate) name: String,
@@ -55,12 +55,12 @@ pub(crate) struct GivingUp {
     pub(crate) report: Report,
 }
 
-/// How a body says that it gives up.
+/// How a body reports that it gives up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Report {
     /// With a failure in `Ok`.
     Returned,
-    /// With a constant in `Ok` that says nothing, such as `()`.
+    /// With a constant in `Ok` that carries no information, such as `()`.
     Neutral,
     /// With a failure in the answer to a request.
     Answered,
@@ -74,7 +74,7 @@ pub(crate) struct Fork {
     pub(crate) is_first: bool,
 }
 
-/// An effect that is undone, consumed or was never made.
+/// An effect that needs no further undo, because it was undone, consumed or never applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Settle {
     pub(crate) source: Source,
@@ -82,13 +82,13 @@ pub(crate) struct Settle {
 }
 
 impl Settle {
-    /// The same for each item of a list.
+    /// Extends this to all items of a list, unless it concerns only the current item.
     pub(crate) fn of_all(self) -> Settle {
         Settle { extent: if self.extent == Extent::Item { Extent::Item } else { Extent::All }, ..self }
     }
 }
 
-/// Where evidence comes from.
+/// The origin of evidence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Source {
     Node(usize),
@@ -100,45 +100,45 @@ pub(crate) enum Source {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Extent {
     One,
-    /// That of the current item of a loop.
+    /// The effect of the loop's current item.
     Item,
     All,
 }
 
-/// One state.
+/// A node and its outgoing edges.
 pub(crate) struct GraphNode {
     pub(crate) kind: Kind,
     pub(crate) next: Vec<GraphEdge>,
-    /// The user's tokens, where a fault of this node is reported.
+    /// The user's tokens at which errors of this node are reported.
     pub(crate) at: TokenStream,
 }
 
-/// What happens in a state.
+/// The kind of a node.
 pub(crate) enum Kind {
     Start,
     Site(Site),
     Branch(String),
-    /// Branches begin here, side by side.
+    /// The start of concurrent branches.
     Fork,
-    /// One of them came to its end.
+    /// The end of one branch.
     BranchEnd,
-    /// All of them did.
+    /// The point at which all branches have ended.
     Joined,
     /// The turn ends, and the next one begins.
     Again {
-        /// For each parameter: what the next turn gets.
+        /// The argument that the next turn gets for each parameter.
         inputs: Vec<NextInput>,
     },
-    /// An `undo_on_error!` block begins.
+    /// The start of an `undo_on_error!` block.
     Block,
-    /// It has failed, and its calls are undone.
+    /// The point at which a failed `undo_on_error!` block undoes its calls.
     BlockFailed,
-    /// The branches that begin next can lose.
+    /// Marks the following fork as a race, whose branches can lose.
     Race,
     Return(Returned),
 }
 
-/// What `again` passes for a parameter.
+/// The argument that `again` passes for a parameter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NextInput {
     Same,
@@ -152,28 +152,28 @@ pub(crate) struct Site {
     /// The index into [`Graph::paths`].
     pub(crate) path: usize,
     pub(crate) generics: Option<AngleBracketedGenericArguments>,
-    /// The saga that begins here as a child, likewise.
+    /// The path index of the saga that the call starts, as a child or detached.
     pub(crate) child: Option<usize>,
-    /// The step whose effect is undone here, likewise.
+    /// The path index of the step that the call undoes.
     pub(crate) undone: Option<usize>,
-    /// `.within(..)` or `.forever()` was said, or it needs no end.
+    /// Whether the call needs no time limit, or states one with `.within(..)`, `.until(..)` or `.forever()`.
     pub(crate) bounded: bool,
-    /// A wait that says which signal it is for: `.matching(..)`, or `.any()`.
+    /// Whether it is a wait that selects its signal with `.matching(..)` or `.any()`.
     pub(crate) chooses: bool,
-    /// A wait with `.matching(..)`.
+    /// Whether it is a wait with `.matching(..)`.
     pub(crate) matches: bool,
-    /// Whether it is in a branch for each item, and its arguments, or the value that it matches, use nothing of the item.
+    /// Whether it is in a per-item branch, and its arguments or matched value do not depend on the item.
     pub(crate) is_alike_for_all_items: bool,
-    /// A wait with `.forever()`.
+    /// Whether it is a wait with `.forever()`.
     pub(crate) is_forever: bool,
-    /// The call of a part.
+    /// Whether the callee is a part.
     pub(crate) is_part: bool,
-    /// Whether its arguments use no variable of the loops around it.
+    /// Whether its arguments use no variable of the enclosing loops.
     pub(crate) repeats: bool,
 }
 
 impl Site {
-    /// Whether it is a step, for all that can be read, or a wait that needs nothing.
+    /// Returns whether the call looks like a step. Built-in calls without a type argument do too.
     pub(crate) fn is_step(&self) -> bool {
         self.generics.is_none() && self.child.is_none() && !self.is_part
     }
@@ -193,7 +193,7 @@ pub(crate) enum On {
     Refused,
 }
 
-/// A transition.
+/// An outgoing edge of a node.
 pub(crate) struct GraphEdge {
     pub(crate) to: usize,
     pub(crate) on: On,
@@ -201,7 +201,7 @@ pub(crate) struct GraphEdge {
     pub(crate) settles: Vec<Settle>,
 }
 
-/// A loose end: where the flow stands, not yet connected.
+/// An edge whose target is not known yet.
 #[derive(Debug, Clone)]
 pub(crate) struct Exit {
     pub(crate) from: usize,
@@ -216,16 +216,17 @@ impl Exit {
     }
 }
 
+/// The exits through which control reaches the walk's current position.
 pub(crate) type Frontier = Vec<Exit>;
 
-/// Where the flow stands after an expression, by what is known of its value.
+/// The frontier after an expression, split by what is known about its value.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Outcome {
     /// The value is `Ok`.
     pub(crate) ok: Frontier,
     /// The value is `Err`.
     pub(crate) err: Frontier,
-    /// Nothing is known of the value.
+    /// The value is unknown.
     pub(crate) other: Frontier,
 }
 
@@ -253,7 +254,7 @@ impl Outcome {
 }
 
 impl Graph {
-    /// The machine of a part whose body cannot be read. Its callers are not checked.
+    /// Returns the placeholder for a part whose body has errors. Its callers are not checked.
     pub(crate) fn incomplete() -> Graph {
         let mut graph = Graph { is_incomplete: true, ..Graph::default() };
         let start = graph.place(Kind::Start, TokenStream::new(), Vec::new());
@@ -261,7 +262,7 @@ impl Graph {
         graph
     }
 
-    /// Adds a state to which all of `from` lead.
+    /// Adds a node, connects `from` to it, and returns its index.
     pub(crate) fn place(&mut self, kind: Kind, at: TokenStream, from: Frontier) -> usize {
         let node = self.nodes.len();
         self.nodes.push(GraphNode { kind, next: Vec::new(), at });
@@ -269,7 +270,7 @@ impl Graph {
         node
     }
 
-    /// Leads all of `from` to `to`. "Completed" and "refused" together are "always".
+    /// Connects `from` to the node `to`. Parallel edges merge, and become `On::Any` if their conditions differ.
     pub(crate) fn connect(&mut self, from: Frontier, to: usize) {
         for Exit { from, on, label, settles } in from {
             let next = &mut self.nodes[from].next;
@@ -280,7 +281,7 @@ impl Graph {
                         edge.on = On::Any;
                     }
                     if !edge.label.is_empty() && !label.is_empty() && edge.label != label {
-                        edge.label = cut(&format!("{} | {label}", edge.label));
+                        edge.label = truncate(&format!("{} | {label}", edge.label));
                     } else if label.is_empty() {
                         edge.label.clear();
                     }
@@ -290,10 +291,10 @@ impl Graph {
         }
     }
 
-    /// Whether another one has the same states and transitions.
-    pub(crate) fn is_like(&self, other: &Graph) -> bool {
+    /// Returns whether both graphs have the same node kinds and edges, ignoring labels.
+    pub(crate) fn has_same_structure(&self, other: &Graph) -> bool {
         let kind = |node: &GraphNode| std::mem::discriminant(&node.kind);
-        let ways = |node: &GraphNode| {
+        let edges = |node: &GraphNode| {
             node.next.iter().map(|edge| (edge.to, edge.on, edge.settles.clone())).collect::<Vec<_>>()
         };
         self.nodes.len() == other.nodes.len()
@@ -301,15 +302,15 @@ impl Graph {
                 .nodes
                 .iter()
                 .zip(&other.nodes)
-                .all(|(one, other)| kind(one) == kind(other) && ways(one) == ways(other))
+                .all(|(one, other)| kind(one) == kind(other) && edges(one) == edges(other))
     }
 
-    /// Whether the body can begin again.
+    /// Returns whether the body calls `again`.
     pub(crate) fn is_endless(&self) -> bool {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Again { .. }))
     }
 
-    /// Whether it is a wait for a request.
+    /// Returns whether the call waits for a request.
     pub(crate) fn is_request(&self, site: &Site) -> bool {
         site.generics.is_some() && self.is_call_of(site, "request")
     }
@@ -318,7 +319,7 @@ impl Graph {
         self.paths[site.path].segments.last().is_some_and(|last| last.ident == name)
     }
 
-    /// The types of the requests that the body waits for, each once.
+    /// Returns the distinct request types that the body waits for.
     pub(crate) fn requests(&self) -> Vec<&AngleBracketedGenericArguments> {
         let mut requests = Vec::new();
         for node in &self.nodes {
@@ -336,7 +337,7 @@ impl Graph {
         self.nodes.iter().any(|node| matches!(node.kind, Kind::Race | Kind::Block))
     }
 
-    /// The parts that it calls, each once: indices into its paths.
+    /// Returns the path indices of the distinct parts that the body calls.
     pub(crate) fn parts(&self) -> Vec<usize> {
         let is_called = |path: &usize| {
             self.nodes.iter().any(|node| matches!(&node.kind, Kind::Site(site) if site.is_part && site.path == *path))
@@ -344,7 +345,7 @@ impl Graph {
         (0..self.paths.len()).filter(is_called).collect()
     }
 
-    /// Adds the start of the saga that follows an undo. It hangs on the first state, because an undo can begin anywhere.
+    /// Adds the start of the `after_undo` saga. It is attached to the start node, because an undo can begin anywhere.
     pub(crate) fn add_after_undo(&mut self, start_detached: &Path, saga: &Path) {
         let (path, child) = (self.path(start_detached), Some(self.path(saga)));
         let site = Site {
@@ -364,23 +365,23 @@ impl Graph {
         self.place(Kind::Site(site), quote::ToTokens::to_token_stream(saga), vec![from]);
     }
 
-    /// Whether the body may go on when the call at this node is refused.
+    /// Returns whether the body may continue when the call at this node is refused.
     pub(crate) fn handles_a_refusal(&self, node: usize) -> bool {
         let is_handled = |edge: &GraphEdge| edge.on != On::Done && !matches!(self.nodes[edge.to].kind, Kind::Return(_));
         self.nodes[node].next.iter().any(is_handled)
     }
 
-    /// Whether both nodes call the same step, saga or part.
+    /// Returns whether both nodes call the same step, saga or part.
     pub(crate) fn calls_the_same(&self, one: usize, other: usize) -> bool {
         matches!((&self.nodes[one].kind, &self.nodes[other].kind), (Kind::Site(one), Kind::Site(other)) if (one.path, one.child) == (other.path, other.child))
     }
 
-    /// Whether a node is an awaited call.
+    /// Returns whether the node is an awaited call.
     pub(crate) fn is_site(&self, node: usize) -> bool {
         matches!(self.nodes[node].kind, Kind::Site(_))
     }
 
-    /// The index of a path, which is added if it is new.
+    /// Interns a path and returns its index.
     pub(crate) fn path(&mut self, path: &Path) -> usize {
         match self.paths.iter().position(|known| known == path) {
             Some(index) => index,
@@ -392,7 +393,7 @@ impl Graph {
     }
 }
 
-/// The words on an arrow or in a diamond.
+/// Formats tokens as the label of an edge or a branch node.
 pub(crate) fn label(tokens: impl quote::ToTokens) -> String {
     let mut text = tokens.to_token_stream().to_string();
     for (from, to) in [
@@ -409,19 +410,19 @@ pub(crate) fn label(tokens: impl quote::ToTokens) -> String {
     ] {
         text = text.replace(from, to);
     }
-    cut(&text)
+    truncate(&text)
 }
 
-fn cut(text: &str) -> String {
-    const LONGEST: usize = 60;
-    if text.chars().count() <= LONGEST {
+fn truncate(text: &str) -> String {
+    const MAX_CHARS: usize = 60;
+    if text.chars().count() <= MAX_CHARS {
         text.to_owned()
     } else {
-        text.chars().take(LONGEST - 1).chain(['…']).collect()
+        text.chars().take(MAX_CHARS - 1).chain(['…']).collect()
     }
 }
 
-/// The name under which generated code imports the awaited path with this index. It exists even if the path does not.
+/// Returns the alias under which generated code imports the path at `index`. It resolves even if the path does not.
 pub(crate) fn alias(index: usize, span: Span) -> syn::Ident {
     quote::format_ident!("__s{index}", span = span)
 }

@@ -1,4 +1,4 @@
-//! The hashes of the inputs of a call, as `saga_core::__private::notes::Inputs` has them. `inputs` computes them.
+//! The hashes of a call's inputs, which `inputs` computes. Mirrors `saga_core::__private::notes::Inputs`.
 
 /// A constant, a weight for the local variables, and one for each of the first six parameters.
 pub(crate) type Terms = [u32; 8];
@@ -9,14 +9,15 @@ pub(super) const FIRST_PARAMETER: usize = 2;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Inputs {
     pub(crate) terms: Terms,
-    /// Whether the value is the same for each item of the innermost loop. Outside a loop: whether the parameters decide it.
+    /// Whether the value is the same for each item of the innermost loop. Outside a loop: whether it depends only on
+    /// the parameters.
     pub(crate) is_invariant: bool,
 }
 
-/// What is known of the arguments of one call.
+/// The hashed arguments and the context of one call.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CallInputs {
-    /// For a part, one for each argument.
+    /// One entry per argument for a part; otherwise one entry for all arguments.
     pub(crate) inputs: Vec<Inputs>,
     /// The hash of each argument.
     pub(crate) arguments: Vec<Terms>,
@@ -27,7 +28,7 @@ pub(crate) struct CallInputs {
 }
 
 impl CallInputs {
-    /// Whether it takes a variable, and `other` gets each of its arguments too.
+    /// Returns whether this call uses a variable, and `other` also receives each of its arguments.
     pub(crate) fn is_passed_to(&self, other: &CallInputs) -> bool {
         self.arguments.iter().any(|terms| terms[LOCALS..].iter().any(|weight| *weight != 0))
             && self.arguments.iter().all(|terms| other.arguments.contains(terms))

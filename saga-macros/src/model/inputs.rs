@@ -5,7 +5,7 @@
 
 use super::bindings::names;
 use super::branches::Branches;
-use super::calls::{WAITS, called, is_conversion, is_handle, plain, saga_of};
+use super::calls::{WAITS, called, is_conversion, is_handle, plain, started_saga};
 use super::graph::{Graph, Kind};
 use super::hashes::{CallInputs, FIRST_PARAMETER, Inputs, LOCALS, Terms};
 use super::tokens::{mentions, place_of, uses};
@@ -15,8 +15,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprAwait, FnArg, Macro, Pat, Signature, Stmt};
 
-/// Returns the inputs of the calls that may repeat another one, by their place.
-pub(super) fn of(
+/// Returns the inputs of the calls that may duplicate another, keyed by source location.
+pub(super) fn hash_calls(
     signature: &Signature,
     body: &Block,
     handle: &str,
@@ -27,9 +27,9 @@ pub(super) fn of(
     let callees: Vec<_> =
         sites.clone().filter(|site| site.generics.is_none()).map(|site| (site.path, site.child)).collect();
     let crosses_parts = is_part || sites.clone().any(|site| site.is_part);
-    let has_twins = callees.iter().enumerate().any(|(index, callee)| callees[..index].contains(callee));
+    let repeats_a_callee = callees.iter().enumerate().any(|(index, callee)| callees[..index].contains(callee));
     let has_a_child = sites.clone().any(|site| site.child.is_some());
-    if !crosses_parts && !has_a_child && !has_twins && graph.loop_ends.is_empty() && graph.forks.is_empty() {
+    if !crosses_parts && !has_a_child && !repeats_a_callee && graph.loop_ends.is_empty() && graph.forks.is_empty() {
         return HashMap::new();
     }
     let parts: Vec<_> = graph.parts().into_iter().map(|path| &graph.paths[path]).collect();
@@ -54,11 +54,11 @@ pub(super) fn of(
     }
     finder.visit_block(body);
     let calls = finder.calls;
-    // A declarative macro gives one place to several calls.
+    // A declarative macro can give several calls the same location.
     let is_unique = |call: &&Call| calls.iter().filter(|other| other.place == call.place).count() == 1;
     let terms = |call: &Call| call.found.inputs.first().map(|inputs| inputs.terms);
     let may_repeat = |call: &&Call| {
-        let is_twin =
+        let is_duplicate =
             |other: &Call| other.place != call.place && other.callee == call.callee && terms(other) == terms(call);
         let is_invariant = call.found.inputs.iter().any(|inputs| inputs.is_invariant);
         let shares = |other: &Call| match (call.is_a_saga, other.is_a_saga) {
@@ -69,7 +69,7 @@ pub(super) fn of(
         crosses_parts
             || calls.iter().any(shares)
             || call.found.is_per_item && call.found.is_unused && is_invariant
-            || calls.iter().any(is_twin)
+            || calls.iter().any(is_duplicate)
     };
     calls.iter().filter(is_unique).filter(may_repeat).map(|call| (call.place.clone(), call.found.clone())).collect()
 }
@@ -85,7 +85,7 @@ struct Variable {
     name: String,
     terms: Terms,
     is_mutable: bool,
-    /// The number of loops around its binding.
+    /// The number of loops that enclose its binding.
     depth: usize,
 }
 
@@ -93,10 +93,10 @@ struct Finder<'a> {
     function: &'a syn::Ident,
     handle: &'a str,
     parts: Vec<&'a syn::Path>,
-    /// The variables in scope, the innermost last.
+    /// The variables in scope, innermost last.
     variables: Vec<Variable>,
     versions: u32,
-    /// For each loop around this place: whether it goes through items and skips none.
+    /// For each enclosing loop, whether it iterates over items and skips none.
     loops: Vec<bool>,
     calls: Vec<Call>,
 }
@@ -111,7 +111,7 @@ fn hash(value: impl Hash) -> u32 {
     hasher.finish() as u32
 }
 
-/// The expression without borrows and conversions.
+/// Strips borrows, dereferences and conversions.
 fn unconverted(expr: &Expr) -> &Expr {
     match plain(expr) {
         Expr::Reference(inner) => unconverted(&inner.expr),
@@ -121,7 +121,7 @@ fn unconverted(expr: &Expr) -> &Expr {
     }
 }
 
-/// Combines values in order, under the hash of what they are put into.
+/// Combines values in order. `shape` is the hash of the expression that contains them.
 fn combine(shape: u32, values: impl IntoIterator<Item = Inputs>) -> Inputs {
     let mut all = Inputs { terms: term(0, shape), is_invariant: true };
     for (position, value) in values.into_iter().enumerate() {
@@ -133,7 +133,7 @@ fn combine(shape: u32, values: impl IntoIterator<Item = Inputs>) -> Inputs {
 }
 
 impl Finder<'_> {
-    /// The terms of a value that is equal to no other.
+    /// Returns the terms of a new value, distinct from all others.
     fn fresh(&mut self) -> Terms {
         self.versions += 1;
         let mut terms = term(0, hash((self.function, self.versions)));
@@ -161,19 +161,20 @@ impl Finder<'_> {
         self.loops.pop();
     }
 
-    /// A loop over a range or with `_` asks for several of the same on purpose, and one with a jump may stop after the first.
+    /// Visits a loop over items. It does not count as per-item if it iterates over a range or ignores its item, which
+    /// repeats a call on purpose, or if a jump may end it early.
     fn for_each(&mut self, item: &Pat, items: &Expr, body: &Block) {
         self.visit_expr(items);
         let has_a_jump = ["break", "continue", "return"].iter().any(|word| mentions(body.to_token_stream(), word));
-        let counts = matches!(plain(items), Expr::Range(_)) || !names(item).iter().any(|name| uses(body, name));
-        self.iteration(!has_a_jump && !counts, |finder| {
+        let is_counting = matches!(plain(items), Expr::Range(_)) || !names(item).iter().any(|name| uses(body, name));
+        self.iteration(!has_a_jump && !is_counting, |finder| {
             finder.bind(item);
             finder.visit_block(body);
         });
     }
 
-    /// Gives a new value to each mutable variable that these tokens use.
-    fn may_change(&mut self, tokens: &impl ToTokens) {
+    /// Assigns a fresh value to each mutable variable that the tokens use.
+    fn invalidate(&mut self, tokens: &impl ToTokens) {
         for index in 0..self.variables.len() {
             if self.variables[index].is_mutable && uses(tokens, &self.variables[index].name) {
                 self.variables[index].terms = self.fresh();
@@ -200,9 +201,9 @@ impl Finder<'_> {
             self.variables.iter().rfind(|last| last.name == known.name).is_some_and(|last| std::ptr::eq(last, *known))
         };
         let mut used: Vec<&Variable> =
-            self.variables.iter().filter(|it| uses(expr, &it.name)).filter(visible).collect();
+            self.variables.iter().filter(|variable| uses(expr, &variable.name)).filter(visible).collect();
         used.sort_by_key(|variable| &variable.name);
-        // Two functions may mean different constants by one name.
+        // The same name may refer to different constants in different functions.
         let scope = (used.is_empty() && !matches!(expr, Expr::Lit(_))).then_some(self.function);
         combine(
             hash((scope, expr.to_token_stream().to_string())),
@@ -216,7 +217,7 @@ impl Finder<'_> {
             return false;
         };
         let is = |names: &[&str]| path.segments.last().is_some_and(|last| names.iter().any(|name| last.ident == name));
-        let (callee, arguments): (_, Vec<&Expr>) = match (saga_of(call), call.args.get(1).map(plain)) {
+        let (callee, arguments): (_, Vec<&Expr>) = match (started_saga(call), call.args.get(1).map(plain)) {
             (Some(saga), Some(Expr::Call(start))) if is(&["child", "start_detached"]) => {
                 (saga, start.args.iter().collect())
             }
@@ -242,7 +243,7 @@ impl Finder<'_> {
         });
         // A method such as `pop` may change an argument.
         let has_a_method = |argument: &&Expr| unconverted(argument).to_token_stream().to_string().contains('(');
-        arguments.into_iter().filter(has_a_method).for_each(|argument| self.may_change(argument));
+        arguments.into_iter().filter(has_a_method).for_each(|argument| self.invalidate(argument));
         true
     }
 }
@@ -258,7 +259,7 @@ impl Visit<'_> for Finder<'_> {
                 local.init.iter().for_each(|init| self.visit_local_init(init));
                 self.bind(&local.pat);
             }
-            Stmt::Expr(Expr::Try(attempt), Some(_)) if matches!(&*attempt.expr, Expr::Await(wait) if self.call(wait, true)) =>
+            Stmt::Expr(Expr::Try(try_expr), Some(_)) if matches!(&*try_expr.expr, Expr::Await(wait) if self.call(wait, true)) =>
                 {}
             Stmt::Expr(Expr::Await(wait), Some(_))
                 if called(wait).is_some_and(|(path, _)| mentions(path.to_token_stream(), "start_detached"))
@@ -278,14 +279,14 @@ impl Visit<'_> for Finder<'_> {
     fn visit_expr(&mut self, expr: &Expr) {
         match expr {
             Expr::Await(wait) if self.call(wait, false) => {}
-            Expr::Let(form) => {
-                self.visit_expr(&form.expr);
-                self.bind(&form.pat);
+            Expr::Let(let_expr) => {
+                self.visit_expr(&let_expr.expr);
+                self.bind(&let_expr.pat);
             }
             Expr::If(_) => self.scoped(|finder| visit::visit_expr(finder, expr)),
             Expr::Loop(_) | Expr::While(_) => self.iteration(false, |finder| visit::visit_expr(finder, expr)),
-            Expr::ForLoop(cycle) => self.for_each(&cycle.pat, &cycle.expr, &cycle.body),
-            Expr::Path(_) | Expr::Closure(_) => self.may_change(expr),
+            Expr::ForLoop(for_loop) => self.for_each(&for_loop.pat, &for_loop.expr, &for_loop.body),
+            Expr::Path(_) | Expr::Closure(_) => self.invalidate(expr),
             _ => visit::visit_expr(self, expr),
         }
     }
@@ -294,7 +295,7 @@ impl Visit<'_> for Finder<'_> {
         match Branches::of(mac, self.handle) {
             Some(Ok(Branches::Join(blocks))) => blocks.iter().for_each(|block| self.visit_block(block)),
             Some(Ok(Branches::All { item, items, branch, .. })) => self.for_each(&item, &items, &branch),
-            _ => self.may_change(&mac.tokens),
+            _ => self.invalidate(&mac.tokens),
         }
     }
 }

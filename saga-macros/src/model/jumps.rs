@@ -1,38 +1,38 @@
-//! Whether a piece of a body can leave it or await: only such pieces get states of their own.
+//! Detects code that awaits or jumps. Only such code gets nodes in the graph.
 
-use super::macros::{self, Hides};
+use super::macros::{self, FlowEffect};
 use syn::visit::{self, Visit};
 use syn::{Expr, Macro};
 
-/// Whether anything in it awaits, returns, breaks, continues or may hide one of these.
+/// Returns whether the expression awaits, returns, breaks or continues, or has a macro that may.
 pub(super) fn in_expr(expr: &Expr) -> bool {
     let mut finder = Finder::default();
     finder.visit_expr(expr);
     finder.found
 }
 
-/// The same for a block; `loops` is 1 for the body of a loop, whose own jumps stay inside.
+/// Like [`in_expr`], for a block. Pass `loops = 1` for a loop body, to ignore the jumps of that loop.
 pub(super) fn in_block(block: &syn::Block, loops: usize) -> bool {
     let mut finder = Finder { loops, ..Finder::default() };
     finder.visit_block(block);
     finder.found
 }
 
-/// Whether anything in an expression awaits.
+/// Returns whether the expression awaits, outside of closures and items.
 pub(super) fn awaits_in_expr(expr: &Expr) -> bool {
     let mut finder = Awaits(false);
     finder.visit_expr(expr);
     finder.0
 }
 
-/// Whether anything in a statement awaits.
+/// Like [`awaits_in_expr`], for a statement.
 pub(super) fn awaits_in(statement: &syn::Stmt) -> bool {
     let mut finder = Awaits(false);
     finder.visit_stmt(statement);
     finder.0
 }
 
-/// Whether anything in an arm awaits, its guard included.
+/// Like [`awaits_in_expr`], for a match arm and its guard.
 pub(super) fn awaits_in_arm(arm: &syn::Arm) -> bool {
     let mut finder = Awaits(false);
     finder.visit_arm(arm);
@@ -72,7 +72,7 @@ impl Visit<'_> for Finder {
     }
 
     fn visit_macro(&mut self, mac: &Macro) {
-        self.found |= macros::hides(mac) != Hides::Nothing;
+        self.found |= macros::flow_effect(mac) != FlowEffect::Nothing;
     }
 
     fn visit_item(&mut self, _: &syn::Item) {}

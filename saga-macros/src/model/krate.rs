@@ -1,10 +1,10 @@
-//! The path of the library, as the code that the macros write names it.
+//! The path by which generated code refers to the library.
 
 use crate::parse::Settings;
 use proc_macro2::Span;
 use syn::{Ident, Path, PathSegment, Token};
 
-/// The path of the library: what `crate = ..` says, or the default, as if the user had written it.
+/// Returns the value of `crate = ..`, or else the library's name with call-site hygiene.
 pub(crate) fn krate(settings: &Settings) -> Path {
     settings.path("crate").cloned().unwrap_or_else(|| Path {
         leading_colon: Some(Token![::](Span::call_site())),
@@ -12,7 +12,7 @@ pub(crate) fn krate(settings: &Settings) -> Path {
     })
 }
 
-/// The path of saga-core with the user's span, so that what fails there is reported at the user's token.
+/// Returns the path with the given span, so that errors in generated code point at the user's token.
 pub(crate) fn krate_span(krate: &Path, span: Span) -> Path {
     let mut krate = krate.clone();
     krate.leading_colon = krate.leading_colon.map(|_| Token![::](span));

@@ -1,26 +1,26 @@
-//! What a macro in a body may hide, and where the flow may go because of it.
+//! Estimates how a macro invocation affects control flow.
 //!
-//! Decides by the macro's name and by the tokens between its parentheses, which is all that can be seen: the well-known ones only
-//! evaluate their arguments, and every other may leave by any way that is open where it stands.
+//! Only its name and argument tokens are visible. Well-known macros only evaluate their arguments. Any other macro is
+//! assumed to take any jump that is possible at its position.
 
 use super::tokens::mentions;
 use proc_macro2::{TokenStream, TokenTree};
 use syn::Macro;
 
-/// What a macro invocation may do to the flow.
+/// The possible effect of a macro invocation on control flow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Hides {
-    /// Nothing: known, and no jump among its arguments.
+pub(super) enum FlowEffect {
+    /// The macro is well known, and its arguments contain no jump.
     Nothing,
     /// It panics.
-    End,
-    /// It may return, by what is written between its parentheses.
+    Panic,
+    /// Its arguments contain `return` or `?`.
     Return,
-    /// It may jump in any way, for all that can be read.
+    /// It may return, break or continue.
     Jump,
 }
 
-/// Macros that do nothing to the flow but evaluate their arguments.
+/// Macros that only evaluate their arguments.
 const PLAIN: &[&str] = &[
     "assert",
     "assert_eq",
@@ -66,46 +66,45 @@ const PLAIN: &[&str] = &[
 ];
 
 /// Macros that panic.
-const ENDS: &[&str] = &["panic", "unreachable", "todo", "unimplemented"];
+const PANICKING: &[&str] = &["panic", "unreachable", "todo", "unimplemented"];
 
 pub(super) fn is_named(mac: &Macro, names: &[&str]) -> bool {
     mac.path.segments.last().is_some_and(|last| names.iter().any(|name| last.ident == name))
 }
 
-/// What this invocation may do.
-pub(super) fn hides(mac: &Macro) -> Hides {
-    let known = is_named(mac, PLAIN) || is_named(mac, ENDS);
+pub(super) fn flow_effect(mac: &Macro) -> FlowEffect {
+    let known = is_named(mac, PLAIN) || is_named(mac, PANICKING);
     let loops = || ["break", "continue"].iter().any(|word| mentions(mac.tokens.clone(), word));
     if !known || loops() {
-        Hides::Jump
+        FlowEffect::Jump
     } else if returns(mac.tokens.clone()) {
-        Hides::Return
-    } else if is_named(mac, ENDS) {
-        Hides::End
+        FlowEffect::Return
+    } else if is_named(mac, PANICKING) {
+        FlowEffect::Panic
     } else {
-        Hides::Nothing
+        FlowEffect::Nothing
     }
 }
 
-/// Whether a `return` or a `?` is written between the parentheses. A `?` before a value is the mark of `info!(?id)`, and jumps nowhere.
+/// Returns whether the tokens contain `return` or the `?` operator. A prefix `?`, as in `info!(?id)`, does not count.
 fn returns(tokens: TokenStream) -> bool {
-    let mut behind_a_value = false;
+    let mut after_value = false;
     for tree in tokens {
         let found = match &tree {
             TokenTree::Group(group) => returns(group.stream()),
             TokenTree::Ident(ident) => ident == "return",
-            TokenTree::Punct(punct) => punct.as_char() == '?' && behind_a_value,
+            TokenTree::Punct(punct) => punct.as_char() == '?' && after_value,
             TokenTree::Literal(_) => false,
         };
         if found {
             return true;
         }
-        behind_a_value = !matches!(&tree, TokenTree::Punct(punct) if punct.as_char() == ',' || punct.as_char() == '=');
+        after_value = !matches!(&tree, TokenTree::Punct(punct) if punct.as_char() == ',' || punct.as_char() == '=');
     }
     false
 }
 
-/// The names that stand in macros which may bind them anew.
+/// Returns the identifiers in the macro's arguments, which it may rebind, unless the macro is well known.
 pub(super) fn bound_by(mac: &Macro) -> Vec<String> {
     fn names(tokens: TokenStream, into: &mut Vec<String>) {
         for tree in tokens {

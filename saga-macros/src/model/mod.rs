@@ -1,25 +1,26 @@
-//! The second pass: from syntax to what the user meant. Decides what the flow of a body is; only what cannot be read is
-//! reported here, all other rules are checked later.
+//! The second pass: builds the model of a step or saga, including the control-flow graph of a body.
+//!
+//! It reports only code that cannot be modelled. The other rules are in `check`.
 
 mod bindings;
 mod branches;
 mod calls;
 mod conditional;
+mod desugar;
 mod failures;
 mod graph;
 mod hashes;
+mod hoist;
+mod inline_errors;
 mod inputs;
 mod jumps;
 mod krate;
 mod macros;
 mod parameters;
 mod patterns;
-mod placed;
 mod saga;
-mod spelled_out;
 mod step;
 mod tokens;
-mod unfolded;
 mod walk;
 
 pub(crate) use bindings::{all_names, names};

@@ -1,4 +1,4 @@
-//! The parameters and the result of a step or a saga: how each input is passed, journaled and read back.
+//! Parses the parameters and the return type of a step or saga.
 
 use super::conditional;
 use crate::errors::Errors;
@@ -9,10 +9,10 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{FnArg, GenericArgument, Ident, Pat, PathArguments, ReturnType, Type};
 
-/// One input.
+/// A journaled input of a step or saga.
 pub(crate) struct Parameter {
     pub(crate) name: Ident,
-    /// As the user wrote it.
+    /// The type as written, including any `&`.
     pub(crate) ty: Type,
     pub(crate) passed: Passed,
 }
@@ -27,17 +27,17 @@ pub(crate) enum Passed {
     Evidence(Evidence),
 }
 
-/// What is behind a reference.
+/// The referent of a borrowed input.
 pub(crate) enum Borrowed {
     /// `&str`.
     Text,
-    /// `&[T]`, of this `T`.
+    /// `&[T]`. Holds `T`.
     Items(Type),
     /// `&T`.
     Whole(Type),
 }
 
-/// What evidence is for.
+/// How a step uses evidence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Evidence {
     /// `&Done<S>`.
@@ -46,20 +46,20 @@ pub(crate) enum Evidence {
     Consumed,
 }
 
-/// `saga_core` has a method for each number of inputs up to this one.
-pub(super) const MOST_INPUTS: usize = 12;
+/// The library has a method for each number of inputs up to this limit.
+pub(super) const MAX_INPUTS: usize = 12;
 
-/// Reads all inputs of a function: what stands behind its context or its handle.
+/// Parses a function's inputs: the parameters after its context or saga handle.
 pub(super) fn read<'a>(arguments: impl Iterator<Item = &'a FnArg>, errors: &mut Errors) -> Vec<Parameter> {
     let inputs: Vec<Parameter> = arguments.filter_map(|argument| Parameter::read(argument, errors)).collect();
-    if let Some(input) = inputs.get(MOST_INPUTS) {
-        errors.at(&input.name, messages::too_many_inputs(MOST_INPUTS));
+    if let Some(input) = inputs.get(MAX_INPUTS) {
+        errors.at(&input.name, messages::too_many_inputs(MAX_INPUTS));
     }
     inputs
 }
 
 impl Parameter {
-    /// Reads a parameter; `None` if it cannot be an input, which has been reported.
+    /// Parses a parameter. Reports an error and returns `None` if it is not a valid input.
     fn read(argument: &FnArg, errors: &mut Errors) -> Option<Parameter> {
         let FnArg::Typed(typed) = argument else {
             errors.at(argument, messages::RECEIVER);
@@ -107,7 +107,7 @@ fn passed(ty: &Type, errors: &mut Errors) -> Option<Passed> {
                 errors.at(ty, messages::BORROWING_INPUT);
                 return None;
             }
-            if let Some(owner) = owner_of(&reference.elem) {
+            if let Some(owner) = owned_type_of(&reference.elem) {
                 errors.at(ty, messages::borrowed_without_an_owner(ty, owner));
                 return None;
             }
@@ -126,13 +126,13 @@ fn passed(ty: &Type, errors: &mut Errors) -> Option<Passed> {
     }
 }
 
-/// What owns one of std's borrowed types: only that can be read back.
-fn owner_of(ty: &Type) -> Option<&'static str> {
+/// Returns the owned counterpart of an unsized std type. Only the owned type can be deserialized.
+fn owned_type_of(ty: &Type) -> Option<&'static str> {
     let owners = [("Path", "PathBuf"), ("OsStr", "OsString"), ("CStr", "CString")];
     owners.into_iter().find(|(borrowed, _)| arguments(ty, borrowed).is_some()).map(|(_, owner)| owner)
 }
 
-/// Whether this is `Done<S>`.
+/// Returns whether the type is `Done<S>`.
 fn is_evidence(ty: &Type) -> bool {
     arguments(ty, "Done").is_some_and(|arguments| arguments.len() == 1)
 }
@@ -144,12 +144,12 @@ fn without_reference(ty: &Type) -> &Type {
     }
 }
 
-/// Whether a type such as `Vec<Done<reserve>>` holds the evidence of a step.
+/// Returns whether the type contains evidence, as `Vec<Done<reserve>>` does.
 fn has_evidence_inside(ty: &Type) -> bool {
     !evidence_in(ty).is_empty()
 }
 
-/// The steps whose evidence a type holds. A step has a function's name.
+/// Returns the steps whose evidence the type contains. Steps are recognized by their lower-case names.
 pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
     struct Finder(Vec<syn::Path>);
     impl Visit<'_> for Finder {
@@ -170,10 +170,11 @@ pub(crate) fn evidence_in(ty: &Type) -> Vec<syn::Path> {
     finder.0
 }
 
-/// `Done<RoomHold>` is a mistake, and goes on as the data in it: nothing else is reported of it.
-pub(super) fn without_evidence_of_types(ty: &mut Type, errors: &mut Errors) {
+/// Reports `Done<T>` where `T` is a type or saga instead of a step, and replaces it with the output type to avoid
+/// follow-up errors.
+pub(super) fn reject_evidence_of_non_steps(ty: &mut Type, errors: &mut Errors) {
     match ty {
-        Type::Reference(reference) => without_evidence_of_types(&mut reference.elem, errors),
+        Type::Reference(reference) => reject_evidence_of_non_steps(&mut reference.elem, errors),
         _ => {
             if let Some([output]) = arguments(ty, "Done").as_deref()
                 && names_a_type(output)
@@ -190,14 +191,14 @@ pub(super) fn without_evidence_of_types(ty: &mut Type, errors: &mut Errors) {
     }
 }
 
-/// What a saga gives that stands in the same file.
+/// Returns the output type of a saga that is declared in the same file.
 fn output_of_a_saga(name: &Ident) -> Option<Type> {
     let saga = source::around(name)?.function(name, "&mut Saga")?;
     let ReturnType::Type(_, result) = &saga.sig.output else { return None };
     arguments(result, "Result")?.into_iter().next()
 }
 
-/// Whether this is a type, by its name: a step has a function's.
+/// Returns whether this looks like an ordinary type, not like the lower-case name of a step.
 fn names_a_type(ty: &Type) -> bool {
     match ty {
         Type::Path(path) => path
@@ -217,8 +218,8 @@ fn is_primitive(name: &Ident) -> bool {
     NAMES.iter().any(|primitive| name == primitive)
 }
 
-/// Whether an error has no type that could be read back: `Box<dyn Error>`, `anyhow::Error` and their like.
-fn has_no_type(error: &Type) -> bool {
+/// Returns whether the error is type-erased, like `Box<dyn Error>` or `anyhow::Error`, and so cannot be deserialized.
+fn is_type_erased(error: &Type) -> bool {
     let Type::Path(path) = error else { return false };
     let names: Vec<String> = path.path.segments.iter().map(|segment| segment.ident.to_string()).collect();
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -226,19 +227,20 @@ fn has_no_type(error: &Type) -> bool {
     boxed || matches!(names.as_slice(), ["anyhow", "Error"] | ["eyre" | "color_eyre", "Report" | "Result"])
 }
 
-/// Whether a type is the `Error` or `Result` of anyhow or eyre, by its path or by an import beside this function.
-fn is_of_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
+/// Returns whether the type is the `Error` or `Result` of anyhow or eyre, judging by its path or the imports around
+/// `function`.
+fn is_from_anyhow(ty: &Type, name: &str, function: &Ident) -> bool {
     const CRATES: [&str; 3] = ["anyhow", "eyre", "color_eyre"];
     let Type::Path(syn::TypePath { path, .. }) = ty else { return false };
-    let is_of_one = |first: &str| CRATES.contains(&first);
+    let is_known_crate = |first: &str| CRATES.contains(&first);
     arguments(ty, name).is_some()
         && match path.segments.first() {
-            Some(first) if path.segments.len() > 1 => is_of_one(&first.ident.to_string()),
+            Some(first) if path.segments.len() > 1 => is_known_crate(&first.ident.to_string()),
             _ => source::imported_from(function, name, &CRATES),
         }
 }
 
-/// The type arguments of a path that ends in `name`.
+/// Returns the type arguments if the type is a path that ends in `name`.
 pub(crate) fn arguments(ty: &Type, name: &str) -> Option<Vec<Type>> {
     let Type::Path(path) = ty else { return None };
     let last = path.path.segments.last().filter(|last| last.ident == name)?;
@@ -257,7 +259,7 @@ pub(crate) fn arguments(ty: &Type, name: &str) -> Option<Vec<Type>> {
     }
 }
 
-/// Whether a type holds a reference, a lifetime or an `impl Trait`: none of these can be read back from a journal.
+/// Returns whether the type contains a reference, a lifetime or an `impl Trait`. None can be read back from a journal.
 fn borrows(ty: &Type) -> bool {
     struct Finder(bool);
     impl Visit<'_> for Finder {
@@ -280,14 +282,14 @@ fn borrows(ty: &Type) -> bool {
     finder.0
 }
 
-/// `(T, E)` of the result of a step or a saga. Reports what cannot be one.
-pub(super) fn ending(
+/// Returns the output and error types of a step or saga, and reports those that are not allowed.
+pub(super) fn result_types(
     signature: &syn::Signature,
     krate: &syn::Path,
     place: Place,
     errors: &mut Errors,
 ) -> Option<(Type, Type)> {
-    let (missing, no_type) = match place {
+    let (missing, type_erased) = match place {
         Place::Saga => (messages::SAGA_RESULT, messages::SAGA_ERROR_WITHOUT_A_TYPE),
         _ => (messages::STEP_RESULT, messages::STEP_ERROR_WITHOUT_A_TYPE),
     };
@@ -298,13 +300,13 @@ pub(super) fn ending(
         }
         return None;
     };
-    if has_no_type(&error) || is_of_anyhow(&error, "Error", &signature.ident) {
-        errors.at(&error, no_type);
+    if is_type_erased(&error) || is_from_anyhow(&error, "Error", &signature.ident) {
+        errors.at(&error, type_erased);
     } else if let ReturnType::Type(_, ty) = &signature.output
-        && arguments(ty, "Result").is_some_and(|sides| sides.len() == 1)
-        && is_of_anyhow(ty, "Result", &signature.ident)
+        && arguments(ty, "Result").is_some_and(|types| types.len() == 1)
+        && is_from_anyhow(ty, "Result", &signature.ident)
     {
-        errors.at(ty, no_type);
+        errors.at(ty, type_erased);
     }
     if let Some([inner]) = arguments(&error, "StepError").as_deref()
         && place == Place::Step
@@ -319,7 +321,8 @@ pub(super) fn ending(
     Some((output, error))
 }
 
-/// `(T, E)` of `-> Result<T, E>`. Of an alias, such as `-> Result<T>` or `-> AppResult<T>`, only the compiler knows them.
+/// Returns `(T, E)` for `-> Result<T, E>`. For an alias such as `AppResult<T>`, returns projections that the compiler
+/// resolves.
 fn result(output: &ReturnType, krate: &syn::Path) -> Option<(Type, Type)> {
     let ReturnType::Type(_, ty) = output else { return None };
     if let Some([output, error]) = arguments(ty, "Result").as_deref() {
@@ -333,7 +336,8 @@ fn result(output: &ReturnType, krate: &syn::Path) -> Option<(Type, Type)> {
     may_be_a_result(ty).then(|| (part("Output"), part("Error")))
 }
 
-/// Whether a type's name may stand for a `Result`: it says so, or it is no generic type of std.
+/// Returns whether the type may be an alias of `Result`: its name ends in `Result`, or it is an unfamiliar generic
+/// type.
 fn may_be_a_result(ty: &Type) -> bool {
     const OTHERS: [&str; 12] =
         ["Arc", "BTreeMap", "BTreeSet", "Box", "Cow", "Done", "HashMap", "HashSet", "Option", "Rc", "Vec", "VecDeque"];

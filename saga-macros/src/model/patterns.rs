@@ -1,15 +1,17 @@
-//! Which of `Ok` and `Err` a pattern lets through; likewise of `Some` and `None`, and of `true` and `false`. Where it cannot be told, both.
+//! Computes which side of a value a pattern matches: `Ok`, `Some` and `true`, or `Err`, `None` and `false`.
+//!
+//! An unrecognized pattern may match both.
 
 use syn::{Lit, Pat};
 
-/// What a pattern does with the two sides of a `Result`.
+/// The sides of a `Result` that a pattern matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Cover {
     /// May match an `Ok`.
     pub(crate) ok: bool,
     /// May match an `Err`.
     pub(crate) err: bool,
-    /// Matches every `Ok`: none is left for later arms.
+    /// Matches every `Ok`, so none reaches a later arm.
     pub(crate) all_ok: bool,
     /// Matches every `Err`.
     pub(crate) all_err: bool,
@@ -19,7 +21,7 @@ const NOTHING: Cover = Cover { ok: false, err: false, all_ok: false, all_err: fa
 const SOME: Cover = Cover { ok: true, err: true, all_ok: false, all_err: false };
 const ALL: Cover = Cover { ok: true, err: true, all_ok: true, all_err: true };
 
-/// What a pattern covers.
+/// Returns the sides that the pattern matches.
 pub(crate) fn cover(pat: &Pat) -> Cover {
     match pat {
         Pat::TupleStruct(variant) => {
@@ -58,7 +60,7 @@ pub(crate) fn cover(pat: &Pat) -> Cover {
     }
 }
 
-/// Whether a pattern certainly matches every value. A capitalised name may be a constant or a variant.
+/// Returns whether the pattern certainly matches every value. A capitalized name may be a constant or a variant.
 fn irrefutable(pat: &Pat) -> bool {
     match pat {
         Pat::Wild(_) | Pat::Rest(_) => true,
@@ -81,7 +83,8 @@ pub(crate) struct Fit {
     pub(crate) must: bool,
 }
 
-/// Whether a pattern fits a tuple whose parts are on these sides. Where there are fewer sides than parts, nothing is known of them.
+/// Matches a pattern against a tuple whose elements are on the given sides. If the lengths differ, the sides are
+/// treated as unknown.
 pub(crate) fn fit(pat: &Pat, sides: &[Option<bool>]) -> Fit {
     match pat {
         Pat::Guard(guarded) => Fit { must: false, ..fit(&guarded.pat, sides) },

@@ -1,12 +1,12 @@
-//! What a saga is: its parameters, its result, and the machine that its body spells.
+//! The model of a saga or part: its parameters, result and control-flow graph.
 
+use super::desugar::Desugarer;
 use super::graph::{Graph, Kind};
+use super::hoist::hoist_awaits;
 use super::krate::krate;
 use super::parameters::{self, Parameter, Passed};
-use super::spelled_out::Writer;
 use super::tokens::mentions;
-use super::unfolded::unfold;
-use super::walk::{Around, Walk};
+use super::walk::{Context, Walk};
 use crate::errors::Errors;
 use crate::lint::Lint;
 use crate::messages;
@@ -22,7 +22,7 @@ use syn::{Block, FnArg, Ident, Pat, Path, ReturnType, Token, Type, parse_quote, 
 pub(crate) struct SagaModel {
     pub(crate) item: FunctionItem,
     pub(crate) settings: Settings,
-    /// The path of saga-core.
+    /// The path of the library.
     pub(crate) krate: Path,
     /// The name of `cx: &mut Saga`.
     pub(crate) handle: Option<Ident>,
@@ -32,26 +32,26 @@ pub(crate) struct SagaModel {
     /// The body, if it could be parsed.
     pub(crate) body: Option<Block>,
     pub(crate) graph: Graph,
-    /// The machine for the order rules, where more can be told than the other one says.
+    /// A more precise graph for the order rules, if one could be built and it differs from `graph`.
     pub(crate) precise: Option<Graph>,
-    /// Whether the signature could be understood whole.
+    /// Whether the signature is valid, so that code to call the function can be generated.
     pub(crate) callable: bool,
     pub(crate) is_part: bool,
-    /// Of a part, once it has been checked.
+    /// Set for a part, after it has been checked.
     pub(crate) facts: PartFacts,
 }
 
-/// What the checks of a part have found that its callers need.
+/// The results of checking a part that its callers need.
 #[derive(Default)]
 pub(crate) struct PartFacts {
-    /// The conditions under which a rejection passes to whatever follows the part.
+    /// The conditions under which the part ignores a rejection, so that its caller continues.
     pub(crate) ignores_a_rejection: Vec<TokenStream>,
     /// The longest wait whose length is a literal, in microseconds.
     pub(crate) longest_wait: u64,
 }
 
 impl SagaModel {
-    /// Understands a saga.
+    /// Builds the model of a saga.
     pub(crate) fn new(mut item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
         let before = errors.count();
         if let Some(FnArg::Typed(first)) = item.signature.inputs.first_mut()
@@ -59,7 +59,7 @@ impl SagaModel {
             && handle.mutability.is_none()
             && parameters::arguments(&handle.elem, "Saga").is_some()
         {
-            // It goes on as what was meant: nothing else is reported of it.
+            // Continue as if it were `&mut`, to avoid follow-up errors.
             errors.at(&*handle, messages::SAGA_WITHOUT_HANDLE);
             handle.mutability = Some(Token![mut](Span::call_site()));
         }
@@ -73,7 +73,7 @@ impl SagaModel {
                 None => errors.at(&item.signature.ident, messages::SAGA_WITHOUT_HANDLE),
             }
         }
-        // A method's handle is its second parameter; that it is a method has been said.
+        // A method has already been reported. Its handle comes second, and must not be parsed as an input.
         let is_method = matches!(first, Some(FnArg::Receiver(_)));
         let inputs = parameters::read(arguments.filter(|_| !is_method), errors);
         for input in &inputs {
@@ -86,7 +86,7 @@ impl SagaModel {
             }
         }
         let krate = krate(&settings);
-        let result = parameters::ending(&item.signature, &krate, Place::Saga, errors);
+        let result = parameters::result_types(&item.signature, &krate, Place::Saga, errors);
         let mut saga = SagaModel {
             item,
             settings,
@@ -108,7 +108,7 @@ impl SagaModel {
         saga
     }
 
-    /// Understands a part. Its inputs and its result are not journaled, so they may have any type.
+    /// Builds the model of a part. Its inputs and result are not journaled, so they may have any type.
     pub(crate) fn of_part(item: FunctionItem, settings: Settings, errors: &mut Errors) -> SagaModel {
         let (krate, signature) = (krate(&settings), &item.signature);
         let handle = signature.inputs.first().and_then(handle);
@@ -144,12 +144,12 @@ impl SagaModel {
         part
     }
 
-    /// The parts that the attribute names.
+    /// Returns the paths in `parts(..)`.
     pub(crate) fn parts(&self) -> &[Path] {
         self.settings.paths("parts").map_or(&[], Vec::as_slice)
     }
 
-    /// The machine that the order rules are checked on.
+    /// Returns the graph on which the order rules are checked.
     pub(crate) fn checked(&self) -> &Graph {
         self.precise.as_ref().unwrap_or(&self.graph)
     }
@@ -159,7 +159,7 @@ impl SagaModel {
         if instrumented {
             errors.at(&self.item.signature.ident, messages::INSTRUMENTED);
         }
-        // A body that cannot be parsed is half-typed: the compiler says so, in its own words.
+        // Syntax errors in the body are left to the compiler.
         self.body = syn::parse2(self.item.body.clone()).ok().filter(|_| !instrumented);
         if let (Some(body), Some(handle)) = (self.body.take(), self.handle.clone()) {
             self.walk(body, &handle, errors);
@@ -170,36 +170,37 @@ impl SagaModel {
         if let Some((_, error)) = &self.result
             && (has_branches || (self.body.is_none() || !errors.is_empty()) && may_have_branches())
         {
-            self.item.body = with_error(self.item.body.clone(), error);
+            self.item.body = with_error_alias(self.item.body.clone(), error);
         }
         self.callable &= !instrumented && self.item.signature.asyncness.is_some();
     }
 
     fn walk(&mut self, mut body: Block, handle: &Ident, errors: &mut Errors) {
         let (parts, name) = (self.parts().to_vec(), handle.to_string());
-        let is_unfolded = unfold(&mut body, &name);
-        let around = Around {
+        let was_hoisted = hoist_awaits(&mut body, &name);
+        let context = Context {
             krate: &self.krate,
             signature: &self.item.signature,
             handle: &name,
             parts: &parts,
             is_part: self.is_part,
         };
-        let read = Walk::body(around, &body, errors);
-        if read.placed.put_into(&mut body, errors) || is_unfolded {
+        let walked = Walk::body(context, &body, errors);
+        if walked.inline_errors.insert_into(&mut body, errors) || was_hoisted {
             self.item.body = body.to_token_stream();
         }
-        if read.leaves_out {
+        if walked.needs_desugaring {
             let records_failures = !errors.is_allowed(Lint::HalfDone);
-            let mut writer = Writer { krate: &self.krate, handle, parts: &parts, records_failures, wrote: false };
-            let mut written = body.clone();
-            writer.visit_block_mut(&mut written);
-            if writer.wrote {
-                self.item.body = written.to_token_stream();
+            let mut desugarer =
+                Desugarer { krate: &self.krate, handle, parts: &parts, records_failures, changed: false };
+            let mut desugared = body.clone();
+            desugarer.visit_block_mut(&mut desugared);
+            if desugarer.changed {
+                self.item.body = desugared.to_token_stream();
             }
         }
-        if !read.is_half_typed {
-            (self.body, self.graph, self.precise) = (Some(body), read.graph, read.precise);
+        if !walked.has_syntax_error {
+            (self.body, self.graph, self.precise) = (Some(body), walked.graph, walked.precise);
         }
     }
 
@@ -216,22 +217,22 @@ impl SagaModel {
     }
 }
 
-/// The body with a name for the saga's error, by which `join!` and `all!` know what a branch may fail with.
-fn with_error(body: TokenStream, error: &Type) -> TokenStream {
+/// Prepends an alias of the saga's error type to the body. The branching macros use it as the error type of a branch.
+fn with_error_alias(body: TokenStream, error: &Type) -> TokenStream {
     let named = |tree| match tree {
         TokenTree::Group(group) => {
             let statements = group.stream();
-            let mut with =
+            let mut aliased =
                 Group::new(group.delimiter(), quote!(#[allow(dead_code)] type __SagaError = #error; #statements));
-            with.set_span(group.span());
-            TokenTree::Group(with)
+            aliased.set_span(group.span());
+            TokenTree::Group(aliased)
         }
         other => other,
     };
     body.into_iter().map(named).collect()
 }
 
-/// The name of `cx: &mut Saga`.
+/// Returns the parameter's name if it has the form `cx: &mut Saga`.
 fn handle(argument: &FnArg) -> Option<Ident> {
     let FnArg::Typed(typed) = argument else { return None };
     let Type::Reference(reference) = &*typed.ty else { return None };

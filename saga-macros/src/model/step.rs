@@ -1,4 +1,4 @@
-//! What a step is: its function, its environment, its inputs and its declared properties.
+//! The model of a step: its function, environment, inputs and declared properties.
 
 use super::krate::krate;
 use super::parameters::{self, Parameter};
@@ -15,31 +15,31 @@ use syn::{FnArg, Ident, Pat, Path, Type, parse_quote};
 pub(crate) struct StepModel {
     pub(crate) item: FunctionItem,
     pub(crate) settings: Settings,
-    /// The path of saga-core.
+    /// The path of the library.
     pub(crate) krate: Path,
     /// The name of the context parameter, if it has one.
     pub(crate) context: Option<Ident>,
     pub(crate) environment: TokenStream,
-    /// The type behind `&mut` of the transaction, if it is declared `transactional`.
+    /// The `T` of the parameter `&mut T`, if the step is `transactional`.
     pub(crate) transaction: Option<Type>,
     pub(crate) inputs: Vec<Parameter>,
     /// `(T, E)` of the result.
     pub(crate) result: Option<(Type, Type)>,
-    /// Whether the signature could be understood whole: only then can the function be called.
+    /// Whether the signature is valid, so that code to call the function can be generated.
     pub(crate) callable: bool,
 }
 
 impl StepModel {
-    /// Understands a step.
+    /// Builds the model of a step.
     pub(crate) fn new(mut item: FunctionItem, settings: Settings, errors: &mut Errors) -> StepModel {
         let before = errors.count();
         let krate = krate(&settings);
         if let Some(FnArg::Typed(first)) = item.signature.inputs.first_mut() {
-            boxed(&mut first.ty, errors);
+            box_trait_objects(&mut first.ty, errors);
         }
         for input in item.signature.inputs.iter_mut().skip(1) {
             if let FnArg::Typed(input) = input {
-                parameters::without_evidence_of_types(&mut input.ty, errors);
+                parameters::reject_evidence_of_non_steps(&mut input.ty, errors);
             }
         }
         let mut arguments = item.signature.inputs.iter();
@@ -74,30 +74,30 @@ impl StepModel {
             }
             None => None,
         };
-        // Where the context stands behind other inputs, that has been reported.
+        // A misplaced context has already been reported.
         let second_transaction =
             |input: &&FnArg| settings.get("transactional").is_some() && self::transaction(input).is_some();
         let misplaced = |input: &&FnArg| is_missing && is_context(input) || second_transaction(input);
         let inputs = parameters::read(arguments.filter(|input| !misplaced(input)), errors);
-        let result = parameters::ending(&item.signature, &krate, Place::Step, errors);
+        let result = parameters::result_types(&item.signature, &krate, Place::Step, errors);
         let callable = errors.count() == before && item.signature.asyncness.is_some() && generics_are_empty(&item);
         StepModel { item, settings, krate, context, environment, transaction, inputs, result, callable }
     }
 
-    /// Whether it is declared `idempotent(key)`.
+    /// Returns whether the step is declared `idempotent(key)`.
     pub(crate) fn sends_its_key(&self) -> bool {
         self.settings.inside("idempotent").is_some_and(|inside| inside.get("key").is_some())
     }
 
-    /// The steps that have to be done before. That it requires itself has been reported.
+    /// Returns the steps in `requires(..)`, except the step itself, which the checks reject.
     pub(crate) fn requires(&self) -> Vec<&Path> {
         let paths = self.settings.paths("requires").into_iter().flatten();
         paths.filter(|path| !path.is_ident(&self.item.signature.ident)).collect()
     }
 }
 
-/// `StepCx<dyn Gateway>` is a mistake, and goes on as what was meant: nothing else is reported of it.
-fn boxed(context: &mut Type, errors: &mut Errors) {
+/// Reports `StepCx<dyn Gateway>`, and boxes the trait object to avoid follow-up errors.
+fn box_trait_objects(context: &mut Type, errors: &mut Errors) {
     struct Boxer<'a>(&'a mut Errors);
     impl VisitMut for Boxer<'_> {
         fn visit_type_mut(&mut self, ty: &mut Type) {
@@ -114,7 +114,7 @@ fn boxed(context: &mut Type, errors: &mut Errors) {
     Boxer(errors).visit_type_mut(context);
 }
 
-/// Whether a function has no type, const or lifetime parameters.
+/// Returns whether the function has no type, const or lifetime parameters.
 pub(crate) fn generics_are_empty(item: &FunctionItem) -> bool {
     item.signature.generics.params.is_empty()
 }
@@ -124,7 +124,7 @@ fn is_context(argument: &FnArg) -> bool {
         if parameters::arguments(&reference.elem, "StepCx").is_some()))
 }
 
-/// The type of `tx: &mut PgTransaction`.
+/// Returns the `PgTransaction` of `tx: &mut PgTransaction`.
 fn transaction(argument: &FnArg) -> Option<Type> {
     let FnArg::Typed(typed) = argument else { return None };
     let (Type::Reference(reference), Pat::Ident(_) | Pat::Wild(_)) = (&*typed.ty, &*typed.pat) else { return None };
@@ -132,7 +132,7 @@ fn transaction(argument: &FnArg) -> Option<Type> {
     Some((*reference.elem).clone())
 }
 
-/// The name and the environment of `cx: &StepCx<E>`.
+/// Returns the name and the environment type of `cx: &StepCx<E>`.
 fn context(argument: &FnArg) -> Option<(Option<Ident>, TokenStream)> {
     let FnArg::Typed(typed) = argument else { return None };
     let Type::Reference(reference) = &*typed.ty else { return None };
@@ -148,7 +148,7 @@ fn context(argument: &FnArg) -> Option<(Option<Ident>, TokenStream)> {
     }
 }
 
-/// The path of an undo or a check, if it was given.
+/// Returns the path in `outer(name = path)`, such as an undo or a check.
 pub(crate) fn path_inside<'a>(settings: &'a Settings, outer: &str, name: &str) -> Option<&'a Path> {
     settings.inside(outer).and_then(|inside| inside.path(name))
 }

@@ -1,8 +1,8 @@
-//! A search for a word in tokens.
+//! Searches token streams for identifiers.
 
 use proc_macro2::{TokenStream, TokenTree};
 
-/// Whether a word stands anywhere in the tokens.
+/// Returns whether the identifier occurs anywhere in the tokens.
 pub(crate) fn mentions(tokens: TokenStream, word: &str) -> bool {
     tokens.into_iter().any(|tree| match tree {
         TokenTree::Group(group) => mentions(group.stream(), word),
@@ -11,7 +11,7 @@ pub(crate) fn mentions(tokens: TokenStream, word: &str) -> bool {
     })
 }
 
-/// All words in the tokens, in order. Cheaper than several calls of [`mentions`].
+/// Returns all identifiers in order. Cheaper than several calls of [`mentions`].
 pub(crate) fn words(tokens: TokenStream) -> Vec<String> {
     fn add(tokens: TokenStream, words: &mut Vec<String>) {
         for tree in tokens {
@@ -27,12 +27,12 @@ pub(crate) fn words(tokens: TokenStream) -> Vec<String> {
     words
 }
 
-/// Identifies the place of these tokens in the source. Stable Rust cannot compare spans in another way.
+/// Returns a key for the source location of the tokens. Stable Rust has no other way to compare spans.
 pub(crate) fn place_of(tokens: &TokenStream) -> String {
     format!("{:?} {tokens}", syn::spanned::Spanned::span(tokens))
 }
 
-/// As [`mentions`], also if a format string captures the name.
+/// Like [`mentions`], but also finds names that a format string captures.
 pub(crate) fn uses(tokens: &impl quote::ToTokens, name: &str) -> bool {
     let tokens = tokens.to_token_stream();
     let text = tokens.to_string();

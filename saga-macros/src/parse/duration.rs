@@ -1,11 +1,11 @@
-//! Durations as people write them: the grammar of `saga_core::time::parse`, applied while the user's crate compiles.
+//! Parses duration literals at compile time, with the grammar of `saga_core::time::parse`.
 
 use crate::messages::WrongDuration as Wrong;
 
-/// The longest accepted span, in microseconds: 36,500 days.
+/// The longest accepted duration, in microseconds: 36,500 days.
 const LONGEST: u64 = 36_500 * 86_400_000_000;
 
-/// The microseconds of `"200ms"`, `"5s"`, `"2m"`, `"12h"`, `"7d"`.
+/// Parses a duration such as `"200ms"`, `"5s"`, `"2m"`, `"12h"` or `"7d"` into microseconds.
 pub(super) fn micros(text: &str) -> Result<u64, Wrong> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     let (number, unit) = text.split_at(digits);
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_every_unit_and_refuses_the_rest() {
+    fn parses_valid_durations_and_rejects_invalid_ones() {
         assert_eq!(micros("1us"), Ok(1));
         assert_eq!(micros("200ms"), Ok(200_000));
         assert_eq!(micros("2m"), Ok(120_000_000));

@@ -1,4 +1,4 @@
-//! The function below an attribute: signature parsed, body kept as tokens, so that a half-typed body keeps the item alive.
+//! Parses an annotated function. The body stays unparsed, so that a syntax error in it does not lose the whole item.
 
 use crate::errors::Errors;
 use crate::messages;
@@ -8,23 +8,23 @@ use syn::parse::{ParseStream, Parser};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Ident, Meta, Signature, Type, Visibility};
 
-/// A function whose body has not been looked at.
+/// A function with a parsed signature and an unparsed body.
 pub(crate) struct FunctionItem {
     pub(crate) attributes: Attributes,
     pub(crate) visibility: Visibility,
     pub(crate) signature: Signature,
-    /// With its braces.
+    /// The body's tokens, including the braces.
     pub(crate) body: TokenStream,
 }
 
-/// The user's other attributes, by where they go.
+/// The function's other attributes, grouped by where the expansion puts them.
 #[derive(Default)]
 pub(crate) struct Attributes {
-    /// Documentation and deprecation: on what the user's users see.
+    /// Documentation, `deprecated` and `must_use`, for the generated public items.
     pub(crate) shown: Vec<Attribute>,
-    /// Conditions and lint levels: on everything that is generated.
+    /// `cfg` and lint levels, for all generated items.
     pub(crate) everywhere: Vec<Attribute>,
-    /// All others: on the user's own function.
+    /// All others, for the user's own function.
     pub(crate) inner: Vec<Attribute>,
 }
 
@@ -46,30 +46,30 @@ impl Attributes {
 }
 
 impl FunctionItem {
-    /// Reads all but the body. That is taken off first, because syn copies every token that it is given.
+    /// Parses everything but the body, which is split off first because syn copies every token that it is given.
     pub(crate) fn read(tokens: TokenStream) -> syn::Result<FunctionItem> {
         let mut trees: Vec<TokenTree> = tokens.into_iter().collect();
         let is_body =
             |tree: &mut TokenTree| matches!(tree, TokenTree::Group(group) if group.delimiter() == Delimiter::Brace);
         let body = trees.pop_if(is_body);
-        let head = |input: ParseStream<'_>| {
+        let parser = |input: ParseStream<'_>| {
             let attributes = Attributes::sort(input.call(Attribute::parse_outer)?);
             let (visibility, mut signature) = (input.parse()?, input.parse()?);
-            Bare.visit_signature_mut(&mut signature);
+            Ungroup.visit_signature_mut(&mut signature);
             let mut rest: TokenStream = input.parse()?;
             rest.extend(body);
             Ok(FunctionItem { attributes, visibility, signature, body: rest })
         };
-        head.parse2(trees.into_iter().collect())
+        parser.parse2(trees.into_iter().collect())
     }
 
-    /// The user's function, with all its attributes and its visibility.
+    /// Returns the function with all its attributes and its visibility.
     pub(crate) fn as_written(&self) -> TokenStream {
         let FunctionItem { attributes: Attributes { shown, everywhere, inner }, visibility, signature, body } = self;
         quote!(#(#shown)* #(#everywhere)* #(#inner)* #visibility #signature #body)
     }
 
-    /// The user's function, private, under this name.
+    /// Returns the function as a private item with the given name.
     pub(crate) fn named(&self, name: &Ident) -> TokenStream {
         if *name == self.signature.ident {
             return self.to_token_stream();
@@ -80,10 +80,10 @@ impl FunctionItem {
     }
 }
 
-/// Takes the invisible groups off, in which the types stand that a `macro_rules!` was given.
-struct Bare;
+/// Removes the invisible groups around types that were passed through `macro_rules!`.
+struct Ungroup;
 
-impl VisitMut for Bare {
+impl VisitMut for Ungroup {
     fn visit_type_mut(&mut self, ty: &mut Type) {
         while let Type::Group(group) = ty
             && !matches!(*group.elem, Type::ImplTrait(_) | Type::TraitObject(_))
@@ -94,13 +94,14 @@ impl VisitMut for Bare {
     }
 }
 
-/// The properties in further `#[step(..)]` or `#[saga(..)]`, which are taken off the function and reported.
-pub(crate) fn further_properties(item: &mut FunctionItem, name: &str, errors: &mut Errors) -> TokenStream {
-    let is_one = |attribute: &Attribute| attribute.path().segments.last().is_some_and(|last| last.ident == name);
-    let (further, inner): (Vec<_>, Vec<_>) = std::mem::take(&mut item.attributes.inner).into_iter().partition(is_one);
+/// Removes and reports any repeated `#[step(..)]`, `#[saga(..)]` or `#[part(..)]`, and returns its properties.
+pub(crate) fn take_repeated_attributes(item: &mut FunctionItem, name: &str, errors: &mut Errors) -> TokenStream {
+    let is_repeated = |attribute: &Attribute| attribute.path().segments.last().is_some_and(|last| last.ident == name);
+    let (repeated, inner): (Vec<_>, Vec<_>) =
+        std::mem::take(&mut item.attributes.inner).into_iter().partition(is_repeated);
     item.attributes.inner = inner;
     let mut properties = TokenStream::new();
-    for attribute in further {
+    for attribute in repeated {
         errors.at(&attribute, messages::one_attribute(name));
         if let Meta::List(list) = attribute.meta {
             properties.extend([list.tokens, quote!(,)]);
@@ -110,7 +111,7 @@ pub(crate) fn further_properties(item: &mut FunctionItem, name: &str, errors: &m
 }
 
 impl ToTokens for FunctionItem {
-    /// The user's function as it was written, but private: it sits inside a generated one.
+    /// Emits the function without its visibility, because it is nested in a generated function.
     fn to_tokens(&self, tokens: &mut TokenStream) {
         let FunctionItem { attributes: Attributes { everywhere, inner, .. }, signature, body, .. } = self;
         everywhere.iter().chain(inner).for_each(|attribute| attribute.to_tokens(tokens));

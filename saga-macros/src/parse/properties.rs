@@ -1,5 +1,5 @@
-//! The text between the parentheses of an attribute. Decides whether each property is known, legal here, given once, and of
-//! the right form; the table says what is. Every mistake is reported and the rest is still read.
+//! Parses the properties of an attribute, and checks against `table` that each is allowed, unique and well formed.
+//! Parsing continues after an error, so that all errors are reported.
 
 use super::duration;
 use crate::errors::Errors;
@@ -12,23 +12,23 @@ use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::{Expr, ExprCall, Ident, Lit, LitStr, Pat, Path, Token};
 
-/// The properties of one place.
+/// The parsed properties of an attribute, or of a nested group such as `retry(..)`.
 pub(crate) struct Settings {
-    /// The name under which the user has the library.
+    /// The library's name in the user's crate.
     library: &'static str,
     given: Vec<Setting>,
-    /// Names that were there but could not be read: that they are missing is not reported on top.
-    unread: Vec<String>,
+    /// Properties that were given but failed to parse. They are not also reported as missing.
+    invalid: Vec<String>,
 }
 
 struct Setting {
-    /// As the table has it: to compare texts costs less than to ask a token for its own.
+    /// The name from the table. Comparing it is cheaper than converting the `Ident` to a string.
     property: &'static str,
     name: Ident,
     value: Value,
 }
 
-/// What a property was given.
+/// The parsed value of a property.
 pub(crate) enum Value {
     Nothing,
     Micros(u64),
@@ -64,9 +64,9 @@ impl Label {
     }
 }
 
-/// The call of another saga in an attribute.
+/// A call of another saga in an attribute.
 pub(crate) struct StartCall {
-    /// The parameter of the closure around it, if there is one.
+    /// The parameter of the enclosing closure, if there is one.
     pub(crate) parameter: Option<Pat>,
     pub(crate) saga: Path,
     pub(crate) call: ExprCall,
@@ -97,34 +97,34 @@ macro_rules! getters {
 
 impl Default for Settings {
     fn default() -> Settings {
-        Settings { library: "saga_core", given: Vec::new(), unread: Vec::new() }
+        Settings { library: "saga_core", given: Vec::new(), invalid: Vec::new() }
     }
 }
 
 impl Settings {
-    /// The same, where the user has the library under this name.
+    /// Sets the library's name in the user's crate.
     pub(crate) fn with_library(self, library: &'static str) -> Settings {
         Settings { library, ..self }
     }
 
-    /// The name under which the user has the library, unless `crate = ..` says more.
+    /// Returns the library's name in the user's crate. `crate = ..` takes precedence over it.
     pub(crate) fn library(&self) -> &'static str {
         self.library
     }
 
-    /// Where a property stands, if it was given.
+    /// Returns the property's name token, if it was given.
     pub(crate) fn get(&self, name: &str) -> Option<&Ident> {
         self.given.iter().find(|setting| setting.property == name).map(|setting| &setting.name)
     }
 
-    /// Whether a property was there but could not be read.
+    /// Returns whether the property was given but failed to parse.
     pub(crate) fn mentioned(&self, name: &str) -> bool {
-        self.unread.iter().any(|unread| unread == name)
+        self.invalid.iter().any(|invalid| invalid == name)
     }
 
-    /// Whether anything there could not be read.
+    /// Returns whether any property failed to parse.
     pub(crate) fn has_unread(&self) -> bool {
-        !self.unread.is_empty()
+        !self.invalid.is_empty()
     }
 
     fn value(&self, name: &str) -> Option<&Value> {
@@ -149,27 +149,27 @@ impl Settings {
     }
 }
 
-/// Reads the properties of `place`.
+/// Parses the properties that are allowed at `place`.
 pub(crate) fn read(place: Place, tokens: TokenStream, errors: &mut Errors) -> Settings {
     let mut settings = Settings::default();
     for entry in split(tokens) {
         let name = entry.first().map(ToString::to_string).unwrap_or_default();
-        match (|input: ParseStream<'_>| one(place, input, errors)).parse2(entry.into_iter().collect()) {
+        match (|input: ParseStream<'_>| setting(place, input, errors)).parse2(entry.into_iter().collect()) {
             Ok(setting) => match settings.get(&name) {
                 Some(_) => errors.at(&setting.name, messages::duplicate(&setting.name)),
                 None => settings.given.push(setting),
             },
             Err(error) => {
                 errors.push(error);
-                settings.unread.extend(table::meant(place, &name).map(str::to_owned));
-                settings.unread.push(name);
+                settings.invalid.extend(table::meant(place, &name).map(str::to_owned));
+                settings.invalid.push(name);
             }
         }
     }
     settings
 }
 
-/// At top-level commas, but for those between the bars of a closure: a mistake in one entry leaves the others readable.
+/// Splits at top-level commas, except in closure parameters, so that an error in one entry does not affect the others.
 fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
     let mut entries = vec![Vec::new()];
     let mut between_bars = false;
@@ -190,7 +190,7 @@ fn split(tokens: TokenStream) -> Vec<Vec<TokenTree>> {
     entries
 }
 
-fn one(place: Place, input: ParseStream<'_>, errors: &mut Errors) -> syn::Result<Setting> {
+fn setting(place: Place, input: ParseStream<'_>, errors: &mut Errors) -> syn::Result<Setting> {
     let Ok(name) = input.call(Ident::parse_any) else {
         return Err(syn::Error::new(input.span(), messages::not_a_property(place)));
     };
@@ -198,30 +198,30 @@ fn one(place: Place, input: ParseStream<'_>, errors: &mut Errors) -> syn::Result
         let _: TokenStream = input.parse()?;
         return Err(syn::Error::new(name.span(), messages::unknown_property(place, &name.to_string())));
     };
-    let wrong = || syn::Error::new(name.span(), messages::wrong_form(property));
-    value(property, input, errors, &wrong).map(|value| Setting { property: property.name, name: name.clone(), value })
+    let error = || syn::Error::new(name.span(), messages::wrong_form(property));
+    value(property, input, errors, &error).map(|value| Setting { property: property.name, name: name.clone(), value })
 }
 
 fn value(
     property: &Property,
     input: ParseStream<'_>,
     errors: &mut Errors,
-    wrong: &dyn Fn() -> syn::Error,
+    error: &dyn Fn() -> syn::Error,
 ) -> syn::Result<Value> {
     let value = match property.takes {
         Takes::Nothing => Value::Nothing,
         Takes::MaybeInside(_) if input.is_empty() => Value::Nothing,
         Takes::Switch if input.is_empty() => Value::Switch(true),
         Takes::Inside(Place::Retry) if input.peek(Token![=]) => {
-            Value::Path(after_equals(input, Path::parse_mod_style, wrong)?)
+            Value::Path(after_equals(input, Path::parse_mod_style, error)?)
         }
         Takes::Start => {
-            Value::Start(Box::new(StartCall::of(after_equals(input, |input| input.parse(), wrong)?).ok_or_else(wrong)?))
+            Value::Start(Box::new(StartCall::of(after_equals(input, |input| input.parse(), error)?).ok_or_else(error)?))
         }
         Takes::QuotedOrInside(_, place) if !input.peek(Token![=]) => {
-            Value::Inside(read(place, in_parentheses(input, wrong)?, errors))
+            Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
-        Takes::Expression => Value::Expression(after_equals(input, |input| input.parse(), wrong)?),
+        Takes::Expression => Value::Expression(after_equals(input, |input| input.parse(), error)?),
         Takes::Named => {
             let parser = |input: ParseStream<'_>| {
                 let name: Ident = input.parse()?;
@@ -232,28 +232,28 @@ fn value(
                 };
                 Ok(Box::new((name, value)))
             };
-            Value::Named(parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?)
+            Value::Named(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?)
         }
         Takes::Inside(place) | Takes::MaybeInside(place) => {
-            Value::Inside(read(place, in_parentheses(input, wrong)?, errors))
+            Value::Inside(read(place, in_parentheses(input, error)?, errors))
         }
         Takes::Paths => {
             let parser = Punctuated::<Path, Token![,]>::parse_terminated;
-            let paths = parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?;
+            let paths = parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?;
             Value::Paths(paths.into_iter().collect())
         }
         Takes::Labels => {
             let parser = |input: ParseStream<'_>| input.parse_terminated(Label::parse, Token![,]);
-            Value::Labels(parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?.into_iter().collect())
+            Value::Labels(parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?.into_iter().collect())
         }
         Takes::Names => {
             let parser = Punctuated::<Ident, Token![,]>::parse_terminated;
-            let names = parser.parse2(in_parentheses(input, wrong)?).map_err(|_| wrong())?;
+            let names = parser.parse2(in_parentheses(input, error)?).map_err(|_| error())?;
             Value::Names(names.into_iter().collect())
         }
-        Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, wrong)?),
+        Takes::Path => Value::Path(after_equals(input, Path::parse_mod_style, error)?),
         Takes::Word(word) => {
-            let given = after_equals(input, Ident::parse_any, wrong)?;
+            let given = after_equals(input, Ident::parse_any, error)?;
             if given != word {
                 return Err(syn::Error::new(given.span(), messages::wrong_form(property)));
             }
@@ -268,38 +268,38 @@ fn value(
         | Takes::Number
         | Takes::Factor
         | Takes::Switch => {
-            let literal = after_equals(input, |input: ParseStream<'_>| input.parse::<Lit>(), wrong)?;
+            let literal = after_equals(input, |input: ParseStream<'_>| input.parse::<Lit>(), error)?;
             let span = literal.span();
             literal_value(property, literal).map_err(|message| syn::Error::new(span, message))?
         }
     };
-    if !input.is_empty() { Err(wrong()) } else { Ok(value) }
+    if !input.is_empty() { Err(error()) } else { Ok(value) }
 }
 
-fn in_parentheses(input: ParseStream<'_>, wrong: &dyn Fn() -> syn::Error) -> syn::Result<TokenStream> {
+fn in_parentheses(input: ParseStream<'_>, error: &dyn Fn() -> syn::Error) -> syn::Result<TokenStream> {
     match input.parse::<proc_macro2::Group>() {
         Ok(group) if group.delimiter() == proc_macro2::Delimiter::Parenthesis && !group.stream().is_empty() => {
             Ok(group.stream())
         }
-        _ => Err(wrong()),
+        _ => Err(error()),
     }
 }
 
 fn after_equals<T>(
     input: ParseStream<'_>,
     parse: impl FnOnce(ParseStream<'_>) -> syn::Result<T>,
-    wrong: &dyn Fn() -> syn::Error,
+    error: &dyn Fn() -> syn::Error,
 ) -> syn::Result<T> {
-    input.parse::<Token![=]>().map_err(|_| wrong())?;
+    input.parse::<Token![=]>().map_err(|_| error())?;
     let at: Span = input.span();
     let missing = input.is_empty();
-    parse(input).map_err(|_| if missing { wrong() } else { syn::Error::new(at, wrong()) })
+    parse(input).map_err(|_| if missing { error() } else { syn::Error::new(at, error()) })
 }
 
-/// `saga_core::store::limits::LONGEST_NAME`; a test of `saga-tests` compares them.
+/// Equals `saga_core::store::limits::LONGEST_NAME`, which a test in `saga-tests` asserts.
 pub(crate) const LONGEST_NAME: usize = 255;
 
-/// Reads a literal as a property of the table with the same form would, for a derive.
+/// Parses a literal in a derive attribute by the same rules as a property in the table.
 pub(crate) fn literal(name: &'static str, takes: Takes, example: &'static str, literal: Lit) -> syn::Result<Value> {
     let span = literal.span();
     literal_value(&Property { place: Place::Step, name, takes, example }, literal)
@@ -309,12 +309,12 @@ pub(crate) fn literal(name: &'static str, takes: Takes, example: &'static str, l
 fn literal_value(property: &Property, literal: Lit) -> Result<Value, String> {
     match (property.takes, &literal) {
         (Takes::Duration | Takes::MaybeNoTime, Lit::Str(text)) => duration::micros(&text.value())
-            .or_else(|wrong| match (property.takes, wrong) {
+            .or_else(|error| match (property.takes, error) {
                 (Takes::MaybeNoTime, Wrong::Zero) => Ok(0),
-                (_, wrong) => Err(wrong),
+                (_, error) => Err(error),
             })
             .map(Value::Micros)
-            .map_err(|wrong| messages::duration(&text.value(), &wrong)),
+            .map_err(|error| messages::duration(&text.value(), &error)),
         (Takes::QuotedOrInside(only, _), Lit::Str(text)) if text.value() == only => Ok(Value::Nothing),
         (Takes::Text, Lit::Str(text)) if text.value().trim().is_empty() => Err(messages::empty_text(property.name)),
         (Takes::Text, Lit::Str(text))

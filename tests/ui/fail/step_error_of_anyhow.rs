@@ -1,6 +1,6 @@
 use saga_tests::prelude::*;
 
-// A stand-in for the crate.
+// A stub of the `anyhow` crate.
 mod anyhow {
     pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 }

@@ -1,7 +1,7 @@
 use saga_tests::prelude::*;
 use typed_sagas::{Client, SqliteStore};
 
-/// Stands for the transaction of another database.
+/// A stub for the transaction type of another database.
 pub struct PgTransaction;
 
 pub fn place(client: &Client, store: &SqliteStore, tx: &mut PgTransaction) {

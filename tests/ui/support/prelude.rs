@@ -1,4 +1,4 @@
-//! What the cases share, so that each shows one mistake and nothing else.
+//! Shared definitions, so that each case contains only its mistake.
 
 pub use serde::{Deserialize, Serialize};
 pub use typed_sagas::time::{days, seconds};
@@ -7,105 +7,105 @@ pub use typed_sagas::{
     sleep, step,
 };
 
-/// The other side.
+/// The remote service.
 #[derive(Debug)]
 pub struct Gateway;
 
-/// Why the other side refuses.
+/// The remote service refused the request.
 #[derive(Debug, thiserror::Error, Serialize, Deserialize, Failure)]
 #[error("refused")]
 #[failure(refused)]
 pub struct Refused;
 
-/// Why a saga ends refused.
+/// The error of a saga.
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
     /// A step was refused.
     #[error(transparent)]
     Step(#[from] StepError<Refused>),
-    /// The saga decided so.
+    /// The saga itself refused.
     #[error("no")]
     No,
 }
 
-/// A message.
+/// A signal with a person's decision.
 #[derive(Debug, Serialize, Deserialize, Signal)]
 pub enum Decision {
-    /// Yes.
+    /// The saga may continue.
     Approve,
-    /// No.
+    /// The saga should stop.
     Reject,
 }
 
-/// Compensable.
+/// A compensable step.
 #[step(compensable(undo = release), idempotent)]
 pub async fn reserve(_cx: &StepCx<Gateway>, id: u64) -> Result<u64, Refused> {
     Ok(id)
 }
 
-/// Its undo.
+/// The undo of `reserve`.
 pub async fn release(_cx: &StepCx<Gateway>, _id: u64, _made: Option<&u64>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// The pivot.
+/// A pivot.
 #[step(irreversible, idempotent)]
 pub async fn publish(_cx: &StepCx<Gateway>, id: u64) -> Result<(), Refused> {
     if id == 0 { Err(Refused) } else { Ok(()) }
 }
 
-/// The pivot of what was reserved.
+/// A pivot that consumes the reservation.
 #[step(irreversible, idempotent)]
 pub async fn publish_reserved(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// The pivot that goes on until it is done.
+/// A pivot that is retried until it succeeds.
 #[step(irreversible, idempotent, retriable)]
 pub async fn announce(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Consumes what was reserved, and is no pivot.
+/// Consumes the reservation, but is not a pivot.
 #[step(verifiable(check = find_handed_over), may_stay, idempotent)]
 pub async fn hand_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Its check.
+/// The check of `hand_over`.
 pub async fn find_handed_over(_cx: &StepCx<Gateway>, _slot: Done<reserve>) -> Result<Found<()>, Refused> {
     Ok(Found::NotApplied)
 }
 
-/// Needs what was reserved.
+/// Borrows the evidence of the reservation.
 #[step(verifiable(check = find_label), idempotent)]
 pub async fn label(_cx: &StepCx<Gateway>, _slot: &Done<reserve>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Its check.
+/// The check of `label`.
 pub async fn find_label(_cx: &StepCx<Gateway>, _slot: &Done<reserve>) -> Result<Found<()>, Refused> {
     Ok(Found::NotApplied)
 }
 
-/// Requires that something was reserved.
+/// A pivot that requires an earlier `reserve`.
 #[step(irreversible, idempotent, requires(reserve))]
 pub async fn publish_any(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Goes on until it is done.
+/// A step that is retried until it succeeds.
 #[step(verifiable(check = find_thanks), idempotent, retriable)]
 pub async fn thank(_cx: &StepCx<Gateway>) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Its check.
+/// The check of `thank`.
 pub async fn find_thanks(_cx: &StepCx<Gateway>) -> Result<Found<()>, Refused> {
     Ok(Found::NotApplied)
 }
 
-/// Reads something.
+/// A read-only step.
 #[step(read_only, idempotent)]
 pub async fn look(_cx: &StepCx<Gateway>) -> Result<bool, Refused> {
     Ok(true)
@@ -116,24 +116,24 @@ pub async fn helper(_cx: &mut Saga) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Why a saga with a child ends refused.
+/// The error of a saga that has a child.
 #[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum Failed {
     /// A step was refused.
     #[error(transparent)]
     Step(#[from] StepError<Refused>),
-    /// A child was.
+    /// A child saga was refused.
     #[error("{0}")]
     Child(#[from] StepError<Refusal>),
 }
 
-/// Can be undone.
+/// A saga that can be undone.
 #[saga(version = 1, owner = "me")]
 pub async fn reservation(cx: &mut Saga, id: u64) -> Result<u64, Refusal> {
     Ok(reserve(cx, id).await?.into_inner())
 }
 
-/// Cannot.
+/// A saga that cannot be undone.
 #[saga(version = 1, owner = "me")]
 pub async fn publication(cx: &mut Saga, id: u64) -> Result<(), Refusal> {
     publish(cx, id).await?;

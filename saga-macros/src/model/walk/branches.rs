@@ -1,8 +1,8 @@
-//! Branches that go on side by side: where each leads, and what is known behind them.
+//! Walks the branching macros.
 
 use super::evidence::{Holds, settle};
-use super::sides::MOST_WAYS;
-use super::{Reading, Walk, exit, not_followed};
+use super::sides::MAX_PATHS;
+use super::{Reading, Walk, exit, untracked_names};
 use crate::messages;
 use crate::model::branches::{Branches, is_block, is_first};
 use crate::model::calls::result_variant;
@@ -12,51 +12,52 @@ use quote::{ToTokens, quote};
 use syn::{Block, Expr, Macro, Stmt};
 
 impl Walk<'_> {
-    /// The value is `Ok` where all branches came to their ends, and `Err` on every way on which one of them failed.
+    /// Walks an awaited branching macro. The value is `Ok` if all branches complete, and `Err` on each path where one
+    /// fails.
     pub(super) fn branches(&mut self, branches: &Branches, mac: &Macro, mut from: Frontier) -> (Outcome, Holds) {
         if let Branches::All { items, most, .. } = branches {
             for before in [Some(items), most.as_ref()].into_iter().flatten() {
                 from = self.expr(before, from).all();
             }
         }
-        self.leaves_out = true;
+        self.needs_desugaring = true;
         if branches.race(mac) || is_block(mac) {
-            self.refuse_what_outlives_a_branch(branches, !is_block(mac));
+            self.check_outer_variables(branches, !is_block(mac));
         }
         if let (Branches::Join(blocks), true) = (branches, is_block(mac)) {
-            return self.undone_on_error(&blocks[0], mac, from);
+            return self.undo_on_error_block(&blocks[0], mac, from);
         }
         if branches.race(mac) {
             from = vec![exit(self.graph.place(Kind::Race, quote!(), from))];
         }
         let fork = self.graph.place(Kind::Fork, quote!(), from);
         let (outcome, holds) = match branches {
-            Branches::Join(blocks) if is_first(mac) => self.one_of(blocks, fork),
-            _ => self.side_by_side(branches, fork),
+            Branches::Join(blocks) if is_first(mac) => self.first_of(blocks, fork),
+            _ => self.concurrent(branches, fork),
         };
         let is_per_item = matches!(branches, Branches::All { .. });
         self.graph.forks.push(Fork { nodes: fork + 1..self.graph.nodes.len(), is_per_item, is_first: is_first(mac) });
         let name = mac.path.segments.last().map(|last| format!("{}!", last.ident)).unwrap_or_default();
         self.add_compound(fork, name, mac.path.to_token_stream(), &mac.tokens);
         match holds {
-            // Its value is not the list.
+            // A per-item `first!` returns one value, not a list.
             _ if is_first(mac) && is_per_item => (outcome, Holds::Nothing),
             holds => (outcome, holds.wrapped()),
         }
     }
 
-    /// The errors of the block pass one node, at which its calls are undone.
-    fn undone_on_error(&mut self, block: &Block, mac: &Macro, from: Frontier) -> (Outcome, Holds) {
+    /// Walks an `undo_on_error!` block. All its errors pass through one node, at which its calls are undone.
+    fn undo_on_error_block(&mut self, block: &Block, mac: &Macro, from: Frontier) -> (Outcome, Holds) {
         let start = self.graph.place(Kind::Block, mac.path.to_token_stream(), from);
-        let (mut ended, early, holds) = self.inside(block, start);
+        let (mut ended, early, holds) = self.branch_body(block, start);
         ended.join(early);
         let Outcome { ok, err, other } = ended;
         let failed = self.graph.place(Kind::BlockFailed, quote!(), [err, other.clone()].concat());
         (Outcome { ok: [ok, other].concat(), err: vec![exit(failed)], other: Frontier::new() }, holds.wrapped())
     }
 
-    /// The branches share one end, because only the steps of one of them stay.
-    fn one_of(&mut self, blocks: &[Block], fork: usize) -> (Outcome, Holds) {
+    /// Walks the blocks of `first!`. They share one end node, because only the winner's effects remain.
+    fn first_of(&mut self, blocks: &[Block], fork: usize) -> (Outcome, Holds) {
         let (mut ended, mut winner) = (Outcome::default(), Holds::Nothing);
         for block in blocks {
             if let Some(Stmt::Expr(Expr::Return(last), _)) = block.stmts.last()
@@ -64,7 +65,7 @@ impl Walk<'_> {
             {
                 self.errors.at(last.return_token, messages::RETURN_IN_A_RACE);
             }
-            let (tail, early, holds) = self.inside(block, fork);
+            let (tail, early, holds) = self.branch_body(block, fork);
             winner = winner.or(holds.made_from(fork));
             ended.join(tail);
             ended.join(early);
@@ -75,41 +76,46 @@ impl Walk<'_> {
         (Outcome { ok: vec![exit(joined)], err: [err, other].concat(), other: Frontier::new() }, winner)
     }
 
-    fn side_by_side(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
+    fn concurrent(&mut self, branches: &Branches, fork: usize) -> (Outcome, Holds) {
         let (mut failed, mut values) = (Frontier::new(), Vec::new());
         let (ok, holds) = match branches {
             Branches::Join(blocks) => {
-                let results = blocks.iter().filter(|block| result_given(block).is_some()).count();
-                self.tells_more |= results > 0;
-                let ok = if self.reading == Reading::Precise && results > 0 && 1 << results <= MOST_WAYS {
+                let results = blocks.iter().filter(|block| returned_result(block).is_some()).count();
+                self.needs_precise |= results > 0;
+                let ok = if self.reading == Reading::Precise && results > 0 && 1 << results <= MAX_PATHS {
                     let ended =
-                        blocks.iter().map(|block| self.sides_of(block, fork, &mut failed, &mut values)).collect();
+                        blocks.iter().map(|block| self.branch_by_side(block, fork, &mut failed, &mut values)).collect();
                     self.joined(ended)
                 } else {
                     let ends = blocks
                         .iter()
-                        .map(|block| self.branch_of(block, fork, Frontier::new(), &mut failed, &mut values));
+                        .map(|block| self.branch_to_end(block, fork, Frontier::new(), &mut failed, &mut values));
                     let ends = ends.collect();
                     vec![exit(self.graph.place(Kind::Joined, quote!(), ends))]
                 };
                 (ok, Holds::Tuple(values))
             }
             Branches::All { branch, item, items, .. } => {
-                let (sure, list) = (self.has_a_turn(items), self.held(items));
-                self.tells_more |= sure;
-                // There may be no item at all.
-                let none = if sure && self.reading == Reading::Precise { Frontier::new() } else { vec![exit(fork)] };
+                let (runs_at_least_once, list) = (self.is_non_empty(items), self.held(items));
+                self.needs_precise |= runs_at_least_once;
+                // The list may be empty.
+                let none = if runs_at_least_once && self.reading == Reading::Precise {
+                    Frontier::new()
+                } else {
+                    vec![exit(fork)]
+                };
                 let end = self.scoped(|walk| {
                     bindings::names(item).iter().for_each(|name| _ = walk.holding.remove(name));
                     walk.bind_evidence(item, list.item());
                     let outer = walk.loop_names.len();
-                    // Each iteration of a loop around the same items does the same work.
-                    if walk.scopes.is_empty() || !walk.repeats(items) || walk.uses_a_changeable(items) {
+                    // If an enclosing loop passes the same items each time, its iterations repeat the same work.
+                    if walk.scopes.is_empty() || !walk.repeats(items) || walk.uses_mutable(items) {
                         walk.loop_names.extend(bindings::names(item));
                     }
-                    let around = walk.item_names.replace([bindings::names(item), bindings::all_names(branch)].concat());
-                    let end = walk.branch_of(branch, fork, none, &mut failed, &mut values);
-                    walk.item_names = around;
+                    let outer_names =
+                        walk.item_names.replace([bindings::names(item), bindings::all_names(branch)].concat());
+                    let end = walk.branch_to_end(branch, fork, none, &mut failed, &mut values);
+                    walk.item_names = outer_names;
                     walk.loop_names.truncate(outer);
                     end
                 });
@@ -122,21 +128,21 @@ impl Walk<'_> {
         (Outcome { ok, err: failed, other: Frontier::new() }, holds)
     }
 
-    /// A branch that gives the result of a step has an end for each side of it.
-    fn sides_of(
+    /// Walks a branch of `join!`. If the branch returns a step's `Result`, each side gets its own end node.
+    fn branch_by_side(
         &mut self,
         block: &Block,
         fork: usize,
         failed: &mut Frontier,
         values: &mut Vec<Holds>,
     ) -> Vec<(Option<bool>, Exit)> {
-        let Some(result) = result_given(block) else {
-            return vec![(None, self.branch_of(block, fork, Frontier::new(), failed, values))];
+        let Some(result) = returned_result(block) else {
+            return vec![(None, self.branch_to_end(block, fork, Frontier::new(), failed, values))];
         };
         let mut bare = block.clone();
         bare.stmts.pop();
         bare.stmts.push(Stmt::Expr(result.clone(), None));
-        let (tail, ended, holds) = self.inside_whole(&bare, fork);
+        let (tail, ended, holds) = self.branch_body_with_result(&bare, fork);
         values.push(holds);
         failed.extend(ended.err);
         let early = [ended.ok, ended.other].concat();
@@ -148,9 +154,9 @@ impl Walk<'_> {
         vec![(Some(true), end(tail.ok)), (Some(false), end(tail.err))]
     }
 
-    /// Behind the branches, once for each way in which they may have ended together.
+    /// Adds a `Joined` node for each combination of branch ends.
     fn joined(&mut self, branches: Vec<Vec<(Option<bool>, Exit)>>) -> Frontier {
-        let mut ways: Vec<(Vec<Option<bool>>, Frontier)> = vec![Default::default()];
+        let mut combinations: Vec<(Vec<Option<bool>>, Frontier)> = vec![Default::default()];
         for ends in branches {
             let each = |(sides, from): &(Vec<Option<bool>>, Frontier)| {
                 let with = |(side, end): &(Option<bool>, Exit)| {
@@ -158,17 +164,17 @@ impl Walk<'_> {
                 };
                 ends.iter().map(with).collect::<Vec<_>>()
             };
-            ways = ways.iter().flat_map(each).collect();
+            combinations = combinations.iter().flat_map(each).collect();
         }
         let place = |(sides, from)| {
             let joined = self.graph.place(Kind::Joined, quote!(), from);
-            self.given.insert(joined, sides);
+            self.branch_sides.insert(joined, sides);
             exit(joined)
         };
-        ways.into_iter().map(place).collect()
+        combinations.into_iter().map(place).collect()
     }
 
-    fn branch_of(
+    fn branch_to_end(
         &mut self,
         block: &Block,
         fork: usize,
@@ -176,7 +182,7 @@ impl Walk<'_> {
         failed: &mut Frontier,
         values: &mut Vec<Holds>,
     ) -> Exit {
-        let (tail, mut ended, holds) = self.inside(block, fork);
+        let (tail, mut ended, holds) = self.branch_body(block, fork);
         values.push(holds);
         ended.join(tail);
         failed.extend(ended.err);
@@ -186,37 +192,37 @@ impl Walk<'_> {
         exit(self.graph.place(Kind::BranchEnd, quote!(), done))
     }
 
-    /// Reads a branch: where it stands at its end, where `?` and `return` left it, and the evidence in its `Ok`.
-    fn inside(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
-        let (tail, ended, holds) = self.inside_whole(block, fork);
+    /// Walks a branch. Returns the outcome of its tail, the outcome of its early exits, and the evidence in its `Ok`.
+    fn branch_body(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
+        let (tail, ended, holds) = self.branch_body_with_result(block, fork);
         (tail, ended, holds.inner())
     }
 
-    /// The same with the evidence in its whole value.
-    fn inside_whole(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
-        conditional::refuse(block, self.errors);
+    /// Like [`Self::branch_body`], but returns the evidence in the whole value.
+    fn branch_body_with_result(&mut self, block: &Block, fork: usize) -> (Outcome, Outcome, Holds) {
+        conditional::reject_awaits(block, self.errors);
         self.declared.extend(bindings::declared(block));
-        self.rebound.extend(not_followed(self.reading, block));
+        self.rebound.extend(untracked_names(self.reading, block));
         let scopes = std::mem::take(&mut self.scopes);
         self.branch_ends.push(Outcome::default());
-        let mark = self.values.len();
+        let first_value = self.values.len();
         let outer = std::mem::replace(&mut self.scope_start, self.graph.nodes.len());
         let tail = self.block(block, vec![exit(fork)]);
         self.scope_start = outer;
-        self.returns_a_part(&tail);
+        self.record_returned_parts(&tail);
         let ended = self.branch_ends.pop().unwrap_or_default();
-        // A branch that returns early may leave out what it has made.
+        // An early `Ok` may omit evidence that the tail would return.
         let holds =
             if ended.ok.is_empty() && ended.other.is_empty() { self.held_by_block(block) } else { Holds::Nothing };
-        self.values.truncate(mark);
+        self.values.truncate(first_value);
         self.scopes = scopes;
         (tail, ended, holds)
     }
 }
 
-/// The result of a step that a branch gives: `{ Ok(reserve(cx, id).await) }`.
-fn result_given(block: &Block) -> Option<&Expr> {
+/// Returns the awaited call if the branch ends as in `{ Ok(reserve(cx, id).await) }`.
+fn returned_result(block: &Block) -> Option<&Expr> {
     let Some(Stmt::Expr(Expr::Call(call), None)) = block.stmts.last() else { return None };
     let is_ok = matches!(&*call.func, Expr::Path(path) if path.path.is_ident("Ok"));
-    call.args.first().filter(|given| is_ok && matches!(given, Expr::Await(_)))
+    call.args.first().filter(|value| is_ok && matches!(value, Expr::Await(_)))
 }

@@ -1,4 +1,4 @@
-//! Branches, loops and jumps of a body.
+//! Walks conditionals, loops and jumps.
 
 use super::evidence::{Holds, settle};
 use super::{Reading, Scope, Walk, exit, label_all};
@@ -17,49 +17,49 @@ use syn::{
 };
 
 impl Walk<'_> {
-    pub(super) fn branch(&mut self, branch: &ExprIf, from: Frontier) -> Outcome {
-        if let (Expr::Unary(not), None) = (&*branch.cond, &branch.else_branch) {
+    pub(super) fn if_expr(&mut self, if_expr: &ExprIf, from: Frontier) -> Outcome {
+        if let (Expr::Unary(not), None) = (&*if_expr.cond, &if_expr.else_branch) {
             self.graph.removing.extend(since_number(&not.expr));
         }
-        if let (Expr::Path(flag), None) = (&*branch.cond, &branch.else_branch) {
+        if let (Expr::Path(flag), None) = (&*if_expr.cond, &if_expr.else_branch) {
             self.flags.extend(flag.path.get_ident().cloned());
         }
-        let known = self.graph.nodes.len();
-        let leaves = jumps::in_block(&branch.then_branch, 0)
-            || branch.else_branch.as_ref().is_some_and(|(_, otherwise)| jumps::in_expr(otherwise));
-        // What the condition binds is seen in the first branch only.
+        let first_new = self.graph.nodes.len();
+        let leaves = jumps::in_block(&if_expr.then_branch, 0)
+            || if_expr.else_branch.as_ref().is_some_and(|(_, else_branch)| jumps::in_expr(else_branch));
+        // The condition's bindings are in scope only in the `then` block.
         let (mut outcome, no) = self.scoped(|walk| {
-            let (mut yes, mut no) = walk.condition(&branch.cond, from);
+            let (mut yes, mut no) = walk.condition(&if_expr.cond, from);
             if leaves {
-                match &*branch.cond {
-                    Expr::Let(_) | Expr::Binary(_) if fresh(&walk.graph.nodes, known, &yes) => {}
+                match &*if_expr.cond {
+                    Expr::Let(_) | Expr::Binary(_) if all_from_new_calls(&walk.graph.nodes, first_new, &yes) => {}
                     _ if splits(&yes, &no) => {}
                     cond => {
                         let node = walk.graph.place(Kind::Branch(label(cond)), quote!(), [&yes[..], &no].concat());
-                        (yes, no) = (vec![continued(&yes, node)], vec![continued(&no, node)]);
+                        (yes, no) = (vec![exit_through(&yes, node)], vec![exit_through(&no, node)]);
                     }
                 }
-                if let Expr::Let(condition) = &*branch.cond {
+                if let Expr::Let(condition) = &*if_expr.cond {
                     label_all(&mut yes, &label(&condition.pat));
                 }
                 label_all(&mut no, "else");
             }
-            (walk.block(&branch.then_branch, yes), no)
+            (walk.block(&if_expr.then_branch, yes), no)
         });
-        outcome.join(match &branch.else_branch {
-            Some((_, otherwise)) => self.expr(otherwise, no),
+        outcome.join(match &if_expr.else_branch {
+            Some((_, else_branch)) => self.expr(else_branch, no),
             None => Outcome::unknown(no),
         });
         outcome
     }
 
-    /// Where the flow stands when a condition holds, and when it does not.
+    /// Walks a condition, and returns the frontiers for `true` and `false`.
     pub(super) fn condition(&mut self, cond: &Expr, from: Frontier) -> (Frontier, Frontier) {
         match cond {
             Expr::Let(condition) => {
-                let ways = self.matched(&condition.expr, &condition.pat, from);
-                self.binds(&condition.pat, &condition.expr);
-                ways
+                let frontiers = self.matched(&condition.expr, &condition.pat, from);
+                self.bind(&condition.pat, &condition.expr);
+                frontiers
             }
             Expr::Binary(binary) if matches!(binary.op, BinOp::And(_)) => {
                 let (yes, no) = self.condition(&binary.left, from);
@@ -98,36 +98,36 @@ impl Walk<'_> {
         }
     }
 
-    pub(super) fn choice(&mut self, choice: &ExprMatch, from: Frontier) -> Outcome {
-        if let Some(cases) = self.cases(&choice.expr, &from) {
-            return self.choice_of_cases(choice, cases);
+    pub(super) fn match_expr(&mut self, match_expr: &ExprMatch, from: Frontier) -> Outcome {
+        if let Some(cases) = self.cases(&match_expr.expr, &from) {
+            return self.match_on_tuple(match_expr, cases);
         }
-        let known = self.graph.nodes.len();
-        let mut value = self.expr(&choice.expr, from);
-        let leaves = choice.arms.iter().any(|arm| jumps::in_expr(&arm.body));
-        let direct = value.exits().all(|exit| exit.from >= known && self.graph.is_site(exit.from));
+        let first_new = self.graph.nodes.len();
+        let mut value = self.expr(&match_expr.expr, from);
+        let leaves = match_expr.arms.iter().any(|arm| jumps::in_expr(&arm.body));
+        let direct = value.exits().all(|exit| exit.from >= first_new && self.graph.is_site(exit.from));
         if leaves && !direct && value.ok.is_empty() && value.err.is_empty() {
-            let node = self.graph.place(Kind::Branch(label(&choice.expr)), quote!(), value.all());
+            let node = self.graph.place(Kind::Branch(label(&match_expr.expr)), quote!(), value.all());
             value = Outcome::unknown(vec![exit(node)]);
         }
-        let (mut outcome, holds) = (Outcome::default(), self.held(&choice.expr));
-        for (number, arm) in choice.arms.iter().enumerate() {
+        let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
+        for (index, arm) in match_expr.arms.iter().enumerate() {
             let (pat, guard) = match &arm.pat {
                 Pat::Guard(guarded) => (&*guarded.pat, Some(&*guarded.guard)),
                 pat => (pat, None),
             };
-            let (mut taken, _) = self.divide(value.clone(), pat);
-            settle(&mut taken, &holds.absent(&earlier(choice, number), Some(&arm.pat)));
+            let (mut taken, _) = self.split_by_pattern(value.clone(), pat);
+            settle(&mut taken, &holds.absent(&earlier_patterns(match_expr, index), Some(&arm.pat)));
             if leaves {
                 label_all(&mut taken, &label(&arm.pat));
             }
-            let outside = self.seen();
-            self.binds_to(&arm.pat, &choice.expr, holds.clone());
+            let outside = self.bindings();
+            self.bind_to(&arm.pat, &match_expr.expr, holds.clone());
             if let Some(guard) = guard {
                 self.conditions += 1;
                 let (yes, no) = self.condition(guard, taken);
                 taken = yes;
-                // What the guard awaited has happened, whichever arm is taken in the end.
+                // The calls in a failed guard have still happened when a later arm is taken.
                 if jumps::awaits_in_expr(guard) {
                     value.other.extend(no);
                 }
@@ -141,15 +141,15 @@ impl Walk<'_> {
                 value.err.clear();
             }
             outcome.join(self.expr(&arm.body, taken));
-            self.see(outside);
+            self.restore_bindings(outside);
         }
         outcome
     }
 
-    /// A `match` on a tuple of whose parts something is known.
-    fn choice_of_cases(&mut self, choice: &ExprMatch, mut cases: Vec<(Vec<Option<bool>>, Frontier)>) -> Outcome {
-        let (mut outcome, holds) = (Outcome::default(), self.held(&choice.expr));
-        for (number, arm) in choice.arms.iter().enumerate() {
+    /// Walks a `match` on a tuple whose elements have known sides.
+    fn match_on_tuple(&mut self, match_expr: &ExprMatch, mut cases: Vec<(Vec<Option<bool>>, Frontier)>) -> Outcome {
+        let (mut outcome, holds) = (Outcome::default(), self.held(&match_expr.expr));
+        for (index, arm) in match_expr.arms.iter().enumerate() {
             let conditional = conditional::cfg(&arm.attrs).is_some();
             let mut taken = Frontier::new();
             for (sides, from) in &mut cases {
@@ -159,10 +159,10 @@ impl Walk<'_> {
                     from.clear();
                 }
             }
-            settle(&mut taken, &holds.absent(&earlier(choice, number), Some(&arm.pat)));
+            settle(&mut taken, &holds.absent(&earlier_patterns(match_expr, index), Some(&arm.pat)));
             label_all(&mut taken, &label(&arm.pat));
-            let outside = self.seen();
-            self.binds_to(&arm.pat, &choice.expr, holds.clone());
+            let outside = self.bindings();
+            self.bind_to(&arm.pat, &match_expr.expr, holds.clone());
             if let Pat::Guard(guarded) = &arm.pat {
                 self.conditions += 1;
                 let (yes, no) = self.condition(&guarded.guard, taken);
@@ -172,41 +172,41 @@ impl Walk<'_> {
                 }
             }
             outcome.join(self.expr(&arm.body, taken));
-            self.see(outside);
+            self.restore_bindings(outside);
         }
         outcome
     }
 
-    pub(super) fn cycle(&mut self, cycle: &ExprLoop, from: Frontier) -> Outcome {
-        if !jumps::in_block(&cycle.body, 1) {
-            return self.round(cycle.label.as_ref(), &cycle.body, from);
+    pub(super) fn loop_expr(&mut self, loop_expr: &ExprLoop, from: Frontier) -> Outcome {
+        if !jumps::in_block(&loop_expr.body, 1) {
+            return self.opaque_loop(loop_expr.label.as_ref(), &loop_expr.body, from);
         }
         let head = self.graph.place(Kind::Branch("loop".to_owned()), quote!(), from);
-        self.enter(cycle.label.as_ref(), Some(head));
-        let end = self.iteration(&cycle.body, Vec::new(), vec![exit(head)]);
+        self.enter_scope(loop_expr.label.as_ref(), Some(head));
+        let end = self.iteration(&loop_expr.body, Vec::new(), vec![exit(head)]);
         self.graph.connect(end, head);
         self.exit_scope()
     }
 
-    pub(super) fn while_loop(&mut self, cycle: &ExprWhile, from: Frontier) -> Outcome {
-        if !jumps::in_block(&cycle.body, 1) && !jumps::in_expr(&cycle.cond) {
-            let _ = self.condition(&cycle.cond, Vec::new());
-            return self.round(cycle.label.as_ref(), &cycle.body, from);
+    pub(super) fn while_loop(&mut self, loop_expr: &ExprWhile, from: Frontier) -> Outcome {
+        if !jumps::in_block(&loop_expr.body, 1) && !jumps::in_expr(&loop_expr.cond) {
+            let _ = self.condition(&loop_expr.cond, Vec::new());
+            return self.opaque_loop(loop_expr.label.as_ref(), &loop_expr.body, from);
         }
-        let text = format!("while {}", label(&cycle.cond));
+        let text = format!("while {}", label(&loop_expr.cond));
         let head = self.graph.place(Kind::Branch(text), quote!(), from);
-        self.enter(cycle.label.as_ref(), Some(head));
-        let list = self.drained_by(&cycle.cond);
+        self.enter_scope(loop_expr.label.as_ref(), Some(head));
+        let list = self.drained_by(&loop_expr.cond);
         let (end, mut no) = self.scoped(|walk| {
             walk.draining = list.as_ref().map(|(slot, _)| *slot);
-            let (yes, no) = walk.condition(&cycle.cond, vec![exit(head)]);
+            let (yes, no) = walk.condition(&loop_expr.cond, vec![exit(head)]);
             walk.draining = None;
             let mut bound = Vec::new();
-            if let Expr::Let(form) = &*cycle.cond {
-                bound = names(&form.pat);
-                list.iter().for_each(|(_, list)| walk.bind_evidence(&form.pat, list.item().wrapped()));
+            if let Expr::Let(let_expr) = &*loop_expr.cond {
+                bound = names(&let_expr.pat);
+                list.iter().for_each(|(_, list)| walk.bind_evidence(&let_expr.pat, list.item().wrapped()));
             }
-            (walk.iteration(&cycle.body, bound, yes), no)
+            (walk.iteration(&loop_expr.body, bound, yes), no)
         });
         self.graph.connect(end, head);
         list.iter().for_each(|(_, list)| settle(&mut no, &self.drained(list, head, head)));
@@ -215,30 +215,32 @@ impl Walk<'_> {
         outcome
     }
 
-    pub(super) fn for_loop(&mut self, cycle: &ExprForLoop, from: Frontier) -> Outcome {
-        let from = self.expr(&cycle.expr, from).all();
-        if !jumps::in_block(&cycle.body, 1) {
-            let item = self.held(&cycle.expr).item();
+    pub(super) fn for_loop(&mut self, loop_expr: &ExprForLoop, from: Frontier) -> Outcome {
+        let from = self.expr(&loop_expr.expr, from).all();
+        if !jumps::in_block(&loop_expr.body, 1) {
+            let item = self.held(&loop_expr.expr).item();
             return self.scoped(|walk| {
-                walk.bind_evidence(&cycle.pat, item);
-                walk.round(cycle.label.as_ref(), &cycle.body, from)
+                walk.bind_evidence(&loop_expr.pat, item);
+                walk.opaque_loop(loop_expr.label.as_ref(), &loop_expr.body, from)
             });
         }
-        let text = format!("for {} in {}", label(&cycle.pat), label(&cycle.expr));
+        let text = format!("for {} in {}", label(&loop_expr.pat), label(&loop_expr.expr));
         let head = self.graph.place(Kind::Branch(text), quote!(), from);
-        self.enter(cycle.label.as_ref(), Some(head));
-        let list = self.held(&cycle.expr);
+        self.enter_scope(loop_expr.label.as_ref(), Some(head));
+        let list = self.held(&loop_expr.expr);
         let end = self.scoped(|walk| {
-            walk.binds_to(&cycle.pat, &cycle.expr, list.item());
-            walk.iteration(&cycle.body, names(&cycle.pat), vec![exit(head)])
+            walk.bind_to(&loop_expr.pat, &loop_expr.expr, list.item());
+            walk.iteration(&loop_expr.body, names(&loop_expr.pat), vec![exit(head)])
         });
-        // A `continue` leads to the head, which does not tell whether there was a turn.
-        let sure = self.has_a_turn(&cycle.expr) && !mentions(cycle.body.to_token_stream(), "continue");
-        self.tells_more |= sure;
-        let mut ends = if sure && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
+        // A `continue` leads back to the head, which cannot tell whether an iteration has run.
+        let runs_at_least_once =
+            self.is_non_empty(&loop_expr.expr) && !mentions(loop_expr.body.to_token_stream(), "continue");
+        self.needs_precise |= runs_at_least_once;
+        let mut ends =
+            if runs_at_least_once && self.reading == Reading::Precise { end.clone() } else { vec![exit(head)] };
         self.graph.connect(end, head);
         settle(&mut ends, &self.drained(&list, head, head));
-        if !matches!(*cycle.expr, Expr::Range(_)) && !self.uses_a_changeable(&cycle.body) {
+        if !matches!(*loop_expr.expr, Expr::Range(_)) && !self.uses_mutable(&loop_expr.body) {
             self.graph.stateless_loops.push(head);
         }
         self.graph.loop_ends.extend(ends.iter().map(|end| (head, end.clone())));
@@ -256,9 +258,9 @@ impl Walk<'_> {
         end
     }
 
-    /// A loop in which nothing is awaited has no place in the machine, but the handle may be misused in it.
-    fn round(&mut self, label: Option<&syn::Label>, body: &syn::Block, from: Frontier) -> Outcome {
-        self.enter(label, Some(0));
+    /// Walks a loop that neither awaits nor jumps out. It gets no node, but may still misuse the handle.
+    fn opaque_loop(&mut self, label: Option<&syn::Label>, body: &syn::Block, from: Frontier) -> Outcome {
+        self.enter_scope(label, Some(0));
         let _ = self.block(body, Vec::new());
         self.exit_scope();
         Outcome::unknown(from)
@@ -268,13 +270,13 @@ impl Walk<'_> {
         if block.label.is_none() {
             return self.block(&block.block, from);
         }
-        self.enter(block.label.as_ref(), None);
+        self.enter_scope(block.label.as_ref(), None);
         let mut outcome = self.block(&block.block, from);
         outcome.join(self.exit_scope());
         outcome
     }
 
-    fn enter(&mut self, label: Option<&syn::Label>, head: Option<usize>) {
+    fn enter_scope(&mut self, label: Option<&syn::Label>, head: Option<usize>) {
         let label = label.map(|label| label.name.ident.to_string());
         self.scopes.push(Scope { label, head, breaks: Outcome::default() });
     }
@@ -283,7 +285,7 @@ impl Walk<'_> {
         self.scopes.pop().map(|scope| scope.breaks).unwrap_or_default()
     }
 
-    fn target(&mut self, label: Option<&syn::Lifetime>) -> Option<&mut Scope> {
+    fn jump_target(&mut self, label: Option<&syn::Lifetime>) -> Option<&mut Scope> {
         let label = label.map(|label| label.ident.to_string());
         self.scopes.iter_mut().rev().find(|scope| match &label {
             Some(_) => scope.label == label,
@@ -296,13 +298,13 @@ impl Walk<'_> {
             Some(value) => self.expr(value, from),
             None => Outcome::unknown(from),
         };
-        if let Some(scope) = self.target(jump.label.as_ref()) {
+        if let Some(scope) = self.jump_target(jump.label.as_ref()) {
             scope.breaks.join(value);
         }
         Outcome::default()
     }
 
-    /// Every jump that is open here: out of each loop and labelled block around, and back to the head of each loop.
+    /// Takes every possible jump: out of each enclosing loop and labelled block, and back to the head of each loop.
     pub(super) fn jump_anywhere(&mut self, from: &Frontier) {
         for scope in &mut self.scopes {
             scope.breaks.other.extend(from.iter().cloned());
@@ -313,31 +315,33 @@ impl Walk<'_> {
     }
 
     pub(super) fn jump_back(&mut self, jump: &ExprContinue, from: Frontier) -> Outcome {
-        if let Some(head) = self.target(jump.label.as_ref()).and_then(|scope| scope.head) {
+        if let Some(head) = self.jump_target(jump.label.as_ref()).and_then(|scope| scope.head) {
             self.graph.connect(from, head);
         }
         Outcome::default()
     }
 }
 
-/// The exit of a node to which `frontier` leads, with what holds on all of those ways.
-fn continued(frontier: &Frontier, node: usize) -> Exit {
+/// Returns the exit of `node`, with the effects that every exit of its incoming `frontier` settles.
+fn exit_through(frontier: &Frontier, node: usize) -> Exit {
     let mut settles = frontier.first().map(|first| first.settles.clone()).unwrap_or_default();
     settles.retain(|settle| frontier.iter().all(|exit| exit.settles.contains(settle)));
     Exit { settles, ..exit(node) }
 }
 
-/// The patterns of the arms before this one.
-fn earlier(choice: &ExprMatch, arm: usize) -> Vec<&Pat> {
-    choice.arms[..arm].iter().filter(|arm| conditional::cfg(&arm.attrs).is_none()).map(|arm| &arm.pat).collect()
+/// Returns the patterns of the preceding arms, except those with a `#[cfg]`.
+fn earlier_patterns(match_expr: &ExprMatch, arm: usize) -> Vec<&Pat> {
+    match_expr.arms[..arm].iter().filter(|arm| conditional::cfg(&arm.attrs).is_none()).map(|arm| &arm.pat).collect()
 }
 
-/// Whether all loose ends come from an awaited call that was placed since `known`: its arrows can carry the words themselves.
-fn fresh(nodes: &[crate::model::graph::GraphNode], known: usize, frontier: &Frontier) -> bool {
-    frontier.iter().all(|exit| exit.from >= known && matches!(nodes[exit.from].kind, Kind::Site(_)))
+/// Returns whether every exit leaves a call at node `first_new` or later. The call's own edges can then carry the
+/// labels.
+fn all_from_new_calls(nodes: &[crate::model::graph::GraphNode], first_new: usize, frontier: &Frontier) -> bool {
+    frontier.iter().all(|exit| exit.from >= first_new && matches!(nodes[exit.from].kind, Kind::Site(_)))
 }
 
-/// Whether the condition has already parted the flow: no diamond is needed, and it would join what is known apart.
+/// Returns whether the condition has already split the flow. A branch node is then unnecessary, and would merge the
+/// paths again.
 pub(super) fn splits(yes: &Frontier, no: &Frontier) -> bool {
     let key = |frontier: &Frontier| frontier.iter().map(|exit| (exit.from, exit.on)).collect::<HashSet<_>>();
     key(yes) != key(no)

@@ -1,4 +1,4 @@
-//! Where a body, or a branch of it, ends: `?`, `return` and its last expression, and which of these ends share a state.
+//! Walks the exits of a body or branch: `?`, `return`, `again` and the tail expression.
 
 use super::evidence::Holds;
 use super::{Walk, exit};
@@ -9,21 +9,21 @@ use quote::{ToTokens, quote};
 use syn::{BinOp, Expr};
 
 impl Walk<'_> {
-    pub(super) fn question(&mut self, attempt: &syn::ExprTry, from: Frontier) -> Outcome {
-        let known = self.graph.compounds.len();
-        let Outcome { ok, mut err, other } = self.expr(&attempt.expr, from);
-        if matches!(*attempt.expr, Expr::Await(_))
+    pub(super) fn try_operator(&mut self, try_expr: &syn::ExprTry, from: Frontier) -> Outcome {
+        let first_new = self.graph.compounds.len();
+        let Outcome { ok, mut err, other } = self.expr(&try_expr.expr, from);
+        if matches!(*try_expr.expr, Expr::Await(_))
             && self.awaited_a_compound
-            && let Some(compound) = self.graph.compounds[known..].last_mut()
+            && let Some(compound) = self.graph.compounds[first_new..].last_mut()
         {
             compound.is_propagated = true;
         }
         err.extend(other.iter().cloned());
-        self.leave(Returned::Err, attempt.question_token.to_token_stream(), err);
+        self.leave(Returned::Err, try_expr.question_token.to_token_stream(), err);
         Outcome::unknown([ok, other].concat())
     }
 
-    /// `again(cx, this_saga(..)).await` never returns.
+    /// Walks `again(cx, this_saga(..)).await`, which never returns.
     pub(super) fn again(&mut self, at: &syn::ExprPath, start: Option<&Expr>, from: Frontier) -> Outcome {
         if !self.branch_ends.is_empty() {
             self.errors.at(at, messages::AGAIN_IN_A_BRANCH);
@@ -48,8 +48,8 @@ impl Walk<'_> {
         Outcome::default()
     }
 
-    /// A body that returns what a step answers, as it is.
-    pub(super) fn refuse_evidence(&mut self, value: &Expr) {
+    /// Rejects a saga that returns a step's result unchanged, because that contains evidence.
+    pub(super) fn reject_returned_evidence(&mut self, value: &Expr) {
         if let Expr::Await(wait) = value
             && let Some((step, call)) = called(wait)
             && step.segments.last().is_some_and(|last| {
@@ -60,12 +60,12 @@ impl Walk<'_> {
             && !self.is_part
             && !self.parts.contains(step)
         {
-            self.placed.instead_of(value, value, messages::EVIDENCE_RETURNED);
+            self.inline_errors.instead_of(value, value, messages::EVIDENCE_RETURNED);
         }
     }
 
-    /// Notes the calls whose evidence a part returns.
-    pub(super) fn returns_evidence(&mut self, holds: &Holds) {
+    /// Records the calls whose evidence a part returns.
+    pub(super) fn record_returned_evidence(&mut self, holds: &Holds) {
         for settle in holds.settles().into_iter().filter(|_| self.is_part && self.branch_ends.is_empty()) {
             if let Source::Node(call) = settle.source
                 && !self.graph.returned.contains(&call)
@@ -75,16 +75,17 @@ impl Walk<'_> {
         }
     }
 
-    /// The body returns this value.
+    /// Ends the body or branch with this value.
     pub(super) fn returns(&mut self, value: Outcome, at: &proc_macro2::TokenStream) {
-        self.returns_a_part(&value);
+        self.record_returned_parts(&value);
         let Outcome { ok, err, other } = value;
         self.leave(Returned::Ok, at.clone(), ok);
         self.leave(Returned::Err, at.clone(), err);
         self.leave(Returned::Either, at.clone(), other);
     }
 
-    /// What cannot be a fault shares one state: completion, and the way out of a call that was refused.
+    /// Connects `from` to a return node. Exits that cannot break a rule share nodes: one for success, and one for
+    /// propagated refusals.
     pub(super) fn leave(&mut self, returned: Returned, at: proc_macro2::TokenStream, from: Frontier) {
         if from.is_empty() {
             return;
@@ -97,7 +98,7 @@ impl Walk<'_> {
             }
             return;
         }
-        // A part may return an error behind the pivot, which is a fault of this place.
+        // A part may fail after the pivot. That error is reported at this exit, which therefore needs its own node.
         let is_refusal = |exit: &Exit| {
             exit.on == On::Refused && !matches!(&self.graph.nodes[exit.from].kind, Kind::Site(site) if site.is_part)
         };

@@ -1,7 +1,7 @@
-//! Follows evidence through variables, tuples, options and lists, to note on which transitions an effect is settled:
-//! undone, consumed, or never made. The flow analysis in `saga-core` reads these notes.
+//! Tracks evidence through variables, tuples, options and lists, to record the edges on which an effect is settled:
+//! undone, consumed or never applied. The library's flow analysis reads these notes.
 //!
-//! What cannot be followed is [`Holds::Nothing`], which settles nothing.
+//! A value that cannot be tracked is [`Holds::Nothing`], which settles nothing.
 
 use super::Walk;
 use crate::model::arguments;
@@ -13,38 +13,38 @@ use crate::model::tokens::mentions;
 use quote::ToTokens;
 use syn::{Block, Expr, ExprMethodCall, Pat, Stmt, Type};
 
-/// Where a value has evidence.
+/// The position of evidence within a value.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(in crate::model) enum Holds {
     #[default]
     Nothing,
-    /// One `Done<..>`, from one of these. An item of a list settles only together with all other items.
+    /// A `Done<..>` from one of the sources. A list item counts as settled only together with all other items.
     Evidence {
         sources: Vec<Source>,
         is_item: bool,
     },
-    /// Whatever the part at this node returns.
+    /// The return value of the part called at this node.
     OfPart {
         node: usize,
         is_item: bool,
     },
-    /// A `Result` or an `Option` whose `Err` or `None` means that the effect was never made.
+    /// A `Result` or `Option` whose `Err` or `None` means that the effect was never applied.
     Attempt(Box<Holds>),
-    /// One whose `Err` or `None` says nothing.
+    /// A `Result` or `Option` whose `Err` or `None` proves nothing.
     Wrapped(Box<Holds>),
     List(Box<Holds>),
     Tuple(Vec<Holds>),
 }
 
-/// A variable that has evidence, or may get some.
+/// A variable that holds evidence, or may later.
 pub(in crate::model) struct Slot {
-    /// `None` once it has been changed in a way that is not followed.
+    /// `None` after a mutation that cannot be tracked.
     holds: Option<Holds>,
-    /// [`Walk::conditions`] when it was bound.
+    /// The value of [`Walk::conditions`] when the variable was bound.
     bound_at: usize,
 }
 
-/// Methods that pass all evidence of their receiver on, in the same form.
+/// Methods that return all evidence of their receiver, in the same shape.
 const PASSING: &[&str] =
     &["collect", "drain", "inspect", "inspect_err", "into_iter", "map_err", "ok", "ok_or", "ok_or_else", "rev", "take"];
 /// Methods that may drop evidence from their receiver.
@@ -74,7 +74,7 @@ impl Holds {
         Holds::Wrapped(Box::new(self))
     }
 
-    /// Those of a parameter of a part, which are known by the name of their step only.
+    /// Derives the evidence of a part's parameter from its type, which identifies only the step.
     pub(super) fn of_type(ty: &Type) -> Holds {
         let inner = |name| arguments(ty, name).and_then(|inner| inner.into_iter().next());
         if let Some(Type::Path(step)) = inner("Done")
@@ -90,7 +90,7 @@ impl Holds {
         }
     }
 
-    /// The value in its `Ok` or `Some`.
+    /// Returns the evidence inside `Ok` or `Some`.
     pub(super) fn inner(self) -> Holds {
         match self {
             Holds::Attempt(inner) | Holds::Wrapped(inner) => *inner,
@@ -99,7 +99,7 @@ impl Holds {
         }
     }
 
-    /// One item of it.
+    /// Returns the evidence in one item of a list.
     pub(super) fn item(&self) -> Holds {
         match self {
             Holds::List(item) => item.map(&|sources, _| Holds::Evidence { sources, is_item: true }, true),
@@ -121,7 +121,7 @@ impl Holds {
         }
     }
 
-    /// The evidence of both, if they have the same form.
+    /// Merges the evidence of two values. Different shapes give `Nothing`.
     pub(super) fn or(self, other: Holds) -> Holds {
         let both = |one: Box<Holds>, other: Box<Holds>| Box::new(one.or(*other));
         match (self, other) {
@@ -143,7 +143,8 @@ impl Holds {
         }
     }
 
-    /// Without the evidence of calls before this node. Where one of several values is chosen, the others may still have that.
+    /// Drops evidence from calls before node `first`. When one of several values is chosen, older evidence may remain
+    /// in the others.
     pub(super) fn made_from(&self, first: usize) -> Holds {
         let keep = |mut sources: Vec<Source>, is_item| {
             sources.retain(|source| matches!(source, Source::Node(node) if *node >= first));
@@ -155,7 +156,7 @@ impl Holds {
         }
     }
 
-    /// What is settled when all effects in this value are.
+    /// Returns the entries that settle every effect in this value.
     pub(super) fn settles(&self) -> Vec<Settle> {
         let settle = |source, is_item| Settle { source, extent: if is_item { Extent::Item } else { Extent::One } };
         match self {
@@ -170,11 +171,11 @@ impl Holds {
         }
     }
 
-    /// What was never made if the value matches none of `earlier`, and matches `pat`.
+    /// Returns the effects that were never applied if the value matches `pat` and none of `earlier`.
     pub(super) fn absent(&self, earlier: &[&Pat], pat: Option<&Pat>) -> Vec<Settle> {
         let is_empty = pat.is_some_and(|pat| !cover(pat).ok) || earlier.iter().any(|pat| cover(pat).all_ok);
         match self {
-            // A part that drops evidence, and returns `None` in its place, gets a warning of its own.
+            // A part that drops evidence and returns `None` gets its own warning.
             Holds::Attempt(_) | Holds::OfPart { .. } if is_empty => self.settles(),
             Holds::Attempt(inner) | Holds::Wrapped(inner) => match pat.and_then(inside_ok) {
                 Some(pat) => {
@@ -201,7 +202,7 @@ impl Holds {
     }
 }
 
-/// The pattern in `Ok(..)` or `Some(..)`.
+/// Returns the pattern inside `Ok(..)` or `Some(..)`.
 fn inside_ok(pat: &Pat) -> Option<&Pat> {
     match pat {
         Pat::Guard(guarded) => inside_ok(&guarded.pat),
@@ -230,30 +231,31 @@ fn variable(expr: &Expr) -> Option<String> {
 }
 
 impl Walk<'_> {
-    /// The evidence in an expression that has just been walked.
+    /// Returns the evidence in an expression that has just been walked.
     pub(super) fn held(&self, expr: &Expr) -> Holds {
         match self.values.iter().rfind(|(at, _)| *at == address(expr)) {
             Some((_, holds)) => holds.clone(),
-            None if self.follows_evidence => self.composed(expr, usize::MAX),
+            None if self.tracks_evidence => self.composed(expr, usize::MAX),
             None => Holds::Nothing,
         }
     }
 
-    /// The same for a block, whose last expression may have been walked on several ways.
+    /// Returns the evidence in a block's tail expression, which may have been walked on several paths.
     pub(super) fn held_by_block(&self, block: &Block) -> Holds {
         let Some(Stmt::Expr(tail, None)) = block.stmts.last() else { return Holds::Nothing };
         let ways = self.values.iter().filter(|(at, _)| *at == address(tail));
         ways.fold(Holds::Nothing, |all, (_, holds)| all.or(holds.clone()))
     }
 
-    /// Records the evidence in an expression. Its own values begin at `mark`, and its nodes at `first`.
-    pub(super) fn evaluated_to(&mut self, expr: &Expr, mark: usize, first: usize) {
+    /// Records the evidence in an expression. Its operands start at `first_value` in `values`, and its nodes at
+    /// `first`.
+    pub(super) fn record_evidence(&mut self, expr: &Expr, first_value: usize, first: usize) {
         let holds = match expr {
             Expr::Await(_) => std::mem::take(&mut self.awaited),
             _ => self.composed(expr, first),
         };
-        self.changes(expr);
-        self.values.truncate(mark);
+        self.track_mutation(expr);
+        self.values.truncate(first_value);
         self.values.push((address(expr), holds));
     }
 
@@ -262,7 +264,7 @@ impl Walk<'_> {
             Expr::Path(_) => self.slot(expr).and_then(|slot| self.slots[slot].holds.clone()).unwrap_or_default(),
             Expr::Paren(inner) => self.held(&inner.expr),
             Expr::Group(inner) => self.held(&inner.expr),
-            Expr::Try(attempt) => self.held(&attempt.expr).inner(),
+            Expr::Try(try_expr) => self.held(&try_expr.expr).inner(),
             Expr::Tuple(tuple) => Holds::Tuple(tuple.elems.iter().map(|part| self.held(part)).collect()),
             Expr::Array(items) => {
                 Holds::List(Box::new(items.elems.iter().fold(Holds::Nothing, |all, item| all.or(self.held(item)))))
@@ -276,14 +278,14 @@ impl Walk<'_> {
             }
             Expr::MethodCall(call) => self.returned_by(call),
             Expr::Block(block) if block.label.is_none() => self.held_by_block(&block.block),
-            Expr::If(choice) => {
-                let otherwise = choice.else_branch.as_ref().map(|(_, otherwise)| self.held(otherwise));
-                self.held_by_block(&choice.then_branch)
+            Expr::If(conditional) => {
+                let else_branch = conditional.else_branch.as_ref().map(|(_, else_branch)| self.held(else_branch));
+                self.held_by_block(&conditional.then_branch)
                     .made_from(first)
-                    .or(otherwise.unwrap_or_default().made_from(first))
+                    .or(else_branch.unwrap_or_default().made_from(first))
             }
-            Expr::Match(choice) => {
-                choice.arms.iter().fold(Holds::Nothing, |all, arm| all.or(self.held(&arm.body).made_from(first)))
+            Expr::Match(conditional) => {
+                conditional.arms.iter().fold(Holds::Nothing, |all, arm| all.or(self.held(&arm.body).made_from(first)))
             }
             _ => Holds::Nothing,
         }
@@ -295,7 +297,7 @@ impl Walk<'_> {
         let keeps_ok =
             method == "flatten" || method == "filter_map" && (argument == "Result::ok" || argument.ends_with(".ok()"));
         match receiver {
-            // On an iterator these two leave items out.
+            // On a list, these may omit items.
             Holds::List(_) if method == "take" || method == "drain" && argument != ".." => Holds::Nothing,
             Holds::List(items) if keeps_ok => match *items {
                 Holds::Attempt(inner) | Holds::List(inner) => Holds::List(inner),
@@ -305,7 +307,7 @@ impl Walk<'_> {
                 receiver.or(call.args.first().map(|more| self.held(more)).unwrap_or_default())
             }
             Holds::Attempt(inner) if method == "into_iter" => Holds::List(inner),
-            // A list of results that is collected may become one `Result`.
+            // Collecting results may produce a single `Result`.
             Holds::List(items) if method == "collect" && matches!(*items, Holds::Attempt(_)) => Holds::Nothing,
             _ if method == "unwrap" || method == "expect" => receiver.inner(),
             _ if PASSING.contains(&&*method) => receiver,
@@ -313,8 +315,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Follows what an expression does to a variable.
-    fn changes(&mut self, expr: &Expr) {
+    /// Tracks how an expression mutates a variable.
+    fn track_mutation(&mut self, expr: &Expr) {
         match expr {
             Expr::MethodCall(call) if let Some(slot) = self.slot(&call.receiver) => {
                 let method = call.method.to_string();
@@ -350,7 +352,7 @@ impl Walk<'_> {
         }
     }
 
-    /// Whether the evidence in the variables of this expression gets here on every path from where they were bound.
+    /// Returns whether the evidence in the expression's variables reaches this point on every path from its binding.
     fn is_certain(&self, expr: &Expr) -> bool {
         let is_stale = |slot: &Slot| slot.bound_at != self.conditions && slot.holds != Some(Holds::Nothing);
         !self.holding.iter().any(|(name, slot)| is_stale(&self.slots[*slot]) && mentions(expr.to_token_stream(), name))
@@ -360,18 +362,18 @@ impl Walk<'_> {
         self.holding.get(&variable(expr)?).copied()
     }
 
-    /// The list in `while let Some(item) = list.pop()`.
+    /// Returns the slot and evidence of the list in `while let Some(item) = list.pop()`.
     pub(super) fn drained_by(&self, condition: &Expr) -> Option<(usize, Holds)> {
-        let Expr::Let(form) = condition else { return None };
-        let Expr::MethodCall(call) = &*form.expr else { return None };
+        let Expr::Let(let_expr) = condition else { return None };
+        let Expr::MethodCall(call) = &*let_expr.expr else { return None };
         let takes_one = ["pop", "pop_back", "pop_front", "next"].iter().any(|name| call.method == name);
-        let slot = self.slot(&call.receiver).filter(|_| takes_one && cover(&form.pat).all_ok)?;
+        let slot = self.slot(&call.receiver).filter(|_| takes_one && cover(&let_expr.pat).all_ok)?;
         Some((slot, self.slots[slot].holds.clone()?))
     }
 
-    /// Gives the names of a pattern their parts of a value.
+    /// Destructures the evidence of a value into the variables of a pattern.
     pub(super) fn bind_evidence(&mut self, pat: &Pat, holds: Holds) {
-        if !self.follows_evidence {
+        if !self.tracks_evidence {
             return;
         }
         match (pat, holds) {
@@ -384,7 +386,7 @@ impl Walk<'_> {
             (Pat::Tuple(parts), Holds::Tuple(values)) if parts.elems.len() == values.len() => {
                 parts.elems.iter().zip(values).for_each(|(part, holds)| self.bind_evidence(part, holds));
             }
-            // In `(Ok(done), Err(_)) | (Err(_), Ok(done))` a name stands for one of several.
+            // In `(Ok(done), Err(_)) | (Err(_), Ok(done))`, a name has one of several sources.
             (Pat::Or(either), holds) => {
                 let mut all: Vec<Holds> = vec![Holds::Nothing; names(pat).len()];
                 for case in &either.cases {
@@ -405,23 +407,23 @@ impl Walk<'_> {
         }
     }
 
-    /// What a loop over `list` settles if it ends by itself: each kind of item that every path from `head` to `end` settles.
+    /// Returns the effects in `list` that a completed loop settles: those settled on every path from `head` to `end`.
     pub(super) fn drained(&self, list: &Holds, head: usize, end: usize) -> Vec<Settle> {
         let is_settled_on_every_path = |settle: &Settle| {
-            let (mut open, mut seen) = (vec![head], vec![head]);
-            while let Some(node) = open.pop() {
+            let (mut pending, mut seen) = (vec![head], vec![head]);
+            while let Some(node) = pending.pop() {
                 let unsettled = self.graph.nodes[node]
                     .next
                     .iter()
                     .filter(|edge| edge.settles.iter().all(|known| known.source != settle.source));
-                // From a fork, this one is for the case that there is no item.
+                // Skip the edge from a fork that is taken when the list is empty.
                 for edge in unsettled.filter(|edge| !(node == head && edge.to == end && end > head + 1)) {
                     if edge.to == end {
                         return false;
                     }
                     if edge.to > head && !seen.contains(&edge.to) {
                         seen.push(edge.to);
-                        open.push(edge.to);
+                        pending.push(edge.to);
                     }
                 }
             }

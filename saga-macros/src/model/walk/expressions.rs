@@ -1,4 +1,4 @@
-//! Statements and expressions, in the order in which they are evaluated.
+//! Walks statements and expressions in evaluation order.
 
 use super::{Reading, Walk, label_all};
 use crate::messages;
@@ -21,7 +21,7 @@ impl Walk<'_> {
         for (index, statement) in statements.iter().enumerate() {
             let before = std::mem::take(&mut outcome).all();
             let skipped = conditional::of_statement(statement).map(|_| before.clone());
-            if self.is_bound_unawaited(statement, &statements[index + 1..]) {
+            if self.report_bound_unawaited(statement, &statements[index + 1..]) {
                 outcome = Outcome::unknown(before);
                 continue;
             }
@@ -31,9 +31,9 @@ impl Walk<'_> {
                 && let Stmt::Local(local) = statement
             {
                 let value = self.expr(init, before);
-                self.binds(&local.pat, init);
-                let ways = self.ways(name, value);
-                return self.each_way(name, ways, &statements[index + 1..]);
+                self.bind(&local.pat, init);
+                let paths = self.paths_by_side(name, value);
+                return self.walk_each_path(name, paths, &statements[index + 1..]);
             }
             if self.reading == Reading::Precise
                 && skipped.is_none()
@@ -41,8 +41,8 @@ impl Walk<'_> {
                 && init.diverge.is_none()
             {
                 let value = self.expr(&init.expr, before);
-                self.binds(pat, &init.expr);
-                if let Some(outcome) = self.each_end(statement, &value, &statements[index + 1..]) {
+                self.bind(pat, &init.expr);
+                if let Some(outcome) = self.walk_each_join_result(statement, &value, &statements[index + 1..]) {
                     return outcome;
                 }
                 outcome = Outcome::unknown(value.all());
@@ -50,11 +50,11 @@ impl Walk<'_> {
             }
             outcome = self.statement(statement, before);
             if let (Some(_), Stmt::Local(local)) = (&skipped, statement) {
-                // The name may still mean what it did.
+                // If the statement is compiled out, the name keeps its earlier meaning.
                 self.forget(crate::model::bindings::names(&local.pat));
             }
             outcome.other.extend(skipped.into_iter().flatten());
-            self.asked(statement, &statements[index + 1..]);
+            self.record_emptiness_check(statement, &statements[index + 1..]);
         }
         outcome
     }
@@ -70,14 +70,14 @@ impl Walk<'_> {
                     Some((_, diverge)) => {
                         let (matched, mut rest) = self.matched(&init.expr, &local.pat, from);
                         label_all(&mut rest, "else");
-                        // It must diverge, which the compiler checks: its end leads nowhere.
+                        // The compiler ensures that the `else` block diverges, so its outcome is dropped.
                         let _ = self.expr(diverge, rest);
-                        self.binds(&local.pat, &init.expr);
+                        self.bind(&local.pat, &init.expr);
                         Outcome::unknown(matched)
                     }
                     None => {
                         let value = self.expr(&init.expr, from);
-                        self.binds(&local.pat, &init.expr);
+                        self.bind(&local.pat, &init.expr);
                         self.remember(&local.pat, &value);
                         Outcome::unknown(value.all())
                     }
@@ -87,7 +87,7 @@ impl Walk<'_> {
             Stmt::Item(_) => Outcome::unknown(from),
             Stmt::Expr(expr, None) => self.expr(expr, from),
             Stmt::Expr(expr, Some(_)) => {
-                self.leaves_out |= matches!(expr, Expr::Await(_));
+                self.needs_desugaring |= matches!(expr, Expr::Await(_));
                 Outcome::unknown(self.expr(expr, from).all())
             }
             Stmt::Macro(statement) => Outcome::unknown(self.macro_call(&statement.mac, from)),
@@ -96,7 +96,7 @@ impl Walk<'_> {
 
     pub(super) fn expr(&mut self, expr: &Expr, from: Frontier) -> Outcome {
         let skipped = conditional::of_expr(expr).map(|_| from.clone());
-        let (mark, first) = (self.values.len(), self.graph.nodes.len());
+        let (first_value, first) = (self.values.len(), self.graph.nodes.len());
         let is_conditional = matches!(
             expr,
             Expr::If(_)
@@ -108,16 +108,16 @@ impl Walk<'_> {
                 | Expr::Continue(_)
         );
         self.conditions += usize::from(is_conditional);
-        let mut outcome = self.evaluated(expr, from);
-        if self.follows_evidence {
-            self.evaluated_to(expr, mark, first);
+        let mut outcome = self.expr_by_kind(expr, from);
+        if self.tracks_evidence {
+            self.record_evidence(expr, first_value, first);
         }
         outcome.other.extend(skipped.into_iter().flatten());
         outcome
     }
 
-    fn evaluated(&mut self, expr: &Expr, from: Frontier) -> Outcome {
-        if let Some(outcome) = self.giving_up(expr, &from).or_else(|| self.precisely(expr, &from)) {
+    fn expr_by_kind(&mut self, expr: &Expr, from: Frontier) -> Outcome {
+        if let Some(outcome) = self.giving_up(expr, &from).or_else(|| self.precise_expr(expr, &from)) {
             return outcome;
         }
         match expr {
@@ -126,27 +126,27 @@ impl Walk<'_> {
                 (self.awaited, self.awaited_a_compound) = (holds, is_compound);
                 outcome
             }
-            Expr::Field(field) if self.is_unawaited(&field.base) => Outcome::unknown(from),
-            Expr::Try(attempt) => self.question(attempt, from),
+            Expr::Field(field) if self.report_unawaited(&field.base) => Outcome::unknown(from),
+            Expr::Try(try_expr) => self.try_operator(try_expr, from),
             Expr::Return(jump) => {
                 let value = match &jump.expr {
                     Some(value) => self.expr(value, from),
                     None => Outcome::unknown(from),
                 };
                 if let Some(value) = &jump.expr {
-                    self.refuse_evidence(value);
-                    self.returns_evidence(&self.held(value));
+                    self.reject_returned_evidence(value);
+                    self.record_returned_evidence(&self.held(value));
                 }
                 self.returns(value, &jump.to_token_stream());
                 Outcome::default()
             }
             Expr::Break(jump) => self.jump_out(jump, from),
             Expr::Continue(jump) => self.jump_back(jump, from),
-            Expr::If(branch) => self.branch(branch, from),
-            Expr::Match(choice) => self.choice(choice, from),
-            Expr::Loop(cycle) => self.cycle(cycle, from),
-            Expr::While(cycle) => self.while_loop(cycle, from),
-            Expr::ForLoop(cycle) => self.for_loop(cycle, from),
+            Expr::If(if_expr) => self.if_expr(if_expr, from),
+            Expr::Match(match_expr) => self.match_expr(match_expr, from),
+            Expr::Loop(loop_expr) => self.loop_expr(loop_expr, from),
+            Expr::While(loop_expr) => self.while_loop(loop_expr, from),
+            Expr::ForLoop(loop_expr) => self.for_loop(loop_expr, from),
             Expr::Block(block) => self.labelled(block, from),
             Expr::Unsafe(block) => self.block(&block.block, from),
             Expr::Paren(inner) => self.expr(&inner.expr, from),
@@ -155,7 +155,7 @@ impl Walk<'_> {
             Expr::Path(path) => match path.path.get_ident() {
                 Some(name) if *name == self.handle => {
                     self.errors.at(name, messages::handle_used(&self.handle));
-                    self.astray = true;
+                    self.handle_misused = true;
                     Outcome::unknown(from)
                 }
                 Some(name) => self.variable(name, from),
@@ -165,11 +165,11 @@ impl Walk<'_> {
             Expr::MethodCall(call) => self.method(call, from),
             Expr::Macro(call) => Outcome::unknown(self.macro_call(&call.mac, from)),
             Expr::Closure(closure) => {
-                let hidden =
+                let is_shadowed =
                     closure.inputs.iter().flat_map(crate::model::bindings::names).any(|name| name == self.handle);
-                if !hidden && mentions(closure.to_token_stream(), &self.handle) {
+                if !is_shadowed && mentions(closure.to_token_stream(), &self.handle) {
                     self.errors.at(closure.inputs_begin, messages::handle_in_closure(&self.handle));
-                    self.astray = true;
+                    self.handle_misused = true;
                 }
                 Outcome::unknown(from)
             }
@@ -186,16 +186,16 @@ impl Walk<'_> {
             }
             Expr::Binary(binary) if matches!(binary.op, syn::BinOp::And(_) | syn::BinOp::Or(_)) => {
                 let (yes, no) = self.condition(expr, from);
-                self.tells_more |= super::control::splits(&yes, &no);
+                self.needs_precise |= super::control::splits(&yes, &no);
                 Outcome::unknown([yes, no].concat())
             }
-            _ => Outcome::unknown(self.parts(expr, from)),
+            _ => Outcome::unknown(self.operands(expr, from)),
         }
     }
 
-    /// Everything else: its parts in the order in which they are evaluated.
-    fn parts(&mut self, expr: &Expr, from: Frontier) -> Frontier {
-        let parts: Vec<&Expr> = match expr {
+    /// Walks the operands of any other expression in evaluation order.
+    fn operands(&mut self, expr: &Expr, from: Frontier) -> Frontier {
+        let operands: Vec<&Expr> = match expr {
             Expr::Array(array) => array.elems.iter().collect(),
             Expr::Assign(assign) => vec![&*assign.right, &*assign.left],
             Expr::Binary(binary) => vec![&*binary.left, &*binary.right],
@@ -203,7 +203,7 @@ impl Walk<'_> {
             Expr::Field(field) => vec![&*field.base],
             Expr::Index(index) => vec![&*index.expr, &*index.index],
             Expr::Let(condition) => vec![&*condition.expr],
-            Expr::Range(range) => range.start.iter().chain(&range.end).map(|part| &**part).collect(),
+            Expr::Range(range) => range.start.iter().chain(&range.end).map(|operand| &**operand).collect(),
             Expr::RawAddr(address) => vec![&*address.expr],
             Expr::Repeat(repeat) => vec![&*repeat.expr],
             Expr::Struct(literal) => {
@@ -219,9 +219,9 @@ impl Walk<'_> {
             Expr::Unary(unary) => vec![&*unary.expr],
             _ => Vec::new(),
         };
-        parts.into_iter().fold(from, |from, part| {
-            let value = self.expr(part, from);
-            self.tells_more |= value.says() && matches!(expr, Expr::Tuple(_));
+        operands.into_iter().fold(from, |from, operand| {
+            let value = self.expr(operand, from);
+            self.needs_precise |= value.has_known_side() && matches!(expr, Expr::Tuple(_));
             value.all()
         })
     }

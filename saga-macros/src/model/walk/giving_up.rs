@@ -1,10 +1,10 @@
 //! Marks the places where a body, a part or a branch may report a failure without an error: in `Ok(None)`,
 //! `Ok(Declined)`, or the answer to a request.
 //!
-//! Each becomes a node of the second reading, so that the flow analysis can tell which effects are open there.
+//! Each becomes a node of the second graph, so that the flow analysis can tell which effects remain there.
 
 use super::evidence::address;
-use super::sides::certain;
+use super::sides::literal_side;
 use super::{Walk, exit};
 use crate::model::calls::{is_conversion, plain, result_variant};
 use crate::model::failures::{names_a_failure, names_a_verdict};
@@ -15,7 +15,7 @@ use quote::{ToTokens, quote};
 use syn::{Expr, Lit};
 
 impl Walk<'_> {
-    /// Walks `Ok(value)` if the value may report a failure, and such a failure inside that value.
+    /// Walks `Ok(value)` if the value may report a failure, or the failure expression within such a value.
     pub(super) fn giving_up(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
         if self.failures.contains(&address(expr)) && !jumps::in_expr(expr) {
             return Some(Outcome { err: from.clone(), ..Outcome::default() });
@@ -25,7 +25,7 @@ impl Walk<'_> {
         Some(Outcome { ok: self.reported(value, from, expr, Report::Returned)?, ..Outcome::default() })
     }
 
-    /// Walks a value that is returned in `Ok`, or answers a request, if it may report a failure.
+    /// Walks a value that is returned in `Ok` or answers a request. Returns `None` if it needs no special handling.
     pub(super) fn reported(&mut self, value: &Expr, from: &Frontier, at: &Expr, how: Report) -> Option<Frontier> {
         let has_calls = (self.scope_start..self.graph.nodes.len()).any(|node| self.graph.is_site(node));
         if !has_calls || from.is_empty() {
@@ -43,7 +43,7 @@ impl Walk<'_> {
         let is_a_result =
             matches!(plain(value), Expr::Path(name) if self.results.keys().any(|known| name.path.is_ident(known)));
         self.may_give_up |= may_fail || how == Report::Answered && is_a_result;
-        // Otherwise such a value is not walked, and its `unwrap` is no way out of the body.
+        // The ordinary walk skips such a value. Walking it here would turn its `unwrap` into an exit from the body.
         let unwraps =
             !jumps::in_expr(value) && ["unwrap", "expect"].iter().any(|name| mentions(value.to_token_stream(), name));
         if !self.marks_giving_up || unwraps && !self.reports_a_failure(value) {
@@ -62,7 +62,7 @@ impl Walk<'_> {
             }
             _ => return None,
         };
-        // A result that was looked at long ago has been handled.
+        // A result that was inspected earlier counts as handled.
         let (mut failed, handled): (Frontier, Frontier) = err
             .into_iter()
             .partition(|exit| is_named || self.is_setback(exit) || is_status(value) && self.is_wait(exit.from));
@@ -71,7 +71,7 @@ impl Walk<'_> {
             failed.extend(other.iter().filter(|exit| self.is_wait(exit.from) || is_skipped(exit)).cloned());
         }
         let mut ends = [ok, other, handled].concat();
-        // The rules rely on what holds on every path to a mark, so an answer gets one for each refusal.
+        // The rules use only facts that hold on every path to a node, so an answer gets one node per refusal.
         let size = if how == Report::Answered && failed.len() <= 4 { 1 } else { failed.len().max(1) };
         for from in failed.chunks(size) {
             let node = self.graph.place(Kind::Branch("gives up".to_owned()), quote!(), from.to_vec());
@@ -82,7 +82,7 @@ impl Walk<'_> {
         Some(ends)
     }
 
-    /// Whether the value is, or has as a verdict, a variable under which an `if` without an `else` has made its calls.
+    /// Returns whether the value, or a verdict field in it, is a variable that guards an `if` without an `else`.
     fn is_a_flag(&self, value: &Expr) -> bool {
         let is_tested = |value: &Expr| matches!(plain(value), Expr::Path(name) if self.flags.iter().any(|flag| name.path.is_ident(flag)));
         match plain(value) {
@@ -94,13 +94,13 @@ impl Walk<'_> {
         }
     }
 
-    /// A value that names evidence tells the caller of its effect, and so does not count.
+    /// A value that mentions evidence informs the caller of the effect, so it does not count as a failure.
     fn reports_a_failure(&self, value: &Expr) -> bool {
         is_failure(value) && !self.done.iter().any(|name| mentions(value.to_token_stream(), name))
     }
 
-    /// Marks the calls of parts whose result is returned as it is: where such a part gives up, its caller does.
-    pub(super) fn returns_a_part(&mut self, value: &Outcome) {
+    /// Marks the calls of parts whose result is returned unchanged. If such a part gives up, so does its caller.
+    pub(super) fn record_returned_parts(&mut self, value: &Outcome) {
         for exit in value.ok.iter().filter(|exit| value.err.iter().any(|failed| failed.from == exit.from)) {
             let node = &self.graph.nodes[exit.from];
             if matches!(&node.kind, Kind::Site(site) if site.is_part) {
@@ -109,7 +109,7 @@ impl Walk<'_> {
         }
     }
 
-    /// Whether the flow gets here because a call was refused, or by one of the outcomes of a wait.
+    /// Returns whether the exit is a refusal, or one particular outcome of a wait.
     fn is_setback(&self, exit: &Exit) -> bool {
         exit.on == On::Refused || self.is_wait(exit.from) && !exit.label.is_empty()
     }
@@ -119,7 +119,7 @@ impl Walk<'_> {
     }
 }
 
-/// The expressions that may give the value of this one.
+/// Returns the tail expressions that may produce this expression's value.
 fn tails(value: &Expr) -> Vec<&Expr> {
     fn of_block(block: &syn::Block) -> Vec<&Expr> {
         match block.stmts.last() {
@@ -129,22 +129,23 @@ fn tails(value: &Expr) -> Vec<&Expr> {
     }
     match plain(value) {
         Expr::Block(block) => of_block(&block.block),
-        Expr::If(choice) => {
-            let otherwise = choice.else_branch.iter().flat_map(|(_, otherwise)| tails(otherwise));
-            of_block(&choice.then_branch).into_iter().chain(otherwise).collect()
+        Expr::If(conditional) => {
+            let else_branch = conditional.else_branch.iter().flat_map(|(_, else_branch)| tails(else_branch));
+            of_block(&conditional.then_branch).into_iter().chain(else_branch).collect()
         }
-        Expr::Match(choice) => choice.arms.iter().flat_map(|arm| tails(&arm.body)).collect(),
+        Expr::Match(conditional) => conditional.arms.iter().flat_map(|arm| tails(&arm.body)).collect(),
         value => vec![value],
     }
 }
 
-/// `None`, `false`, `Err(..)`, a variant or a text that names a failure, or a struct with a field that reports one.
+/// Returns whether the value is `None`, `false`, `Err(..)`, a variant or string that names a failure, or a struct with
+/// such a field.
 fn is_failure(value: &Expr) -> bool {
     let last_name = |path: &syn::Path| path.segments.last().map(|last| last.ident.to_string());
     let variant = |path: &syn::Path| last_name(path).filter(|name| name.starts_with(char::is_uppercase));
     let name = match plain(value) {
         Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
-        Expr::Lit(_) | Expr::Path(_) if let Some(side) = certain(value) => return !side,
+        Expr::Lit(_) | Expr::Path(_) if let Some(side) = literal_side(value) => return !side,
         Expr::Path(path) => variant(&path.path),
         Expr::Struct(literal) if literal.fields.iter().any(is_failed_field) => return true,
         Expr::Struct(literal) => variant(&literal.path),
@@ -155,7 +156,7 @@ fn is_failure(value: &Expr) -> bool {
     name.is_some_and(|name| names_a_failure(&name))
 }
 
-/// `approved: false`, or `status: Status::Declined`.
+/// Recognizes fields such as `approved: false` and `status: Status::Declined`.
 fn is_failed_field(field: &syn::FieldValue) -> bool {
     let syn::Member::Named(name) = &field.member else { return false };
     let name = name.to_string();
@@ -167,7 +168,7 @@ fn is_failed_field(field: &syn::FieldValue) -> bool {
     }
 }
 
-/// Whether the value only says whether a step or a wait has succeeded.
+/// Returns whether the value only indicates whether a step or wait succeeded.
 fn is_status(value: &Expr) -> bool {
     match plain(value) {
         Expr::MethodCall(call) => ["is_ok", "is_some", "ok"].iter().any(|name| call.method == name),
@@ -176,10 +177,10 @@ fn is_status(value: &Expr) -> bool {
     }
 }
 
-/// Whether the value says nothing about the run.
+/// Returns whether the value is a constant that carries no information about the run.
 fn is_constant(value: &Expr) -> bool {
     match plain(value) {
-        Expr::Lit(_) => certain(value).is_none(),
+        Expr::Lit(_) => literal_side(value).is_none(),
         Expr::Tuple(unit) => unit.elems.is_empty(),
         Expr::Macro(list) => list.mac.tokens.is_empty(),
         Expr::Call(call) => call.args.is_empty(),

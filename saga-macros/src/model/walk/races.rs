@@ -1,4 +1,5 @@
-//! What a branch that can lose may not do with the variables around it: take their evidence over, or leave its own results in them.
+//! Restricts how a branch that can lose uses outer variables: it must not consume their evidence or store its results
+//! in them.
 
 use super::Walk;
 use crate::messages;
@@ -7,64 +8,64 @@ use crate::model::calls::{answers_with_a_result, called, plain};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAwait, Ident, Macro};
 
-/// Methods that put a value into their receiver.
+/// Methods that store a value in their receiver.
 const WRITERS: &[&str] = &["push", "push_back", "push_front", "insert", "extend", "replace", "get_or_insert"];
 
 /// Methods that change their receiver through a shared reference.
 const INTERIOR_WRITERS: &[&str] = &["lock", "borrow_mut", "fetch_add", "fetch_sub"];
 
 impl Walk<'_> {
-    pub(super) fn refuse_what_outlives_a_branch(&mut self, branches: &Branches, is_race: bool) {
+    pub(super) fn check_outer_variables(&mut self, branches: &Branches, is_race: bool) {
         for block in branches.blocks() {
-            let mut found = Found {
+            let mut variables = BranchVariables {
                 handle: quote::format_ident!("{}", self.handle),
-                own: Vec::new(),
-                given: Vec::new(),
+                local: Vec::new(),
+                moved: Vec::new(),
                 written: Vec::new(),
                 updated: Vec::new(),
                 calls_steps: false,
             };
             if let Branches::All { item, .. } = branches {
-                found.visit_pat(item);
+                variables.visit_pat(item);
             }
-            found.visit_block(block);
-            let Found { own, mut given, written, updated, calls_steps, .. } = found;
-            given.retain(|name| is_race && !own.contains(name));
-            if let Some(name) = given.iter().find(|name| self.done.contains(&name.to_string())) {
+            variables.visit_block(block);
+            let BranchVariables { local, mut moved, written, updated, calls_steps, .. } = variables;
+            moved.retain(|name| is_race && !local.contains(name));
+            if let Some(name) = moved.iter().find(|name| self.done.contains(&name.to_string())) {
                 self.errors.at(name, messages::evidence_moved_into_a_race(name));
             }
             for (name, is_evidence) in
-                given.iter().filter_map(|name| Some((name, self.perhaps_done.get(&name.to_string())?)))
+                moved.iter().filter_map(|name| Some((name, self.maybe_done.get(&name.to_string())?)))
             {
                 self.errors.warn_if(name.span(), is_evidence, messages::evidence_in_a_race(name));
             }
-            let is_outer = |name: &&Ident| calls_steps && !own.contains(name);
+            let is_outer = |name: &&Ident| calls_steps && !local.contains(name);
             if let Some(name) = written.iter().find(is_outer) {
                 self.errors.at(name, messages::written_in_a_branch(name, is_race));
             } else if let Some(name) = updated.iter().find(is_outer) {
-                // Earlier releases accepted this, and a count of attempts is right.
+                // Only a warning: released versions accept this, and it is correct for a counter of attempts.
                 self.errors.warn(name.span(), messages::updated_in_a_branch(name, is_race));
             }
         }
     }
 }
 
-/// The variables of one branch.
-struct Found {
+/// The variables that one branch binds and uses.
+struct BranchVariables {
     handle: Ident,
-    /// Bound in it.
-    own: Vec<Ident>,
+    /// Bound inside the branch.
+    local: Vec<Ident>,
     /// Passed to a step by value.
-    given: Vec<Ident>,
+    moved: Vec<Ident>,
     written: Vec<Ident>,
     /// Changed with an operator such as `+=`, or through a lock or a cell.
     updated: Vec<Ident>,
     calls_steps: bool,
 }
 
-impl Visit<'_> for Found {
+impl Visit<'_> for BranchVariables {
     fn visit_pat_ident(&mut self, pat: &syn::PatIdent) {
-        self.own.push(pat.ident.clone());
+        self.local.push(pat.ident.clone());
         visit::visit_pat_ident(self, pat);
     }
 
@@ -72,7 +73,7 @@ impl Visit<'_> for Found {
         if let Some((_, call)) = called(wait).filter(|_| answers_with_a_result(wait, &self.handle).is_some()) {
             self.calls_steps = true;
             let whole = call.args.iter().skip(1).filter(|argument| matches!(plain(argument), Expr::Path(_)));
-            self.given.extend(whole.filter_map(variable));
+            self.moved.extend(whole.filter_map(variable));
         }
         visit::visit_expr_await(self, wait);
     }
@@ -102,7 +103,7 @@ impl Visit<'_> for Found {
 
     fn visit_macro(&mut self, mac: &Macro) {
         let Some(Ok(inner)) = Branches::of(mac, &self.handle.to_string()) else { return };
-        // A race within this one reports for itself.
+        // A nested race or `undo_on_error!` block is checked separately.
         if !inner.race(mac) && !crate::model::branches::is_block(mac) {
             if let Branches::All { item, .. } = &inner {
                 self.visit_pat(item);
@@ -112,7 +113,7 @@ impl Visit<'_> for Found {
     }
 }
 
-/// The variable that a place belongs to.
+/// Returns the root variable of a place expression.
 fn variable(place: &Expr) -> Option<Ident> {
     match plain(place) {
         Expr::Path(path) => path.path.get_ident().cloned(),

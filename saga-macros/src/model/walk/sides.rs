@@ -1,7 +1,8 @@
-//! The precise reading: on which side a value is, wherever that can be told. `Ok`, `Some` and `true` are one side; `Err`, `None` and `false` are the other.
+//! The precise reading, which tracks the *side* of a value: `Ok`, `Some` and `true` are the side `true`, and `Err`,
+//! `None` and `false` are the side `false`.
 //!
-//! Decides only that. Where a variable may be on either side, the rest of its block is read once for each: a result that is kept for later then still says
-//! on which way it came about.
+//! If a variable may be on either side, the rest of its block is walked once for each. A result that is stored and
+//! tested later thus stays tied to the path that produced it.
 
 use super::evidence::settle;
 use super::{Reading, Walk};
@@ -11,13 +12,13 @@ use crate::model::patterns::fit;
 use quote::ToTokens;
 use syn::{Expr, ExprMacro, ExprMethodCall, ExprTuple, Ident, Lit, Pat, Stmt, Token};
 
-/// So many ways through one block are read at most; what is known beyond them is forgotten.
-pub(super) const MOST_WAYS: usize = 16;
+/// The maximum number of paths on which one block is walked. Beyond it, sides become unknown.
+pub(super) const MAX_PATHS: usize = 16;
 
-/// The side of each part of a tuple, and where the flow stands then.
+/// The side of each element of a tuple, and the frontier for that combination.
 type Case = (Vec<Option<bool>>, Frontier);
 
-/// `let name = value;`, also with a type.
+/// Returns the name and value of `let name = value;`, which may have a type annotation.
 pub(super) fn named(statement: &Stmt) -> Option<(&Ident, &Expr)> {
     let Stmt::Local(local) = statement else { return None };
     let init = local.init.as_ref().filter(|init| init.diverge.is_none())?;
@@ -33,21 +34,21 @@ pub(super) fn named(statement: &Stmt) -> Option<(&Ident, &Expr)> {
     }
 }
 
-/// The side of a value that says so itself; a closure is on the side of what it returns.
-pub(super) fn certain(expr: &Expr) -> Option<bool> {
+/// Returns the side of a literal or constructor. A closure has the side of its return value.
+pub(super) fn literal_side(expr: &Expr) -> Option<bool> {
     match expr {
         Expr::Block(block) if block.label.is_none() => match block.block.stmts.last()? {
-            Stmt::Expr(last, None) => certain(last),
+            Stmt::Expr(last, None) => literal_side(last),
             _ => None,
         },
-        Expr::Call(call) => certain(&call.func),
-        Expr::Closure(closure) if !jumps::in_expr(&closure.body) => certain(&closure.body),
-        Expr::Group(inner) => certain(&inner.expr),
+        Expr::Call(call) => literal_side(&call.func),
+        Expr::Closure(closure) if !jumps::in_expr(&closure.body) => literal_side(&closure.body),
+        Expr::Group(inner) => literal_side(&inner.expr),
         Expr::Lit(literal) => match &literal.lit {
             Lit::Bool(literal) => Some(literal.value),
             _ => None,
         },
-        Expr::Paren(inner) => certain(&inner.expr),
+        Expr::Paren(inner) => literal_side(&inner.expr),
         Expr::Path(path) => {
             let mut names = path.path.segments.iter().rev().map(|segment| segment.ident.to_string());
             let side = match names.next()?.as_str() {
@@ -69,37 +70,37 @@ impl Outcome {
         }
     }
 
-    fn turned(self) -> Outcome {
+    fn inverted(self) -> Outcome {
         Outcome { ok: self.err, err: self.ok, other: self.other }
     }
 
-    /// Whether something is known of the value.
-    pub(super) fn says(&self) -> bool {
+    /// Returns whether the side is known on some path.
+    pub(super) fn has_known_side(&self) -> bool {
         !self.ok.is_empty() || !self.err.is_empty()
     }
 }
 
 impl Walk<'_> {
-    /// An expression of which more can be told than the recorded reading does.
-    pub(super) fn precisely(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
+    /// Walks an expression that the precise reading treats specially. Returns `None` for all others.
+    pub(super) fn precise_expr(&mut self, expr: &Expr, from: &Frontier) -> Option<Outcome> {
         match expr {
             _ if self.reading == Reading::Recorded => None,
             Expr::Call(_) | Expr::Lit(_) | Expr::Path(_) if !jumps::in_expr(expr) => {
-                certain(expr).map(|side| Outcome::on(side, from.clone()))
+                literal_side(expr).map(|side| Outcome::on(side, from.clone()))
             }
             Expr::Binary(binary) if matches!(binary.op, syn::BinOp::And(_) | syn::BinOp::Or(_)) => {
                 let (ok, err) = self.condition(expr, from.clone());
                 Some(Outcome { ok, err, ..Outcome::default() })
             }
             Expr::Unary(unary) if matches!(unary.op, syn::UnOp::Not(_)) => {
-                Some(self.expr(&unary.expr, from.clone()).turned())
+                Some(self.expr(&unary.expr, from.clone()).inverted())
             }
             Expr::Macro(call) => self.matches(call, from),
             _ => None,
         }
     }
 
-    /// `matches!(value, pattern)`.
+    /// Walks `matches!(value, pattern)`.
     fn matches(&mut self, call: &ExprMacro, from: &Frontier) -> Option<Outcome> {
         if call.mac.path.segments.last().is_none_or(|last| last.ident != "matches") {
             return None;
@@ -111,35 +112,35 @@ impl Walk<'_> {
             input.parse::<Option<Token![,]>>()?;
             Ok((value, pat))
         });
-        // One with a guard is not followed.
+        // A `matches!` with a guard fails to parse here, and is not tracked.
         let (value, pat) = parsed.ok()?;
         let (ok, err) = self.matched(&value, &pat, from.clone());
         Some(Outcome { ok, err, ..Outcome::default() })
     }
 
-    /// What a method makes of a value.
-    pub(super) fn through(&mut self, call: &ExprMethodCall, value: Outcome) -> Outcome {
+    /// Returns the outcome of calling a method on `value`.
+    pub(super) fn apply_method(&mut self, call: &ExprMethodCall, value: Outcome) -> Outcome {
         if self.reading == Reading::Recorded {
-            self.tells_more |= value.says();
+            self.needs_precise |= value.has_known_side();
             return Outcome::unknown(value.all());
         }
-        let given = call.args.first().and_then(certain);
+        let argument_side = call.args.first().and_then(literal_side);
         match call.method.to_string().as_str() {
             "ok" | "ok_or" | "ok_or_else" | "is_ok" | "is_some" | "clone" | "as_deref_mut" => value,
-            // Of anyhow and eyre.
+            // From anyhow and eyre.
             "context" | "with_context" | "wrap_err" | "wrap_err_with" => value,
-            "err" | "is_err" | "is_none" => value.turned(),
-            "and" | "and_then" => match given {
+            "err" | "is_err" | "is_none" => value.inverted(),
+            "and" | "and_then" => match argument_side {
                 Some(true) => value,
                 Some(false) => Outcome::on(false, value.all()),
                 None => Outcome { ok: Vec::new(), err: value.err, other: [value.ok, value.other].concat() },
             },
-            "or" | "or_else" => match given {
+            "or" | "or_else" => match argument_side {
                 Some(true) => Outcome::on(true, value.all()),
                 Some(false) => value,
                 None => Outcome { ok: value.ok, err: Vec::new(), other: [value.err, value.other].concat() },
             },
-            // On the other side they panic, and the saga can go on no more than with an error.
+            // These panic on the other side, which ends the body as an error would.
             "unwrap" | "expect" => {
                 self.leave(Returned::Err, call.method.to_token_stream(), value.err);
                 Outcome::unknown([value.ok, value.other].concat())
@@ -149,48 +150,60 @@ impl Walk<'_> {
         }
     }
 
-    /// The ways on which a variable that is bound here has to be followed, each with its side.
-    pub(super) fn ways(&mut self, name: &Ident, value: Outcome) -> Vec<(Option<bool>, Frontier)> {
-        let followed = value.says() && self.ways < MOST_WAYS && !self.rebound.contains(&name.to_string());
+    /// Splits the frontier by the side of a newly bound variable.
+    pub(super) fn paths_by_side(&mut self, name: &Ident, value: Outcome) -> Vec<(Option<bool>, Frontier)> {
+        let followed =
+            value.has_known_side() && self.path_count < MAX_PATHS && !self.rebound.contains(&name.to_string());
         if !followed {
             return vec![(None, value.all())];
         }
-        let ways = [(Some(true), value.ok), (Some(false), value.err), (None, value.other)];
-        ways.into_iter().filter(|(_, from)| !from.is_empty()).collect()
+        let paths = [(Some(true), value.ok), (Some(false), value.err), (None, value.other)];
+        paths.into_iter().filter(|(_, from)| !from.is_empty()).collect()
     }
 
-    /// Reads the rest of a block once for each way.
-    pub(super) fn each_way(&mut self, name: &Ident, ways: Vec<(Option<bool>, Frontier)>, rest: &[Stmt]) -> Outcome {
-        let before = self.ways;
-        self.ways *= ways.len();
+    /// Walks the rest of a block once per path.
+    pub(super) fn walk_each_path(
+        &mut self,
+        name: &Ident,
+        paths: Vec<(Option<bool>, Frontier)>,
+        rest: &[Stmt],
+    ) -> Outcome {
+        let before = self.path_count;
+        self.path_count *= paths.len();
         let mut outcome = Outcome::default();
-        for (side, from) in ways {
+        for (side, from) in paths {
             outcome.join(self.scoped(|walk| {
                 walk.sides.extend(side.map(|side| (name.to_string(), side)));
                 walk.statements(rest, from)
             }));
         }
-        self.ways = before;
+        self.path_count = before;
         outcome
     }
 
-    /// Reads the rest of a block once for each way in which the branches of a `join!` ended, if its results are taken apart here:
-    /// `let (slot, car) = join!(..).await?;`.
-    pub(super) fn each_end(&mut self, statement: &Stmt, value: &Outcome, rest: &[Stmt]) -> Option<Outcome> {
+    /// Walks the rest of a block once per combination of branch results, after `let (slot, car) = join!(..).await?;`.
+    pub(super) fn walk_each_join_result(
+        &mut self,
+        statement: &Stmt,
+        value: &Outcome,
+        rest: &[Stmt],
+    ) -> Option<Outcome> {
         let Stmt::Local(syn::Local { pat: Pat::Tuple(parts), .. }) = statement else { return None };
         let name = |part: &Pat| match part {
             Pat::Ident(name) if name.subpat.is_none() => Some(name.ident.to_string()),
             _ => None,
         };
-        let given: Vec<(Vec<Option<bool>>, Exit)> =
-            value.exits().map(|end| Some((self.given.get(&end.from)?.clone(), end.clone()))).collect::<Option<_>>()?;
-        if given.len() < 2 || self.ways * given.len() > MOST_WAYS {
+        let combinations: Vec<(Vec<Option<bool>>, Exit)> = value
+            .exits()
+            .map(|end| Some((self.branch_sides.get(&end.from)?.clone(), end.clone())))
+            .collect::<Option<_>>()?;
+        if combinations.len() < 2 || self.path_count * combinations.len() > MAX_PATHS {
             return None;
         }
-        let before = self.ways;
-        self.ways *= given.len();
+        let before = self.path_count;
+        self.path_count *= combinations.len();
         let mut outcome = Outcome::default();
-        for (sides, end) in given {
+        for (sides, end) in combinations {
             outcome.join(self.scoped(|walk| {
                 let named = parts.elems.iter().zip(sides).filter_map(|(part, side)| Some((name(part)?, side?)));
                 let known: Vec<_> = named.filter(|(name, _)| !walk.rebound.contains(name)).collect();
@@ -198,23 +211,23 @@ impl Walk<'_> {
                 walk.statements(rest, vec![end])
             }));
         }
-        self.ways = before;
+        self.path_count = before;
         Some(outcome)
     }
 
-    /// Where the flow stands when a value matches a pattern, and when it does not.
+    /// Returns the frontiers on which the value matches the pattern, and on which it does not.
     pub(super) fn matched(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
-        let (mut matched, mut rest) = self.divided(value, pat, from);
+        let (mut matched, mut rest) = self.split_expr(value, pat, from);
         let holds = self.held(value);
         settle(&mut matched, &holds.absent(&[], Some(pat)));
         settle(&mut rest, &holds.absent(&[pat], None));
         (matched, rest)
     }
 
-    fn divided(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
+    fn split_expr(&mut self, value: &Expr, pat: &Pat, from: Frontier) -> (Frontier, Frontier) {
         let Some(cases) = self.cases(value, &from) else {
             let value = self.expr(value, from);
-            return self.divide(value, pat);
+            return self.split_by_pattern(value, pat);
         };
         let (mut matched, mut rest) = (Frontier::new(), Frontier::new());
         for (sides, from) in cases {
@@ -225,7 +238,7 @@ impl Walk<'_> {
         (matched, rest)
     }
 
-    /// The parts of a tuple, on every side on which they may be together.
+    /// Walks a tuple, and returns each possible combination of sides of its elements.
     pub(super) fn cases(&mut self, value: &Expr, from: &Frontier) -> Option<Vec<Case>> {
         let Expr::Tuple(ExprTuple { elems, .. }) = value else { return None };
         if self.reading == Reading::Recorded {
@@ -242,7 +255,7 @@ impl Walk<'_> {
                     }
                 }
             }
-            if next.len() > MOST_WAYS {
+            if next.len() > MAX_PATHS {
                 let all = next.into_iter().flat_map(|(_, from)| from).collect();
                 next = vec![(Vec::new(), all)];
             }

@@ -1,11 +1,11 @@
-//! Awaited calls: the only places where a body may wait, and what counts as one.
+//! Walks awaited calls, the only places where a body may wait, and rejects other uses of `.await` and the handle.
 
 use super::evidence::{Holds, settle};
 use super::{Reading, Walk};
 use crate::messages;
-use crate::model::branches::{Branches, is_block, is_half_typed};
+use crate::model::branches::{Branches, has_syntax_error, is_block};
 use crate::model::calls::{
-    WAITS, base_of, has_closure_with, is_handle, makes_a_value, plain, result_variant, saga_of, takes_handle,
+    WAITS, chain_root, has_closure_with, is_constructor, is_handle, plain, result_variant, started_saga, takes_handle,
 };
 use crate::model::graph::{Compound, Exit, Frontier, Kind, On, Outcome, Report, Site};
 use crate::model::jumps;
@@ -15,31 +15,32 @@ use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::{Expr, ExprAwait, ExprCall, ExprMethodCall, PathArguments};
 
-/// What may be said of a wait for a signal before it is awaited.
-const WAITED: &[&str] = &["within", "until", "forever", "matching", "any"];
+/// The methods that may be chained to a wait for a signal before `.await`.
+const WAIT_METHODS: &[&str] = &["within", "until", "forever", "matching", "any"];
 
-fn is_waited(method: &syn::Ident) -> bool {
-    WAITED.iter().any(|known| method == known)
+fn is_wait_method(method: &syn::Ident) -> bool {
+    WAIT_METHODS.iter().any(|known| method == known)
 }
 
-/// Whether it is a call with the handle, followed at most by the methods of a wait.
-fn is_call_with_limits(expr: &Expr, handle: &str) -> bool {
+/// Returns whether this is a call with the handle, optionally followed by wait methods.
+fn is_call_or_wait(expr: &Expr, handle: &str) -> bool {
     match plain(expr) {
-        Expr::MethodCall(call) => is_waited(&call.method) && is_call_with_limits(&call.receiver, handle),
-        call @ Expr::Call(ExprCall { func, .. }) => takes_handle(call, handle) && !makes_a_value(func),
+        Expr::MethodCall(call) => is_wait_method(&call.method) && is_call_or_wait(&call.receiver, handle),
+        call @ Expr::Call(ExprCall { func, .. }) => takes_handle(call, handle) && !is_constructor(func),
         _ => false,
     }
 }
 
-/// Whether each use of a variable goes on with `.await`, a method of a wait, or a name that is still being typed.
-fn is_only_completed(tokens: TokenStream, variable: &syn::Ident) -> bool {
+/// Returns whether each use of the variable is followed by `.await`, a wait method, or a name that is still being
+/// typed.
+fn is_only_used_as_wait(tokens: TokenStream, variable: &syn::Ident) -> bool {
     use proc_macro2::TokenTree::{Group, Ident, Punct};
     let trees: Vec<_> = tokens.into_iter().collect();
     trees.iter().enumerate().all(|(index, tree)| match (tree, &trees[index + 1..]) {
-        (Group(group), _) => is_only_completed(group.stream(), variable),
+        (Group(group), _) => is_only_used_as_wait(group.stream(), variable),
         (Ident(name), _) if name != variable => true,
         (Ident(_), [Punct(dot), Ident(method), Group(_), ..]) if method != "await" => {
-            dot.as_char() == '.' && is_waited(method)
+            dot.as_char() == '.' && is_wait_method(method)
         }
         (Ident(_), rest) => matches!(rest, [Punct(dot), Ident(_), ..] if dot.as_char() == '.'),
         _ => true,
@@ -47,7 +48,7 @@ fn is_only_completed(tokens: TokenStream, variable: &syn::Ident) -> bool {
 }
 
 impl Walk<'_> {
-    /// Also returns the evidence in the value, and whether it is that of a compound.
+    /// Walks an `.await`. Also returns the evidence in its value, and whether it awaits a compound.
     pub(super) fn awaited(&mut self, wait: &ExprAwait, from: Frontier) -> (Outcome, Holds, bool) {
         let base = plain(&wait.base);
         if let Expr::Macro(invocation) = base
@@ -59,8 +60,8 @@ impl Walk<'_> {
                     let (outcome, holds) = self.branches(&branches, mac, from);
                     return (outcome, holds, !is_block(mac));
                 }
-                Err(_) if is_half_typed(mac) => self.is_half_typed = true,
-                Err(_) => self.placed.instead_of(base, &mac.path, messages::branches(&mac.path, &self.handle)),
+                Err(_) if has_syntax_error(mac) => self.has_syntax_error = true,
+                Err(_) => self.inline_errors.instead_of(base, &mac.path, messages::branches(&mac.path, &self.handle)),
             }
             return (Outcome::unknown(from), Holds::Nothing, false);
         }
@@ -77,28 +78,28 @@ impl Walk<'_> {
         }
     }
 
-    /// `call` is all of its tokens.
+    /// Records a compound. `call` holds all tokens of the call, including its arguments.
     pub(super) fn add_compound(&mut self, node: usize, name: String, at: TokenStream, call: &TokenStream) {
         self.graph.compounds.push(Compound { node, at, name, is_propagated: false, repeats: self.repeats(call) });
-        self.leaves_out = true;
+        self.needs_desugaring = true;
     }
 
-    /// Whether a call uses no variable of the loops around it.
+    /// Returns whether the call uses no variable of the enclosing loops.
     pub(super) fn repeats(&self, call: &impl ToTokens) -> bool {
         !self.loop_names.iter().any(|name| uses(call, name))
     }
 
-    /// Whether these tokens use a variable that is declared `mut`.
-    pub(super) fn uses_a_changeable(&self, tokens: &impl ToTokens) -> bool {
-        self.changeable.iter().any(|name| uses(tokens, name))
+    /// Returns whether the tokens use a variable that is declared `mut`.
+    pub(super) fn uses_mutable(&self, tokens: &impl ToTokens) -> bool {
+        self.mutable_names.iter().any(|name| uses(tokens, name))
     }
 
-    /// Sets `placed` to the node of a call whose value is a `Result`.
-    fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, placed: &mut Option<usize>) -> Outcome {
+    /// Walks an awaited call, and sets `result_node` to its node if its value is a `Result`.
+    fn awaited_call(&mut self, wait: &ExprAwait, mut from: Frontier, result_node: &mut Option<usize>) -> Outcome {
         let mut base = plain(&wait.base);
         let mut chained = Vec::new();
         while let Expr::MethodCall(call) = base {
-            if !takes_handle(base_of(base), &self.handle) {
+            if !takes_handle(chain_root(base), &self.handle) {
                 break;
             }
             chained.push(call);
@@ -112,17 +113,17 @@ impl Walk<'_> {
             self.errors.at(&call.func, messages::CALLED_BY_VALUE);
             return Outcome::unknown(from);
         };
-        // A module that is imported inside the body leads to another step just as well.
+        // A module that is imported inside the body can shadow a step too.
         let first = function.path.segments.first().map(|first| &first.ident);
         if let Some(name) = first.filter(|name| self.declared.contains(&name.to_string())) {
             self.errors.at(name, messages::bound_inside(name));
             return Outcome::unknown(from);
         }
-        if let Some(unknown) = chained.iter().find(|call| !is_waited(&call.method)) {
-            self.placed.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
+        if let Some(unknown) = chained.iter().find(|call| !is_wait_method(&call.method)) {
+            self.inline_errors.at(call, &unknown.method, messages::chained_before_await(&unknown.method));
             return Outcome::unknown(from);
         }
-        if makes_a_value(&call.func)
+        if is_constructor(&call.func)
             || function.qself.is_some()
             || function.path.segments.iter().rev().skip(1).any(|part| !part.arguments.is_none())
         {
@@ -148,9 +149,9 @@ impl Walk<'_> {
             return Outcome::unknown(from);
         }
         if is(&["show_state"]) {
-            self.shows(function, generics.take());
+            self.record_state_type(function, generics.take());
         }
-        if is(&["again"]) && saga_of(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
+        if is(&["again"]) && started_saga(call).is_some_and(|saga| saga.is_ident(&self.saga)) {
             return self.again(function, call.args.get(1), from);
         }
         if let (true, Some(Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }))) =
@@ -158,7 +159,7 @@ impl Walk<'_> {
         {
             self.graph.since.extend(number.base10_parse().ok().map(|version| (version, number.span())));
         }
-        let child = match is(&["child", "start_detached"]).then(|| saga_of(call)) {
+        let child = match is(&["child", "start_detached"]).then(|| started_saga(call)) {
             Some(None) => {
                 self.errors.at(
                     function,
@@ -167,7 +168,7 @@ impl Walk<'_> {
                 return Outcome::unknown(from);
             }
             Some(Some(saga)) if saga.is_ident(&self.saga) => {
-                self.placed.instead_of(call, saga, messages::CHILD_OF_ITSELF);
+                self.inline_errors.instead_of(call, saga, messages::CHILD_OF_ITSELF);
                 return Outcome::unknown(from);
             }
             child => child.flatten(),
@@ -192,13 +193,15 @@ impl Walk<'_> {
             _ => vec![None],
         };
         let parameter = match call.args.get(1).filter(|_| is(&["undo"])).map(plain) {
-            Some(Expr::Path(name)) => name.path.get_ident().and_then(|name| self.given_evidence.get(&name.to_string())),
+            Some(Expr::Path(name)) => {
+                name.path.get_ident().and_then(|name| self.evidence_parameters.get(&name.to_string()))
+            }
             _ => None,
         };
         let parameter = parameter.cloned();
-        let of_a_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
-        if let Some(evidence) = call.args.get(1).filter(|_| undone.iter().flatten().any(of_a_child)) {
-            self.placed.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
+        let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
+        if let Some(evidence) = call.args.get(1).filter(|_| undone.iter().flatten().any(is_child)) {
+            self.inline_errors.instead_of(call, evidence, messages::UNDO_OF_A_CHILD);
             return Outcome::unknown(from);
         }
         let path = self.graph.path(&path);
@@ -219,9 +222,9 @@ impl Walk<'_> {
             repeats,
         };
         let mut node = self.graph.place(Kind::Site(site(undone[0])), at, from);
-        *placed = (!value_is_plain).then_some(node);
+        *result_node = (!value_is_plain).then_some(node);
         self.graph.undone_parameters.extend(parameter.map(|step| (node, step)));
-        // What the step had taken over is undone behind it. Only the first place is checked.
+        // The effects that the step took over are undone after it. Only the first node gets an assertion.
         for taken in &undone[1..] {
             let before = vec![Exit::new(node, On::Done)];
             node = self.graph.place(Kind::Site(site(*taken)), TokenStream::new(), before);
@@ -240,8 +243,8 @@ impl Walk<'_> {
         Outcome { ok, err: end(On::Refused), other: Vec::new() }
     }
 
-    /// A saga shows one type, so that whoever reads its state knows which.
-    fn shows(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
+    /// Records the type in `show_state`. A saga may use only one, so that readers know how to deserialize its state.
+    fn record_state_type(&mut self, at: &syn::ExprPath, state: Option<syn::AngleBracketedGenericArguments>) {
         match (state, &self.graph.state) {
             _ if self.is_part => self.errors.at(at, messages::STATE_IN_A_PART),
             (None, _) => self.errors.at(at, messages::STATE_WITHOUT_TYPE),
@@ -252,27 +255,27 @@ impl Walk<'_> {
         }
     }
 
-    /// An awaited thing that is no call with the handle.
+    /// Reports an awaited expression that is not a call with the handle.
     fn not_journaled(&mut self, wait: &ExprAwait, from: Frontier) -> Outcome {
         match plain(&wait.base) {
             // Already reported, with its substitute.
             Expr::Call(call) if source::called(call).is_some() => {}
             Expr::Async(block) => self.errors.at(block.async_token, messages::ASYNC_BLOCK),
-            // What follows from a misuse that has been reported.
-            _ if self.astray => {}
+            // A follow-up error of a misuse that has been reported.
+            _ if self.handle_misused => {}
             base => {
-                let words = self.not_journaled_because(base);
-                match words {
-                    Some(words) => self.placed.instead_of(base, base, words),
-                    None => self.placed.at(base, base, messages::not_journaled(&self.handle)),
+                let message = self.specific_await_error(base);
+                match message {
+                    Some(message) => self.inline_errors.instead_of(base, base, message),
+                    None => self.inline_errors.at(base, base, messages::not_journaled(&self.handle)),
                 }
             }
         }
         Outcome::unknown(from)
     }
 
-    /// What is wrong with an awaited thing that has a step in it.
-    fn not_journaled_because(&self, base: &Expr) -> Option<String> {
+    /// Returns a more specific message if the awaited expression contains a step.
+    fn specific_await_error(&self, base: &Expr) -> Option<String> {
         let handle = &self.handle;
         if has_closure_with(base, handle) {
             return Some(messages::handle_in_closure(handle));
@@ -281,14 +284,14 @@ impl Walk<'_> {
             Expr::Match(_) | Expr::If(_) if mentions(base.to_token_stream(), handle) => {
                 Some(messages::AWAITED_BEHIND_A_CHOICE.to_owned())
             }
-            Expr::Try(attempt) if takes_handle(base_of(&attempt.expr), handle) => {
+            Expr::Try(try_expr) if takes_handle(chain_root(&try_expr.expr), handle) => {
                 Some(messages::question_mark_first(handle))
             }
             Expr::Call(call) => match call.args.first().map(plain) {
                 Some(Expr::Reference(borrowed)) if is_handle(Some(&borrowed.expr), handle) => {
                     Some(messages::borrowed_again(handle))
                 }
-                _ => call.args.iter().any(|inner| takes_handle(base_of(inner), handle)).then(|| {
+                _ => call.args.iter().any(|inner| takes_handle(chain_root(inner), handle)).then(|| {
                     match plain(&call.func) {
                         Expr::Path(path) if path.path.is_ident("timeout") => {
                             messages::forbidden(path, &messages::LIMIT)
@@ -303,9 +306,9 @@ impl Walk<'_> {
 
     pub(super) fn call(&mut self, call: &ExprCall, from: Frontier) -> Outcome {
         if is_handle(call.args.first(), &self.handle) {
-            let words = if makes_a_value(&call.func) { messages::handle_used } else { messages::not_awaited };
-            self.placed.at(call, &call.func, words(&self.handle));
-            self.astray = true;
+            let message = if is_constructor(&call.func) { messages::handle_used } else { messages::not_awaited };
+            self.inline_errors.at(call, &call.func, message(&self.handle));
+            self.handle_misused = true;
             return Outcome::unknown(from);
         }
         let mut after = self.expr(&call.func, from).all();
@@ -319,31 +322,33 @@ impl Walk<'_> {
         }
     }
 
-    /// Reports a call that is not awaited yet, and leaves its type alone, so that an editor can complete what follows.
-    pub(super) fn is_unawaited(&mut self, expr: &Expr) -> bool {
-        let is_unawaited = is_call_with_limits(expr, &self.handle);
-        if let (true, Expr::Call(call)) = (is_unawaited, base_of(expr)) {
+    /// Reports a call that is not awaited, and returns whether it did. The call keeps its type, so that editor
+    /// completion works.
+    pub(super) fn report_unawaited(&mut self, expr: &Expr) -> bool {
+        let is_unawaited = is_call_or_wait(expr, &self.handle);
+        if let (true, Expr::Call(call)) = (is_unawaited, chain_root(expr)) {
             self.errors.at(&call.func, messages::not_awaited(&self.handle));
-            self.astray = true;
+            self.handle_misused = true;
         }
         is_unawaited
     }
 
-    /// The same for `let wait = signal::<M>(cx);`, unless `rest` uses the variable as if it had been awaited.
-    pub(super) fn is_bound_unawaited(&mut self, statement: &syn::Stmt, rest: &[syn::Stmt]) -> bool {
+    /// Like [`Self::report_unawaited`], for `let wait = signal::<M>(cx);`, unless `rest` uses the variable as if it had
+    /// been awaited.
+    pub(super) fn report_bound_unawaited(&mut self, statement: &syn::Stmt, rest: &[syn::Stmt]) -> bool {
         let Some((name, call)) = super::sides::named(statement) else { return false };
-        is_call_with_limits(call, &self.handle)
-            && rest.iter().all(|statement| is_only_completed(statement.to_token_stream(), name))
-            && self.is_unawaited(call)
+        is_call_or_wait(call, &self.handle)
+            && rest.iter().all(|statement| is_only_used_as_wait(statement.to_token_stream(), name))
+            && self.report_unawaited(call)
     }
 
     pub(super) fn method(&mut self, call: &ExprMethodCall, from: Frontier) -> Outcome {
-        if takes_handle(base_of(&call.receiver), &self.handle) {
-            let (base, message) = (base_of(&call.receiver), messages::not_awaited(&self.handle));
-            // The methods of a wait keep their types.
-            match is_waited(&call.method) && is_call_with_limits(&call.receiver, &self.handle) {
-                true => self.placed.at(call, base, message),
-                false => self.placed.at(base, base, message),
+        if takes_handle(chain_root(&call.receiver), &self.handle) {
+            let (base, message) = (chain_root(&call.receiver), messages::not_awaited(&self.handle));
+            // Wait methods keep their types.
+            match is_wait_method(&call.method) && is_call_or_wait(&call.receiver, &self.handle) {
+                true => self.inline_errors.at(call, base, message),
+                false => self.inline_errors.at(base, base, message),
             }
             return Outcome::unknown(from);
         }
@@ -353,7 +358,7 @@ impl Walk<'_> {
             return Outcome::unknown(after);
         }
         for argument in &call.args {
-            // No jumps in them, but the handle may be misused there.
+            // These arguments contain no jumps, but may misuse the handle.
             let _ = self.expr(argument, Vec::new());
         }
         let Outcome { ok, err, mut other } = value;
@@ -362,16 +367,16 @@ impl Walk<'_> {
                 Outcome { ok, err, other }
             }
             "and_then" if self.reading == Reading::Recorded => {
-                self.tells_more |= !ok.is_empty();
+                self.needs_precise |= !ok.is_empty();
                 other.extend(ok);
                 Outcome { ok: Vec::new(), err, other }
             }
             "or_else" if self.reading == Reading::Recorded => {
-                self.tells_more |= !err.is_empty();
+                self.needs_precise |= !err.is_empty();
                 other.extend(err);
                 Outcome { ok, err: Vec::new(), other }
             }
-            _ => self.through(call, Outcome { ok, err, other }),
+            _ => self.apply_method(call, Outcome { ok, err, other }),
         }
     }
 }

@@ -1,6 +1,5 @@
-//! What is known of a value: whether it is a call's `Ok` or its `Err`, also through a variable and behind a pattern.
-//!
-//! Decides only that. What cannot be told counts as either.
+//! Tracks whether a value is the `Ok` or `Err` of a call, through variables and patterns. An untracked value may be
+//! either.
 
 use super::evidence::Holds;
 use super::{Reading, Walk};
@@ -13,22 +12,22 @@ use quote::ToTokens;
 use std::collections::{HashMap, HashSet};
 use syn::{Expr, ExprCall, Ident, Pat};
 
-/// What the names in a scope mean.
-pub(super) struct Seen {
+/// A snapshot of what the walk knows about the variables in scope.
+pub(super) struct Bindings {
     results: HashMap<String, Vec<usize>>,
     sides: HashMap<String, bool>,
     evidence: HashMap<String, Vec<Option<syn::Path>>>,
-    filled: HashSet<String>,
+    non_empty: HashSet<String>,
     done: HashSet<String>,
-    perhaps_done: HashMap<String, proc_macro2::TokenStream>,
+    maybe_done: HashMap<String, proc_macro2::TokenStream>,
     holding: HashMap<String, usize>,
 }
 
 impl Walk<'_> {
-    /// Follows a plain variable that holds the result of a call, so that a later `match` on it is understood.
+    /// Tracks a plain variable that holds the result of a call, so that a later `match` on it splits the flow.
     pub(super) fn remember(&mut self, pat: &Pat, value: &Outcome) {
         let Pat::Ident(name) = pat else {
-            self.tells_more |= value.says();
+            self.needs_precise |= value.has_known_side();
             return;
         };
         let text = name.ident.to_string();
@@ -38,48 +37,49 @@ impl Walk<'_> {
             && value.exits().next().is_some();
         if from_calls && name.mutability.is_none() && name.subpat.is_none() {
             if self.rebound.contains(&text) {
-                self.tells_more = true;
+                self.needs_precise = true;
             } else {
                 self.results.insert(text, value.exits().map(|exit| exit.from).collect());
             }
         } else {
-            self.tells_more |= value.says() && (!self.graph.compounds.is_empty() || self.graph.has_races());
+            self.needs_precise |=
+                value.has_known_side() && (!self.graph.compounds.is_empty() || self.graph.has_races());
         }
     }
 
-    /// What the names stood for is out of sight from here to the end of the scope.
+    /// Forgets what is known about these names until the end of the scope, because they are shadowed.
     pub(super) fn forget(&mut self, names: impl IntoIterator<Item = String>) {
         for name in names {
             self.results.remove(&name);
             self.sides.remove(&name);
             self.evidence.remove(&name);
-            self.filled.remove(&name);
+            self.non_empty.remove(&name);
             self.done.remove(&name);
-            self.perhaps_done.remove(&name);
+            self.maybe_done.remove(&name);
             self.holding.remove(&name);
         }
     }
 
-    /// The names of a pattern stand for something new: for evidence, as in `let slot = reserve(cx).await?;`, or for anything else.
-    pub(super) fn binds(&mut self, pat: &Pat, value: &Expr) {
-        self.binds_to(pat, value, self.held(value));
+    /// Rebinds the names of a pattern, and records any evidence, as in `let slot = reserve(cx).await?;`.
+    pub(super) fn bind(&mut self, pat: &Pat, value: &Expr) {
+        self.bind_to(pat, value, self.held(value));
     }
 
-    /// The same where the pattern takes only some of the value, such as an item.
-    pub(super) fn binds_to(&mut self, pat: &Pat, value: &Expr, holds: Holds) {
+    /// Like [`Self::bind`], for a pattern that receives only a piece of the value, such as an item.
+    pub(super) fn bind_to(&mut self, pat: &Pat, value: &Expr, holds: Holds) {
         self.forget(names(pat));
         self.bind_evidence(pat, holds);
         for name in names(pat) {
-            let step = step_behind(pat, value, &self.handle);
+            let step = bound_call(pat, value, &self.handle);
             let is_child = |step: &syn::Path| step.segments.last().is_some_and(|last| last.ident == "child");
             if step.is_some_and(|(step, _)| !is_child(step) && !self.parts.contains(step)) {
                 self.done.insert(name.clone());
             } else if let Some((part, _)) = step.filter(|(part, _)| self.parts.contains(part)) {
                 let krate = self.krate;
-                self.perhaps_done
+                self.maybe_done
                     .insert(name.clone(), quote::quote!(<#part as #krate::__private::Part>::RETURNS_EVIDENCE));
             }
-            self.tells_more |= step.is_some() && self.rebound.contains(&name) && self.follows_evidence;
+            self.needs_precise |= step.is_some() && self.rebound.contains(&name) && self.tracks_evidence;
             let step = match self.reading {
                 Reading::Recorded => step.filter(|_| !self.rebound.contains(&name)),
                 Reading::Precise => step.filter(|_| !self.opaque.contains(&name)),
@@ -93,7 +93,7 @@ impl Walk<'_> {
         }
     }
 
-    /// The steps that are undone with a call: itself, and those whose effects it took over.
+    /// Returns the steps that undoing this call undoes: its own, and those whose effects it took over.
     fn undone_with(&self, step: &syn::Path, call: &ExprCall) -> Vec<Option<syn::Path>> {
         let mut effects = vec![Some(step.clone())];
         for taken in call.args.iter().filter_map(|argument| self.evidence.get(&variable(argument)?.to_string())) {
@@ -102,37 +102,36 @@ impl Walk<'_> {
         effects
     }
 
-    /// Reads what has a scope of its own: behind it, each name means again what it did before.
-    pub(super) fn scoped<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {
-        let outside = self.seen();
-        let outcome = read(self);
-        self.see(outside);
+    /// Runs `walk` in a nested scope, and restores the bindings afterwards.
+    pub(super) fn scoped<T>(&mut self, walk: impl FnOnce(&mut Self) -> T) -> T {
+        let outside = self.bindings();
+        let outcome = walk(self);
+        self.restore_bindings(outside);
         outcome
     }
 
-    /// What each name means here.
-    pub(super) fn seen(&self) -> Seen {
-        Seen {
+    pub(super) fn bindings(&self) -> Bindings {
+        Bindings {
             results: self.results.clone(),
             sides: self.sides.clone(),
             evidence: self.evidence.clone(),
-            filled: self.filled.clone(),
+            non_empty: self.non_empty.clone(),
             done: self.done.clone(),
-            perhaps_done: self.perhaps_done.clone(),
+            maybe_done: self.maybe_done.clone(),
             holding: self.holding.clone(),
         }
     }
 
-    pub(super) fn see(&mut self, seen: Seen) {
-        Seen {
+    pub(super) fn restore_bindings(&mut self, bindings: Bindings) {
+        Bindings {
             results: self.results,
             sides: self.sides,
             evidence: self.evidence,
-            filled: self.filled,
+            non_empty: self.non_empty,
             done: self.done,
-            perhaps_done: self.perhaps_done,
+            maybe_done: self.maybe_done,
             holding: self.holding,
-        } = seen;
+        } = bindings;
     }
 
     pub(super) fn variable(&mut self, name: &Ident, from: Frontier) -> Outcome {
@@ -152,8 +151,8 @@ impl Walk<'_> {
                 On::Done if known => outcome.ok.push(exit),
                 On::Refused if known => outcome.err.push(exit),
                 _ => {
-                    // It came about before something else.
-                    self.tells_more |= calls.is_some();
+                    // The variable was bound by an earlier call.
+                    self.needs_precise |= calls.is_some();
                     outcome.other.push(exit);
                 }
             }
@@ -161,8 +160,8 @@ impl Walk<'_> {
         outcome
     }
 
-    /// The part of a value that a pattern may match, and the part that it may not.
-    pub(super) fn divide(&mut self, value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
+    /// Splits an outcome into the exits that may match the pattern and those that may not.
+    pub(super) fn split_by_pattern(&mut self, value: Outcome, pat: &Pat) -> (Frontier, Frontier) {
         let cover = cover(pat);
         let Outcome { ok, err, other } = value;
         let (mut matched, mut rest) = (other.clone(), other);
@@ -182,11 +181,11 @@ impl Walk<'_> {
     }
 }
 
-/// The call whose evidence a name is, in `slot = reserve(cx).await?` or in `Ok(slot) = reserve(cx).await`.
-fn step_behind<'a>(pat: &Pat, value: &'a Expr, handle: &str) -> Option<(&'a syn::Path, &'a ExprCall)> {
+/// Returns the call whose evidence is bound in `slot = reserve(cx).await?` or `Ok(slot) = reserve(cx).await`.
+fn bound_call<'a>(pat: &Pat, value: &'a Expr, handle: &str) -> Option<(&'a syn::Path, &'a ExprCall)> {
     let wait = match (pat, value) {
-        (Pat::Ident(_), Expr::Try(attempt)) => &*attempt.expr,
-        (Pat::Type(typed), Expr::Try(_)) => return step_behind(&typed.pat, value, handle),
+        (Pat::Ident(_), Expr::Try(try_expr)) => &*try_expr.expr,
+        (Pat::Type(typed), Expr::Try(_)) => return bound_call(&typed.pat, value, handle),
         (Pat::TupleStruct(ok), wait) if ok.path.is_ident("Ok") && matches!(ok.elems.first(), Some(Pat::Ident(_))) => {
             wait
         }
@@ -196,7 +195,7 @@ fn step_behind<'a>(pat: &Pat, value: &'a Expr, handle: &str) -> Option<(&'a syn:
     called(wait).filter(|(_, call)| is_handle(call.args.first(), handle))
 }
 
-/// Whether a value is evidence, for all that can be read: it comes from a step or from other evidence, and is not what a step gave.
+/// Returns whether the value may be evidence: it comes from a step or other evidence, and is not just a step's output.
 fn may_hold_evidence(value: &Expr, known: &HashMap<String, Vec<Option<syn::Path>>>) -> bool {
     let is_output = match value {
         Expr::Unary(_) | Expr::Binary(_) | Expr::Field(_) | Expr::Reference(_) => true,

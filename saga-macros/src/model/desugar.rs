@@ -1,10 +1,9 @@
-//! What a body means and does not say, written out for the compiler. The body has been walked, so this changes no
-//! definition.
+//! Rewrites the shorthands of a body for the compiler. This runs after the walk, so it cannot change a definition.
 //!
-//! - A branch that ends in a bare `step(cx, ..).await` gives its evidence, or the saga's error.
-//! - A dropped result is dropped on purpose, because the macro has its own warning for it.
-//! - The branches of `first!` get the place at which a wrong type is reported.
-//! - A part or branches whose error the body handles record their calls, for the simulator.
+//! - A branch that ends in a bare `step(cx, ..).await` returns the step's evidence, or the saga's error.
+//! - An unused result is bound to `_`, because the macro has its own warning for it.
+//! - The branches of `first!` get the span at which a type mismatch is reported.
+//! - If the body handles the error of a part or branching macro, its calls are recorded for the simulator.
 
 use super::branches::{Branches, is_block, is_first};
 use super::calls::{answers_with_a_result, called};
@@ -14,22 +13,22 @@ use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, Ident, Macro, Path, Stmt, parse_quote_spanned};
 
-pub(super) struct Writer<'a> {
+pub(super) struct Desugarer<'a> {
     pub(super) krate: &'a Path,
     pub(super) handle: &'a Ident,
     pub(super) parts: &'a [Path],
     /// Whether failed compounds are recorded.
     pub(super) records_failures: bool,
-    pub(super) wrote: bool,
+    pub(super) changed: bool,
 }
 
-impl Writer<'_> {
+impl Desugarer<'_> {
     fn branch(&mut self, block: &mut Block) {
         if let Some(Stmt::Expr(last, None)) = block.stmts.last_mut()
             && matches!(&*last, Expr::Await(wait) if answers_with_a_result(wait, self.handle).is_some())
         {
             *last = parse_quote_spanned!(last.span()=> ::core::result::Result::Ok(#last?));
-            self.wrote = true;
+            self.changed = true;
         }
         self.visit_block_mut(block);
     }
@@ -43,13 +42,13 @@ impl Writer<'_> {
     }
 }
 
-impl VisitMut for Writer<'_> {
+impl VisitMut for Desugarer<'_> {
     fn visit_stmt_mut(&mut self, statement: &mut Stmt) {
         if let Stmt::Expr(dropped, Some(_)) = &*statement
             && matches!(dropped, Expr::Await(wait) if answers_with_a_result(wait, self.handle).is_some())
         {
             *statement = parse_quote_spanned!(dropped.span()=> let _ = #dropped;);
-            self.wrote = true;
+            self.changed = true;
         }
         visit_mut::visit_stmt_mut(self, statement);
     }
@@ -63,24 +62,24 @@ impl VisitMut for Writer<'_> {
         if is_recorded {
             let (krate, handle) = (krate_span(self.krate, expr.span()), self.handle);
             *expr = parse_quote_spanned!(expr.span()=> #krate::__private::Compound::begin(#handle).end(#expr));
-            self.wrote = true;
+            self.changed = true;
         }
     }
 
     fn visit_macro_mut(&mut self, mac: &mut Macro) {
         let Some(Ok(mut branches)) = Branches::of(mac, &self.handle.to_string()) else { return };
-        let before = std::mem::take(&mut self.wrote);
+        let before = std::mem::take(&mut self.changed);
         branches.blocks_mut().iter_mut().for_each(|block| self.branch(block));
         if let (Branches::Join(blocks), true) = (&branches, is_first(mac)) {
             let end = |block: &Block| block.stmts.last().map_or_else(|| block.span(), Spanned::span);
             let handle = mac.tokens.clone().into_iter().next();
             let checks = blocks.iter().map(|block| quote_spanned!(end(block)=> __branch => __branch.same_type() =>));
             mac.tokens = quote!(@each_of #handle, #(#checks #blocks),*);
-            self.wrote = true;
-        } else if self.wrote {
+            self.changed = true;
+        } else if self.changed {
             branches.write_into(mac);
         }
-        self.wrote |= before;
+        self.changed |= before;
     }
 
     fn visit_item_mut(&mut self, _: &mut syn::Item) {}

@@ -1,5 +1,5 @@
-//! Moves what `matches!`, `vec!` and `format!` await out of the macro, where the walk can read it. These macros evaluate
-//! each argument once and in order, so the meaning stays.
+//! Hoists awaited expressions out of `matches!`, `vec!` and `format!`, so that the walk can see them. These macros
+//! evaluate each argument once and in order, so the meaning is preserved.
 
 use super::branches::Branches;
 use super::macros::is_named;
@@ -12,33 +12,33 @@ use syn::spanned::Spanned;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, ExprMacro, Ident, Macro, Pat, Stmt, Token, parse_quote, parse_quote_spanned};
 
-/// Returns whether there was such a macro.
-pub(super) fn unfold(body: &mut Block, handle: &str) -> bool {
-    let mut unfolder = Unfolder { handle, wrote: false };
-    unfolder.visit_block_mut(body);
-    unfolder.wrote
+/// Rewrites these macros in the body, and returns whether anything changed.
+pub(super) fn hoist_awaits(body: &mut Block, handle: &str) -> bool {
+    let mut hoister = Hoister { handle, changed: false };
+    hoister.visit_block_mut(body);
+    hoister.changed
 }
 
-struct Unfolder<'a> {
+struct Hoister<'a> {
     handle: &'a str,
-    wrote: bool,
+    changed: bool,
 }
 
-impl VisitMut for Unfolder<'_> {
+impl VisitMut for Hoister<'_> {
     fn visit_expr_mut(&mut self, expr: &mut Expr) {
         if let Expr::Macro(ExprMacro { mac, .. }) = &*expr
-            && let Some(unfolded) = unfolded(mac)
+            && let Some(hoisted) = hoisted(mac)
         {
-            (*expr, self.wrote) = (unfolded, true);
+            (*expr, self.changed) = (hoisted, true);
         }
         visit_mut::visit_expr_mut(self, expr);
     }
 
     fn visit_stmt_mut(&mut self, statement: &mut Stmt) {
         if let Stmt::Macro(call) = &*statement
-            && let Some(unfolded) = unfolded(&call.mac)
+            && let Some(hoisted) = hoisted(&call.mac)
         {
-            (*statement, self.wrote) = (Stmt::Expr(unfolded, call.semi_token), true);
+            (*statement, self.changed) = (Stmt::Expr(hoisted, call.semi_token), true);
         }
         visit_mut::visit_stmt_mut(self, statement);
     }
@@ -48,25 +48,25 @@ impl VisitMut for Unfolder<'_> {
         if ["matches", "vec", "format"].iter().any(|name| mentions(tokens(), name))
             && let Some(Ok(mut branches)) = Branches::of(mac, self.handle)
         {
-            let before = std::mem::take(&mut self.wrote);
+            let before = std::mem::take(&mut self.changed);
             branches.blocks_mut().iter_mut().for_each(|block| self.visit_block_mut(block));
-            if self.wrote {
+            if self.changed {
                 branches.write_into(mac);
             }
-            self.wrote |= before;
+            self.changed |= before;
         }
     }
 
     fn visit_item_mut(&mut self, _: &mut syn::Item) {}
 }
 
-fn unfolded(mac: &Macro) -> Option<Expr> {
+fn hoisted(mac: &Macro) -> Option<Expr> {
     if !is_named(mac, &["matches", "vec", "format"]) || !mentions(mac.tokens.clone(), "await") {
         return None;
     }
     let (path, tokens, at) = (&mac.path, &mac.tokens, mac.path.span());
     if is_named(mac, &["matches"]) {
-        let (value, pat, guard) = mac.parse_body_with(parts_of_matches).ok()?;
+        let (value, pat, guard) = mac.parse_body_with(parse_matches_arguments).ok()?;
         let guard = guard.map(|guard| quote!(if #guard));
         return Some(parse_quote_spanned!(at=> match #value { #pat #guard => true, _ => false }));
     }
@@ -94,7 +94,7 @@ fn unfolded(mac: &Macro) -> Option<Expr> {
     Some(parse_quote!(match (#(&(#values),)*) { (#(#names,)*) => #path!(#arguments) }))
 }
 
-fn parts_of_matches(input: ParseStream<'_>) -> syn::Result<(Expr, Pat, Option<Expr>)> {
+fn parse_matches_arguments(input: ParseStream<'_>) -> syn::Result<(Expr, Pat, Option<Expr>)> {
     let value = input.parse()?;
     input.parse::<Token![,]>()?;
     let pat = Pat::parse_multi_with_leading_vert(input)?;
