@@ -1,6 +1,6 @@
-//! Data that is too large for a journal. It is kept in a [`BlobStore`], in pieces that are named by their digests, and belongs to one run.
+//! Storage for data that is too large for a journal.
 //!
-//! Knows nothing of journals: the engine decides what goes here.
+//! A blob belongs to one run. It is kept in a [`BlobStore`], in pieces that are addressed by their digests.
 
 #[cfg(feature = "object-store")]
 pub use saga_store::blobs::ObjectBlobs;
@@ -8,7 +8,7 @@ pub use saga_store::blobs::{
     Blob, BlobError, BlobReader, BlobStore, BlobWriter, Blobs, LARGEST_VALUE, MemoryBlobs, PIECE,
 };
 
-/// What every blob store has to do.
+/// The conformance suite for blob stores.
 #[cfg(feature = "conformance")]
 pub mod conformance {
     pub use saga_store_suite::blobs::check;

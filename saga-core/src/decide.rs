@@ -1,10 +1,10 @@
-//! The core decision function: what follows from a journal.
+//! The pure functions that decide, from a journal, what a run does next.
 //!
-//! Pure. No clock, no I/O, no randomness, no store, no tokio: the time, the luck of the jitter and a fresh identity are
-//! arguments. The engine, the simulator and the operator's console ask the same function, so they cannot disagree.
+//! They do no I/O. The time, the random jitter and new IDs are arguments. The engine, the simulator and the console all
+//! use these functions, so they cannot disagree.
 //!
-//! `next` says what to do now; [`outcome`] turns what an attempt brought into entries. Whoever drives a run repeats:
-//! ask it, do that, fold what it wrote, ask again.
+//! The engine runs a loop: decide the next action, perform it, convert the result into journal entries with
+//! [`outcome`], and apply those entries to the run.
 
 #[allow(deprecated, reason = "released names")]
 pub use crate::legacy::Head;

@@ -1,8 +1,7 @@
-//! The checked machine of a saga as a value: its states, transitions, waits and the class of every step.
+//! Saga definitions: the graph of a saga's steps and waits, and its fingerprint.
 //!
-//! Decides what the shape of a saga is and what its fingerprint covers. Knows contracts; knows no journal and no run.
-//! `#[saga]` reads the control flow of the body and writes this as a constant; the compile-time rules, the console's
-//! picture and the guard of running instances all read the same value.
+//! `#[saga]` derives a [`Definition`] constant from the body's control flow. The compile-time checks, the console's
+//! diagram and the version check for open runs all use that value.
 
 #[allow(deprecated, reason = "released names")]
 pub use crate::legacy::{Blueprint, BlueprintEdge, BlueprintNode};

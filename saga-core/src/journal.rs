@@ -1,7 +1,7 @@
-//! What a journal says: its entries, and the state of a run that follows from them.
+//! Journal entries, and the state of a run that results from applying them.
 //!
-//! Decides the meaning of every entry, once: the engine, the stores' tests, the simulator and the console fold the same way.
-//! Knows no clock and no store; the times in it are the ones that the store wrote beside the entries.
+//! The engine, the simulator and the console all fold each [`Entry`] into a [`Run`] with the same code. All times come
+//! from the timestamps that the store wrote with the entries.
 
 #[allow(deprecated, reason = "released names")]
 pub use crate::legacy::SET_ASIDE;

@@ -1,7 +1,7 @@
 //! Typed sagas: workflows whose steps declare how their effects are undone, checked by the compiler.
 //!
-//! Programs depend on `typed-sagas`, which re-exports this crate and documents its macros. Stores and integrations
-//! depend on this one.
+//! Applications should depend on `typed-sagas`, which re-exports this crate and documents its macros. Stores and
+//! integrations depend on this crate directly.
 //!
 //! This crate has no logic. It defines the stable paths, and re-exports each item from the internal crate that
 //! implements it.

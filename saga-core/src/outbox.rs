@@ -1,15 +1,15 @@
-//! The outbox: a step writes messages in its transaction, and a relay delivers them after the commit.
+//! The transactional outbox: a step writes messages in its transaction, and a [`Relay`] delivers them after the commit.
 //!
-//! Messages with the same key are delivered in the order of their commits. Knows no saga, no database and no broker.
+//! Messages with the same key are delivered in commit order.
 
 pub use saga_store::outbox::{
     AfterFailure, Delivery, Message, Outbox, Publish, PublishError, Relay, RelaySettings, Targets, Undeliverable,
 };
 
-/// What every outbox must do beside keeping messages: each key has its turn, who lost a message has no say about it any more, and dead letters wait
-/// for an operator.
+/// The conformance suite for outboxes.
 ///
-/// Knows no database: whoever has an outbox says how a message gets into it.
+/// It checks that messages are ordered per key, that a relay cannot settle a message after losing its lease, and that
+/// dead letters wait for an operator. The caller supplies the code that inserts a message.
 #[cfg(feature = "conformance")]
 pub mod conformance {
     pub use saga_store_suite::outbox::{check, dead_letters};

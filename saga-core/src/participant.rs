@@ -1,5 +1,6 @@
-//! For services that sagas call. A request can come twice, or after its own undo: this says what to do then.
+//! Idempotency for the services that sagas call: how to handle a request that arrives twice, or after its undo.
 //!
-//! `saga_postgres::Participant` and `saga_sqlite::Participant` remember the requests in the service's own database, in the service's own transaction.
+//! `saga_postgres::Participant` and `saga_sqlite::Participant` record the requests in the service's own database and
+//! transaction.
 
 pub use saga_model::participant::{Action, Undo};

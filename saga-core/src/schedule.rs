@@ -1,15 +1,16 @@
-//! Schedules start runs by the calendar. Make one with [`Client::schedule`](crate::Client::schedule) and [`cron!`](crate::cron).
+//! Cron schedules that start runs.
 //!
-//! This module decides which times get a run. It knows no store, and the present time is an argument.
+//! Create one with [`Client::schedule`](crate::Client::schedule) and [`cron!`](crate::cron).
 
 pub use saga_model::schedule::{
     Cron, CronError, Missed, Overlap, Pause, Repeated, ScheduleAction, ScheduledTime, Skipped,
 };
 
-/// A [`Cron`](crate::schedule::Cron) that the compiler has checked.
+/// Creates a [`Cron`](crate::schedule::Cron) that is validated at compile time.
 ///
-/// The text has minute, hour, day, month and weekday; a sixth field in front is the second. Every zone but `"UTC"` needs to say what happens to a time that
-/// a clock change [skips](crate::schedule::Skipped) or [repeats](crate::schedule::Repeated).
+/// The fields are minute, hour, day, month and weekday, optionally preceded by seconds. For any time zone except
+/// `"UTC"`, you must specify how to handle times that a clock change [skips](crate::schedule::Skipped) or
+/// [repeats](crate::schedule::Repeated).
 ///
 /// ```
 /// # use saga_core::{cron, schedule::Cron};

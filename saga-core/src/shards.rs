@@ -1,7 +1,10 @@
-//! Several stores side by side, for more throughput than one gives. Each tenant has all its runs on one of them, its *shard*.
+//! Sharding by tenant, for more throughput than a single store provides.
 //!
-//! A child has the tenant of its parent, so a family of runs stays on one shard, and no commit spans two. A [`ShardTable`] says which tenant is where.
-//! [`Shards`] holds a store, a client or an engine for each shard, so that a shard that fails holds up no other. [`ShardedStore`] shows all of them to
-//! operators as one store.
+//! All runs of a tenant are in one store, its *shard*. A child inherits its parent's tenant, so a family stays on one
+//! shard and no commit spans two.
+//!
+//! - [`ShardTable`] maps tenants to shards.
+//! - [`Shards`] holds a store, client or engine per shard, so that a failing shard does not block the others.
+//! - [`ShardedStore`] presents all shards to operators as one store.
 
 pub use saga_operator::shards::{BadShardTable, ShardError, ShardTable, ShardedStore, Shards};
